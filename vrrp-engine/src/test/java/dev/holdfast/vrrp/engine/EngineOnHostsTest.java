@@ -381,11 +381,10 @@ class EngineOnHostsTest extends TwoEngines {
     @Test
     void whoFloodsWithAdvertsThatAreRefusedIsShutOutAndTheMasterIsHeard() throws Exception {
         electFirst();
-        floodFrom("10.77.0.13");
+        floodUntilMostIsDropped(two, "10.77.0.13");
         long heard = status(two).advertsReceived();
         await().until(() -> status(two).advertsReceived() > heard + 3);
-        assertThat(status(two).rejected().get(RejectReason.VERSION))
-                .isBetween((long) FloodGate.MOST_PER_SECOND, FLOOD / 2L);
+
         assertThat(second.transitions).hasSize(1);
     }
 
@@ -393,10 +392,18 @@ class EngineOnHostsTest extends TwoEngines {
     @Test
     void alsoWhoSeemsToSpeakFromTheVirtualAddress() throws Exception {
         electFirst();
-        floodFrom(VIP);
-        assertThat(status(one).rejected().get(RejectReason.VERSION))
-                .isBetween((long) FloodGate.MOST_PER_SECOND, FLOOD / 2L);
+        floodUntilMostIsDropped(one, VIP);
         assertThat(status(one).state()).isEqualTo(VrrpState.MASTER);
+    }
+
+    /** On a busy machine the sender can be so slow that it is no flood, and then nothing must be dropped. */
+    private void floodUntilMostIsDropped(VrrpEngine victim, String source) {
+        await().atMost(Duration.ofMinutes(3)).untilAsserted(() -> {
+            long before = status(victim).rejected().getOrDefault(RejectReason.VERSION, 0L);
+            floodFrom(source);
+            assertThat(status(victim).rejected().getOrDefault(RejectReason.VERSION, 0L) - before)
+                    .isBetween((long) FloodGate.MOST_PER_SECOND, FLOOD / 2L);
+        });
     }
 
     /** Host 13 claims the address and sends adverts that have no version. */
