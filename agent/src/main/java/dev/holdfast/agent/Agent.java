@@ -1,6 +1,5 @@
 package dev.holdfast.agent;
 
-import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.JsonNodeFactory;
 import com.fasterxml.jackson.databind.node.ObjectNode;
@@ -35,11 +34,16 @@ import dev.holdfast.agent.status.Timeline;
 import dev.holdfast.agent.track.Interfaces;
 import dev.holdfast.agent.track.SwarmLooks;
 import dev.holdfast.agent.track.Trackers;
+import dev.holdfast.agent.whatif.WhatIf;
+import dev.holdfast.swarm.ApiReply;
 import dev.holdfast.swarm.LocalAddresses;
 import dev.holdfast.swarm.StateFolder;
 import dev.holdfast.swarm.SwarmHealer;
+import dev.holdfast.swarm.SwarmState;
+import dev.holdfast.swarm.docker.DockerPlacements;
 import dev.holdfast.swarm.peer.PeerReply;
 import dev.holdfast.swarm.peer.PeerRequest;
+import dev.holdfast.swarm.services.Placements;
 import dev.holdfast.vrrp.engine.EngineException;
 import dev.holdfast.vrrp.engine.EngineListener;
 import dev.holdfast.vrrp.engine.EngineStatus;
@@ -57,7 +61,6 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.HashMap;
-import java.util.Iterator;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
@@ -122,6 +125,7 @@ public final class Agent {
     private final OtherAgents others =
             new OtherAgents(LocalAddresses.ofThisHost()::current, swarmLooks::latest, this::configuredAgents);
     private final KnownHosts hosts;
+    private final HostSetup setup = new HostSetup();
     private final Thread hostNews = Thread.ofVirtual().name("host-news").unstarted(this::askForHosts);
     private final ClusterView cluster = new ClusterView(new ClusterSource());
     private final EventStreams streams = new EventStreams(cluster);
@@ -162,8 +166,10 @@ public final class Agent {
                 new SwarmTimeline(swarmLooks, timeline),
                 peers::peers,
                 new OpenStatuses(this::statusOf, StateFolder.in(stateDir)));
-        this.metrics =
-                new AgentMetrics(this::statusIfWell, () -> this.config.http().keepalivedMetrics());
+        this.metrics = new AgentMetrics(
+                this::statusIfWell,
+                new RecentProblems(this::statusOfAll),
+                () -> this.config.http().keepalivedMetrics());
     }
 
     /**
@@ -230,6 +236,7 @@ public final class Agent {
                 request -> JsonNodeFactory.instance
                         .objectNode()
                         .put("known", hosts.forget(request.path("host").asText())));
+        commands.put("whatif", request -> whatIf(request.path("lose").asText()));
         commands.put("handover", new HandOverCommand(engine::handOver, peers::announceHandOver)::handle);
         control = ControlServer.open(runDir, commands);
         stateFile = new StateFile(runDir.path(), this::stateLines);
@@ -262,6 +269,8 @@ public final class Agent {
         try {
             while (true) {
                 Thread.sleep(hosts.addresses().isEmpty() ? FIRST_HOST_NEWS : HOST_NEWS);
+                setup.refresh(config.swarm(), swarmLooks.latest().orElse(null));
+                others.swarmNodes().forEach(hosts::mention);
                 Optional<AgentStatus> status = statusIfWell();
                 if (status.isPresent()) {
                     hosts.ask(
@@ -529,6 +538,21 @@ public final class Agent {
         }
     }
 
+    private ObjectNode whatIf(String lost) throws ControlException, InterruptedException {
+        Placements placements = swarm.status()
+                                .filter(seen -> seen.state() == SwarmState.HAS_LEADER)
+                                .isPresent()
+                        && DockerPlacements.read(config.swarm().dockerHost())
+                                instanceof ApiReply.Ok<Placements>(Placements read)
+                ? read
+                : null;
+        try {
+            return WhatIf.forecast(List.of(lost.split(",", -1)), statusOfAll(), placements);
+        } catch (IllegalArgumentException e) {
+            throw new ControlException(String.valueOf(e.getMessage()));
+        }
+    }
+
     private Optional<SwarmHealer> healer() {
         return swarm.healer();
     }
@@ -549,28 +573,8 @@ public final class Agent {
         known.addAll(hosts.addresses());
         known.removeAll(others.local(status));
         ObjectNode all = gather(status, List.copyOf(known));
-        nameSilent(all);
+        hosts.describeSilent(all, config.vrrp().nodes());
         return ClusterProblems.addTo(all, Instant.now());
-    }
-
-    /** A host that does not answer has the name by which it was known; one that has moved to another address is there once. */
-    private void nameSilent(ObjectNode all) {
-        Set<String> answering = all.path("agents")
-                .valueStream()
-                .map(agent -> agent.path("status").path("node").asText())
-                .collect(Collectors.toSet());
-        Iterator<JsonNode> agents = all.path("agents").iterator();
-        while (agents.hasNext()) {
-            JsonNode agent = agents.next();
-            String name = hosts.name(agent.path("address").asText());
-            if (agent.has("error") && !name.isEmpty()) {
-                if (answering.contains(name)) {
-                    agents.remove();
-                } else {
-                    ((ObjectNode) agent).put("node", name);
-                }
-            }
-        }
     }
 
     private ObjectNode gather(AgentStatus status, List<InetAddress> agents) throws InterruptedException {
@@ -590,7 +594,9 @@ public final class Agent {
     private ObjectNode json(AgentStatus status) {
         ObjectNode node = StatusJson.of(status);
         ArrayNode addresses = node.putArray("addresses");
-        others.own(status).forEach(address -> addresses.add(address.getHostAddress()));
+        List<InetAddress> own = others.own(status);
+        own.forEach(address -> addresses.add(address.getHostAddress()));
+        setup.addTo(node, config, own);
         return node;
     }
 
@@ -677,7 +683,7 @@ public final class Agent {
     private final class ClusterSource implements ClusterView.Source {
         @Override
         public Optional<ObjectNode> own() {
-            return statusIfWell().map(StatusJson::of);
+            return statusIfWell().map(Agent.this::json);
         }
 
         @Override

@@ -19,7 +19,11 @@ import java.net.Proxy;
 import java.net.SocketException;
 import java.net.URI;
 import java.time.Duration;
+import java.time.Instant;
+import java.time.temporal.ChronoUnit;
 import java.util.HashMap;
+import java.util.HashSet;
+import java.util.Iterator;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
@@ -27,6 +31,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.concurrent.TimeUnit;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
@@ -62,6 +67,9 @@ final class KnownHosts {
     /** When hosts themselves were last heard, {@link System#nanoTime}, by address. */
     private final Map<String, Long> heardAt = new HashMap<>();
 
+    /** The same, but by any agent. */
+    private final Map<String, Long> aliveAt = new HashMap<>();
+
     /** What is on disk. */
     private record Kept(Map<String, String> hosts, @Nullable Set<String> forgotten) {}
 
@@ -87,6 +95,7 @@ final class KnownHosts {
         }
         if (hosts.containsKey(text)) {
             heardAt.put(text, System.nanoTime());
+            alive(text, 0);
         }
     }
 
@@ -110,6 +119,7 @@ final class KnownHosts {
             Optional<InetAddress> address = address(host.path("address"));
             if (address.isPresent() && !forgotten.contains(address.get().getHostAddress())) {
                 changed |= add(address.get(), host.path("node").asText());
+                alive(address.get().getHostAddress(), host.path("secondsAgo").asInt(-1));
             }
         }
         for (JsonNode gone : told.path("forgotten").valueStream().limit(MOST).toList()) {
@@ -134,6 +144,71 @@ final class KnownHosts {
         } catch (IllegalArgumentException e) {
             return Optional.empty();
         }
+    }
+
+    /** The Swarm lists that host. It stays in view when the Swarm can't list its nodes any more. */
+    synchronized void mention(InetAddress address, String node) {
+        String text = address.getHostAddress();
+        if (!hosts.containsKey(text) && !forgotten.contains(text) && add(address, node)) {
+            keep();
+        }
+    }
+
+    private void alive(String address, int secondsAgo) {
+        aliveAt.keySet().retainAll(hosts.keySet());
+        if (hosts.containsKey(address) && secondsAgo >= 0) {
+            aliveAt.merge(address, System.nanoTime() - TimeUnit.SECONDS.toNanos(secondsAgo), Math::max);
+        }
+    }
+
+    /** Rounded up, so that passing it between agents never makes it younger. */
+    private @Nullable Long secondsAgo(String address) {
+        Long at = aliveAt.get(address);
+        return at == null ? null : TimeUnit.NANOSECONDS.toSeconds(System.nanoTime() - at) + 1;
+    }
+
+    /**
+     * Completes the status of all agents. A silent host gets its {@code node} name and {@code answeredAt}. It is left out if it was forgotten, or if
+     * it is listed under another address too.
+     *
+     * @param expected names from the configuration; those that nobody has heard of are added
+     */
+    synchronized void describeSilent(ObjectNode all, Set<String> expected) {
+        ArrayNode agents = all.withArrayProperty("agents");
+        Set<String> listed = new HashSet<>();
+        for (JsonNode agent : agents) {
+            if (agent.has("status")) {
+                listed.add(agent.at("/status/node").asText());
+                alive(agent.path("address").asText(), 0);
+            }
+        }
+        for (Iterator<JsonNode> each = agents.iterator(); each.hasNext(); ) {
+            ObjectNode agent = (ObjectNode) each.next();
+            String address = agent.path("address").asText();
+            String name = name(address);
+            if (agent.has("status")) {
+                continue;
+            }
+            if (forgotten.contains(address) || (!name.isEmpty() && !listed.add(name))) {
+                each.remove();
+            } else if (!name.isEmpty()) {
+                agent.put("node", name);
+                Long at = aliveAt.get(address);
+                if (at != null) {
+                    agent.put(
+                            "answeredAt",
+                            Instant.now()
+                                    .minusNanos(System.nanoTime() - at)
+                                    .truncatedTo(ChronoUnit.SECONDS)
+                                    .toString());
+                }
+            }
+        }
+        expected.stream()
+                .sorted()
+                .filter(listed::add)
+                .forEach(name ->
+                        agents.addObject().put("address", "").put("node", name).put("error", "never heard"));
     }
 
     /** {@return their addresses} */
@@ -171,8 +246,8 @@ final class KnownHosts {
     synchronized ObjectNode tell(String self) {
         ObjectNode told = JsonNodeFactory.instance.objectNode().put("node", self);
         ArrayNode list = told.putArray("hosts");
-        hosts.forEach(
-                (address, node) -> list.addObject().put("address", address).put("node", node));
+        hosts.forEach((address, node) ->
+                list.addObject().put("address", address).put("node", node).put("secondsAgo", secondsAgo(address)));
         ArrayNode gone = told.putArray("forgotten");
         forgotten.forEach(gone::add);
         return told;

@@ -10,9 +10,11 @@ import dev.holdfast.vrrp.engine.VipAddress;
 import dev.holdfast.vrrp.wire.IpAddress;
 import java.net.InetAddress;
 import java.util.Comparator;
+import java.util.HashMap;
 import java.util.HashSet;
 import java.util.LinkedHashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.Supplier;
@@ -65,6 +67,16 @@ final class OtherAgents {
         addresses.removeAll(local.get());
         addresses.removeIf(OtherAgents::isForThisHostAlone);
         return List.copyOf(addresses);
+    }
+
+    /** The other nodes that the Swarm's leader hears now, with their host names. */
+    Map<InetAddress, String> swarmNodes() {
+        Map<InetAddress, String> nodes = new HashMap<>();
+        swarm.get()
+                .ifPresent(seen -> seen.nodes().stream()
+                        .filter(node -> node.isReady() && !node.id().equals(seen.nodeId()))
+                        .forEach(node -> address(node).ifPresent(address -> nodes.put(address, node.hostname()))));
+        return nodes;
     }
 
     /** What is no other host: this host's addresses, and the virtual ones. */

@@ -229,7 +229,7 @@ final class SwarmWatch implements AutoCloseable {
     }
 
     /** For witnesses: a gateway often drops ICMP and can't drop ARP. */
-    private static boolean answersByArp(InetAddress address, Duration timeout) {
+    static boolean answersByArp(InetAddress address, Duration timeout) {
         try {
             return ArpPing.answers(IpAddress.of(address.getAddress()), timeout);
         } catch (SystemCallException | UncheckedIOException e) {

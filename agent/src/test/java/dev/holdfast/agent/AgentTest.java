@@ -91,7 +91,7 @@ class AgentTest {
                         "vip conflict: 10.0.0.70 is also held by 02:00:00:00:00:07",
                         "drops IP protocol 112",
                         "  clocks differ: the clock of 10.0.0.61 is 3600 s behind this host's",
-                        "  refused adverts: auth_data 3\n");
+                        "  adverts refused since the start, by reason: auth_data 3\n");
         assertThat(status.at("/swarm/enabled").asBoolean()).isFalse();
         assertThat(status.toString()).doesNotContain("s3cret");
     }

@@ -201,7 +201,25 @@ public final class AgentProcess implements AutoCloseable {
 
     /** What {@code /api/v1/status} tells. */
     public JsonNode status() {
-        String body = get("/api/v1/status").body();
+        return parse(get("/api/v1/status").body());
+    }
+
+    /** What the page shows: {@code /api/v1/cluster}. */
+    public JsonNode cluster() {
+        return parse(get("/api/v1/cluster").body());
+    }
+
+    /** Runs a command that prints JSON. */
+    public JsonNode json(String... arguments) {
+        return parse(command(arguments));
+    }
+
+    /** The text of {@code /metrics}. */
+    public String metrics() {
+        return get("/metrics").body();
+    }
+
+    private JsonNode parse(String body) {
         try {
             return JSON.readTree(body);
         } catch (JsonProcessingException e) {
@@ -226,7 +244,7 @@ public final class AgentProcess implements AutoCloseable {
      */
     public double metric(String name, String... labels) {
         double sum = 0;
-        for (String line : get("/metrics").body().lines().toList()) {
+        for (String line : metrics().lines().toList()) {
             Matcher sample = SAMPLE.matcher(line);
             if (sample.matches() && sample.group(1).equals(name) && hasLabels(sample, labels)) {
                 sum += Double.parseDouble(sample.group(3));

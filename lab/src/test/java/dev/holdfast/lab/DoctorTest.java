@@ -161,10 +161,10 @@ class DoctorTest {
                             == 3);
         }
         agents.get(1).process().kill();
-        Await.until("b to be missed", SOON, () -> master.command("status").contains("b can't be asked"));
+        Await.until("b to be missed", SOON, () -> master.command("status").contains("b is not responding"));
         master.restart();
-        Await.until("b to be missed still", SOON, () -> master.command("status").contains("b can't be asked"));
+        Await.until("b to be missed still", SOON, () -> master.command("status").contains("b is not responding"));
         master.command("forget", "b");
-        assertThat(master.command("status")).doesNotContain("b can't be asked");
+        assertThat(master.command("status")).doesNotContain("b is not responding");
     }
 }

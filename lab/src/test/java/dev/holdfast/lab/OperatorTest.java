@@ -46,7 +46,7 @@ class OperatorTest {
         // The MASTER hears no other router: it knows the other agent as a node of its Swarm.
         for (AgentProcess agent : List.of(agentA, agentB)) {
             assertThat(agent.command("status"))
-                    .containsPattern("(?m)^10\\.77\\.0\\.100/24 +a +\\d+ s ago .* +b$")
+                    .containsPattern("(?m)^10\\.77\\.0\\.100 +a +\\d+ s ago .* +b$")
                     .containsPattern("(?m)^a .* MASTER of VI_1$")
                     .containsPattern("(?m)^b .* BACKUP of VI_1$");
         }

@@ -48,9 +48,7 @@ class StatusPageStatesTest {
                     .replaceAll(ago ->
                             '"' + now.plusSeconds(Long.parseLong(ago.group(1))).toString() + '"');
             ObjectNode cluster = (ObjectNode) JSON.readTree("{\"complete\":true,\"agents\":" + dated + "}");
-            if (state.hasPath("told")) {
-                ClusterProblems.addTo(cluster, now);
-            }
+            ClusterProblems.addTo(cluster, now);
             latest = new Version(latest.number() + 1, cluster.toString());
             notifyAll();
         }

@@ -22,12 +22,7 @@ public record NetworkWitnessProbe(LocalAddresses addresses, BiPredicate<InetAddr
 
     @Override
     public Answer ask(Witness witness, @Nullable InetAddress swarmAddress) {
-        InetAddress address = switch (witness) {
-            case Witness.Gateway _ ->
-                RouteTable.defaultRoute().map(RouteTable.DefaultRoute::gateway).orElse(null);
-            case Witness.Host host -> host.address();
-            case Witness.Tcp tcp -> tcp.endpoint().address();
-        };
+        InetAddress address = addressOf(witness);
         if (address != null
                 && (address.isLoopbackAddress() || addresses.current().contains(address))) {
             return new Answer(witness, Outcome.SELF, address.getHostAddress() + " is an address of this host");
@@ -52,6 +47,16 @@ public record NetworkWitnessProbe(LocalAddresses addresses, BiPredicate<InetAddr
                         answer.detail() + ", but not over the interface of " + swarmAddress.getHostAddress()
                                 + ", which the Swarm uses: set swarm.heal.witnesses to a host there")
                 : answer;
+    }
+
+    /** {@return where the witness is now; null without a default gateway, or if its name does not resolve} */
+    public static @Nullable InetAddress addressOf(Witness witness) {
+        return switch (witness) {
+            case Witness.Gateway _ ->
+                RouteTable.defaultRoute().map(RouteTable.DefaultRoute::gateway).orElse(null);
+            case Witness.Host host -> host.address();
+            case Witness.Tcp tcp -> tcp.endpoint().address();
+        };
     }
 
     private Answer askHost(Witness witness, InetAddress address) {

@@ -1,13 +1,21 @@
 package dev.holdfast.agent.cli;
 
+import com.fasterxml.jackson.databind.JsonNode;
 import dev.holdfast.agent.config.ConfigSource;
 import dev.holdfast.agent.config.Host;
 import dev.holdfast.agent.config.HostChecks;
 import dev.holdfast.agent.config.LoadedConfig;
 import dev.holdfast.agent.config.report.ConfigException;
 import dev.holdfast.agent.config.report.ConfigWarning;
+import dev.holdfast.agent.control.ControlClient;
+import dev.holdfast.agent.control.ControlException;
+import dev.holdfast.agent.status.Problem;
+import dev.holdfast.agent.status.ProblemKind;
+import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Set;
 import java.util.stream.Stream;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Model.PositionalParamSpec;
@@ -28,7 +36,8 @@ record CheckCommand(Output output) implements Subcommand {
                         .description("the same as -c FILE; a keepalived.conf is recognised")
                         .build())
                 .addArgGroup(ConfigFiles.options())
-                .addOption(ConfigFiles.configId());
+                .addOption(ConfigFiles.configId())
+                .addOption(Specs.runDir());
     }
 
     @Override
@@ -44,13 +53,36 @@ record CheckCommand(Output output) implements Subcommand {
                             loaded.warnings().stream(), HostChecks.of(loaded, Host.ofThisHost()).stream())
                     .toList();
             warnings.forEach(warning -> output.err().println("warning: " + warning.message()));
+            List<Problem> risks = risks(Specs.runDir(parsed), file);
+            risks.forEach(risk -> output.err().println("warning: in the running cluster, " + risk.text()));
             int instances = loaded.config().vrrp().instances().size();
             output.out()
                     .println(file + ": good, " + count(instances, "instance") + ", "
-                            + count(warnings.size(), "warning"));
+                            + count(warnings.size() + risks.size(), "warning"));
             return ExitCode.DONE;
         } catch (ConfigException e) {
             return output.refused(e);
+        }
+    }
+
+    /** Where one loss is too many. A file alone can't show that, so the agent that runs this file is asked, if there is one. */
+    private static List<Problem> risks(Path runDir, Path file) {
+        Set<ProblemKind> kinds = Set.of(
+                ProblemKind.NO_MANAGER_MAY_FAIL,
+                ProblemKind.NOBODY_TAKES_OVER,
+                ProblemKind.WEIGHT_TOO_SMALL,
+                ProblemKind.HEALING_BLOCKED);
+        try {
+            JsonNode cluster = new ControlClient(runDir).ask("status-all");
+            return Files.isSameFile(
+                            file,
+                            Path.of(cluster.at("/agents/0/status/config/file").asText()))
+                    ? Problem.read(cluster.path("problems")).stream()
+                            .filter(problem -> kinds.contains(problem.kind()))
+                            .toList()
+                    : List.of();
+        } catch (ControlException | IOException e) {
+            return List.of();
         }
     }
 

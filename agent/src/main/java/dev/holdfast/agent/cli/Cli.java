@@ -82,6 +82,7 @@ public final class Cli {
         commands.put("doctor", new DoctorCommand(output));
         commands.put("status", new StatusCommand(output));
         commands.put("test", new TestCommand(output));
+        commands.put("whatif", new WhatIfCommand(output));
         commands.put("handover", new HandoverCommand(output));
         commands.put("forget", new ForgetCommand(output));
         commands.put("heal status", new HealStatusCommand(output));
@@ -204,7 +205,8 @@ public final class Cli {
 
     private CommandSpec root() {
         CommandSpec root = Specs.command(
-                        "holdfast", "Keeps a virtual IP on exactly one healthy host, and a Docker Swarm led.")
+                        "holdfast",
+                        "Keeps a virtual IP on exactly one healthy host, and heals a Docker Swarm that lost its quorum.")
                 .addOption(Specs.flag(VERSION, "the same as version"));
         Map<String, CommandSpec> groups = new LinkedHashMap<>(Map.of("", root));
         commands.forEach((name, command) -> {

@@ -7,7 +7,7 @@ import java.util.stream.Collectors;
 final class Colours {
     private static final Pattern GOOD = Pattern.compile("(?<=\\s)(MASTER|HAS_LEADER|UP)(?=[\\s,]|$)");
     private static final Pattern BAD = Pattern.compile(
-            "(?<=\\s)(FAULT|DOWN|NO_LEADER|DOCKER_DOWN|BROKEN|LOCKED|nobody|does not answer)(?=[\\s,:]|$)");
+            "(?<=\\s)(FAULT|DOWN|NO_LEADER|DOCKER_DOWN|BROKEN|LOCKED|nobody|not responding)(?=[\\s,:]|$)");
     private static final String RED = "\u001b[31m";
     private static final String GREEN = "\u001b[32m";
     private static final String LOUD = "\u001b[1;31m";
@@ -23,7 +23,7 @@ final class Colours {
         if (line.startsWith("INSTANCE ")) {
             return line;
         }
-        if (line.startsWith("! ")) {
+        if (line.startsWith("error: ") || line.startsWith("warning: ")) {
             return LOUD + line + PLAIN;
         }
         String bad = BAD.matcher(line).replaceAll(RED + "$1" + PLAIN);

@@ -90,16 +90,7 @@ record DoctorCommand(Output output) implements Subcommand {
 
     private static String text(Examination.Result result, boolean verbose) {
         StringBuilder text = new StringBuilder();
-        for (Problem finding : result.findings()) {
-            text.append(finding.kind().severity().label())
-                    .append(": ")
-                    .append(finding.text())
-                    .append(" [")
-                    .append(finding.kind().label())
-                    .append("]\n    ")
-                    .append(finding.remedy())
-                    .append('\n');
-        }
+        result.findings().forEach(finding -> text.append(finding.lines()));
         if (result.findings().isEmpty()) {
             text.append("Nothing to complain about: ").append(result.checks()).append(" checks.\n");
         }
@@ -112,14 +103,7 @@ record DoctorCommand(Output output) implements Subcommand {
 
     private static ObjectNode json(Examination.Result result) {
         ObjectNode root = JsonNodeFactory.instance.objectNode().put("checks", result.checks());
-        ArrayNode findings = root.putArray("findings");
-        result.findings()
-                .forEach(finding -> findings.addObject()
-                        .put("code", finding.kind().label())
-                        .put("severity", finding.kind().severity().label())
-                        .put("subject", finding.subject())
-                        .put("text", finding.text())
-                        .put("remedy", finding.remedy()));
+        Problem.write(result.findings(), root.putArray("findings"));
         ArrayNode unseen = root.putArray("unseen");
         result.unseen().forEach(unseen::add);
         return root;

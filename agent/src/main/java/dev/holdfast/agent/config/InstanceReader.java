@@ -107,7 +107,8 @@ final class InstanceReader {
         Section notify = vrrp.section("notify");
         Optional<Path> fifo = notify.scalar("fifo", "the absolute path of a FIFO", TrackerReader::path);
         notify.finish();
-        return new VrrpConfig(instances, trackers, groups, startupDelay, fifo, realTime, announce.perSecond());
+        return new VrrpConfig(
+                instances, trackers, groups, startupDelay, fifo, realTime, announce.perSecond(), priorities.nodes());
     }
 
     /** The addresses of all instances read so far. */
@@ -174,6 +175,7 @@ final class InstanceReader {
         Optional<VirtualMac> virtualMac = virtualMacs.read(section, name, family, virtualRouterId, transport);
         Announcements announce = AnnounceReader.ofInstance(section.section("announce"), announcements);
         TrackConfig track = track(section.section("track"));
+        priorities.checkFailover(section, track, preempt);
         NotifyConfig hooks = hookReader
                 .read(section.section("notify"))
                 .withPriorityChanges(section.bool("notify-priority-changes", notifyPriorityChanges));

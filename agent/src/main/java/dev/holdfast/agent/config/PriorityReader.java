@@ -1,9 +1,14 @@
 package dev.holdfast.agent.config;
 
 import dev.holdfast.agent.config.report.WarningReason;
+import dev.holdfast.vrrp.policy.PriorityRange;
+import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /** Reads an instance's priority: one for this host, or one for each node, so that all nodes can have the same file. */
 final class PriorityReader {
@@ -13,6 +18,8 @@ final class PriorityReader {
 
     private final Report report;
     private final String node;
+
+    private final Map<String, Map<String, Integer>> byInstance = new HashMap<>();
 
     /** @param node what this node is called */
     PriorityReader(Report report, String node) {
@@ -28,6 +35,7 @@ final class PriorityReader {
         for (String name : all.keys()) {
             byNode.put(name, all.integer(name, LEAST, GREATEST, general));
         }
+        byInstance.put(instance.path(), byNode);
         if (byNode.isEmpty()) {
             return general;
         }
@@ -45,5 +53,38 @@ final class PriorityReader {
                             + general);
         }
         return byNode.getOrDefault(node, general);
+    }
+
+    /** Warns if no other node could ever take the addresses. Call it after {@link #read}. */
+    void checkFailover(Section instance, TrackConfig track, boolean preempt) {
+        List<Map.Entry<String, Integer>> ranked = byInstance.getOrDefault(instance.path(), Map.of()).entrySet().stream()
+                .sorted(Map.Entry.<String, Integer>comparingByValue().reversed())
+                .toList();
+        if (ranked.size() < 2) {
+            return;
+        }
+        // A file's number can be anything.
+        List<Integer> weights = Stream.of(TrackerKind.values())
+                .filter(kind -> kind != TrackerKind.FILE)
+                .flatMap(kind -> track.of(kind).stream())
+                .map(Tracked::weight)
+                .toList();
+        new PriorityRange(ranked.get(0).getValue(), weights)
+                .neverFallsBelow(
+                        ranked.get(0).getKey(),
+                        new PriorityRange(ranked.get(1).getValue(), weights),
+                        ranked.get(1).getKey(),
+                        preempt)
+                .ifPresent(why -> report.warn(
+                        WarningReason.WEIGHT_TOO_SMALL,
+                        instance.path("priorities"),
+                        "a failed check can never move the address: " + why));
+    }
+
+    /** {@return the nodes that {@code priorities} has named in any instance} */
+    Set<String> nodes() {
+        return byInstance.values().stream()
+                .flatMap(byNode -> byNode.keySet().stream())
+                .collect(Collectors.toSet());
     }
 }

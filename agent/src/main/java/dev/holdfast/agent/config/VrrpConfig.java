@@ -8,6 +8,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 
 /**
  * The virtual routers of this host.
@@ -19,6 +20,7 @@ import java.util.Optional;
  * @param fifo where each transition is written as a line
  * @param realTime whether the event loop is scheduled in real time where that is permitted
  * @param announcementsPerSecond how many frames all instances together announce their addresses with, at most
+ * @param nodes the hosts that {@code priorities} names in any instance
  */
 public record VrrpConfig(
         List<InstanceConfig> instances,
@@ -27,7 +29,8 @@ public record VrrpConfig(
         Duration startupDelay,
         Optional<Path> fifo,
         boolean realTime,
-        int announcementsPerSecond) {
+        int announcementsPerSecond,
+        Set<String> nodes) {
     /**
      * With more adverts a second, code that has never run is too slow: while hundreds of instances take over, the first of them
      * are silent for longer than Master_Down_Interval.
@@ -45,7 +48,15 @@ public record VrrpConfig(
 
     /** Without groups, delay and a FIFO, in real time. */
     public VrrpConfig(List<InstanceConfig> instances, List<TrackerConfig> trackers) {
-        this(instances, trackers, List.of(), Duration.ZERO, Optional.empty(), true, FrameBudget.DEFAULT_PER_SECOND);
+        this(
+                instances,
+                trackers,
+                List.of(),
+                Duration.ZERO,
+                Optional.empty(),
+                true,
+                FrameBudget.DEFAULT_PER_SECOND,
+                Set.of());
     }
 
     /** What the engine is to run. */

@@ -123,9 +123,10 @@ public final class Examination {
         if (agents.isPresent()) {
             progress.accept("what the agents say");
             examination.add(ofAgents(agents.get()).stream()
-                    // Looked at above, with the commands that help.
-                    .filter(problem -> problem.kind() != ProblemKind.CONFIGURATION
-                            && problem.kind() != ProblemKind.SCRIPT_FORCES_SWARM)
+                    // This host's file was checked above, with better commands.
+                    .filter(problem -> !(problem.kind() == ProblemKind.CONFIGURATION
+                                    || problem.kind() == ProblemKind.SCRIPT_FORCES_SWARM)
+                            || !problem.remedy().equals("holdfast check " + file))
                     .toList());
         } else {
             examination.unseen.add("the other agents: no agent runs here that could ask them");

@@ -4,6 +4,7 @@ import dev.holdfast.agent.config.TrackerKind;
 import dev.holdfast.agent.http.HttpRefusal;
 import dev.holdfast.agent.notify.NotifyEvent;
 import dev.holdfast.agent.status.AgentStatus;
+import dev.holdfast.agent.status.ClusterProblems;
 import dev.holdfast.agent.status.HostProblems;
 import dev.holdfast.agent.status.PeersStatus;
 import dev.holdfast.agent.status.Problem;
@@ -32,6 +33,8 @@ import io.micrometer.prometheusmetrics.PrometheusConfig;
 import io.micrometer.prometheusmetrics.PrometheusMeterRegistry;
 import io.prometheus.metrics.model.registry.MultiCollector;
 import io.prometheus.metrics.model.snapshots.MetricSnapshots;
+import java.util.EnumMap;
+import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
@@ -39,7 +42,7 @@ import java.util.concurrent.ExecutionException;
 import java.util.concurrent.FutureTask;
 import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
-import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /**
  * The metrics. Those of Holdfast are made from one {@link AgentStatus} per scrape, so that they agree with each other and an
@@ -47,6 +50,7 @@ import java.util.stream.Collectors;
  */
 public final class AgentMetrics {
     private final Supplier<Optional<AgentStatus>> source;
+    private final Supplier<Optional<List<Problem>>> betweenHosts;
     private final BooleanSupplier keepalivedNames;
     private final PrometheusMeterRegistry registry = new PrometheusMeterRegistry(PrometheusConfig.DEFAULT);
 
@@ -54,9 +58,14 @@ public final class AgentMetrics {
      * Metrics of that agent.
      *
      * @param source asked at each scrape; empty if the agent can't tell now: then only the JVM's metrics are there
+     * @param betweenHosts asked at each scrape: the problems between hosts; empty if they are not known
      * @param keepalivedNames asked at each scrape: whether keepalived-exporter's names are wanted too
      */
-    public AgentMetrics(Supplier<Optional<AgentStatus>> source, BooleanSupplier keepalivedNames) {
+    public AgentMetrics(
+            Supplier<Optional<AgentStatus>> source,
+            Supplier<Optional<List<Problem>>> betweenHosts,
+            BooleanSupplier keepalivedNames) {
+        this.betweenHosts = betweenHosts;
         this.source = source;
         this.keepalivedNames = keepalivedNames;
         new JvmMemoryMetrics().bindTo(registry);
@@ -87,11 +96,13 @@ public final class AgentMetrics {
 
     private MetricSnapshots collect() {
         Samples samples = new Samples();
+        // First, because it may take a moment and the status must be fresh.
+        Optional<List<Problem>> between = betweenHosts.get();
         Optional<AgentStatus> status = source.get();
         samples.gauge("holdfast_up", "1 if the event loop answered this scrape").add(status.isPresent() ? 1 : 0);
         status.ifPresent(seen -> {
             samples.gauge("holdfast_build_info", "1, with the running version").add(1, "version", seen.version());
-            problems(samples, seen);
+            problems(samples, seen, between);
             vrrp(samples, seen);
             trackers(samples, seen);
             hooks(samples, seen);
@@ -106,18 +117,16 @@ public final class AgentMetrics {
         return samples.snapshots();
     }
 
-    private static void problems(Samples samples, AgentStatus status) {
-        Samples.Family problem = samples.gauge("holdfast_problem", "Things that are wrong on this host now, by kind");
-        Map<ProblemKind, Long> now =
-                HostProblems.of(status).stream().collect(Collectors.groupingBy(Problem::kind, Collectors.counting()));
-        for (ProblemKind kind : HostProblems.KINDS) {
-            problem.add(
-                    now.getOrDefault(kind, 0L),
-                    "code",
-                    kind.label(),
-                    "severity",
-                    kind.severity().label());
-        }
+    private static void problems(Samples samples, AgentStatus status, Optional<List<Problem>> between) {
+        Samples.Family problem =
+                samples.gauge("holdfast_problem", "Problems of this host and between the hosts, by kind");
+        Map<ProblemKind, Long> counts = new EnumMap<>(ProblemKind.class);
+        HostProblems.KINDS.forEach(kind -> counts.put(kind, 0L));
+        between.ifPresent(_ -> ClusterProblems.KINDS.forEach(kind -> counts.put(kind, 0L)));
+        Stream.concat(HostProblems.of(status).stream(), between.orElse(List.of()).stream())
+                .forEach(found -> counts.merge(found.kind(), 1L, Long::sum));
+        counts.forEach((kind, count) -> problem.add(
+                count, "code", kind.label(), "severity", kind.severity().label()));
     }
 
     private static void vrrp(Samples samples, AgentStatus status) {

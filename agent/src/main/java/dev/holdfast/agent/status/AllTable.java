@@ -2,38 +2,21 @@ package dev.holdfast.agent.status;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import dev.holdfast.agent.control.ControlException;
-import java.net.InetAddress;
+import dev.holdfast.agent.status.SharedAddresses.Member;
 import java.time.Clock;
 import java.util.ArrayList;
 import java.util.Comparator;
-import java.util.HexFormat;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.TreeMap;
 import java.util.stream.Collectors;
-import java.util.stream.Stream;
 
 /** The whole cluster for people: who holds which address, who is next, and how each host is. */
 public final class AllTable {
     /** Of more instances than that a host's line has only the number. */
     private static final int MOST_NAMES = 3;
 
-    /** IPv4 first, and each in the order of the numbers. */
-    private static final Comparator<String> BY_ADDRESS = Comparator.comparing(AllTable::sortable);
-
     private AllTable() {}
-
-    /** An instance and the agent that runs it. */
-    private record Member(JsonNode agent, JsonNode instance) {
-        boolean is(String state) {
-            return instance.path("state").asText().equals(state);
-        }
-
-        int priority() {
-            return instance.path("effectivePriority").asInt();
-        }
-    }
 
     /**
      * Lays out what the agent gathered: {@code agents}, each with an {@code address} and either a {@code status} or an {@code error}.
@@ -44,18 +27,13 @@ public final class AllTable {
     public static String of(JsonNode all, Clock clock) {
         List<JsonNode> agents = all.path("agents").valueStream().toList();
         StringBuilder text = new StringBuilder();
-        StatusTable.table(text, addresses(agents, clock));
+        StatusTable.table(text, addresses(all, clock));
         text.append('\n');
-        StatusTable.table(text, hosts(agents));
+        StatusTable.table(text, hosts(agents, clock));
         if (agents.size() < 2) {
-            text.append("No other agent is known here. holdfast.peers.agents can name them\n");
+            text.append("No other host is known yet. Hosts find each other over TCP port 9651.\n");
         }
-        StatusTable.problems(
-                text,
-                all.has("problems")
-                        ? List.of(all)
-                        : agents.stream().map(agent -> agent.path("status")).toList(),
-                clock);
+        StatusTable.problems(text, all.path("problems"));
         swarm(text, agents);
         return text.toString();
     }
@@ -69,7 +47,7 @@ public final class AllTable {
     public static JsonNode statusOf(JsonNode all, String host) throws ControlException {
         List<JsonNode> agents = all.path("agents").valueStream().toList();
         JsonNode agent = agents.stream()
-                .filter(one -> name(one).equalsIgnoreCase(host)
+                .filter(one -> SharedAddresses.hostName(one).equalsIgnoreCase(host)
                         || one.path("address").asText().equals(host)
                         || one.path("status")
                                 .path("addresses")
@@ -77,7 +55,7 @@ public final class AllTable {
                                 .anyMatch(own -> own.asText().equals(host)))
                 .findFirst()
                 .orElseThrow(() -> new ControlException("no host " + host + " is known here, but "
-                        + agents.stream().map(AllTable::name).collect(Collectors.joining(", "))));
+                        + agents.stream().map(SharedAddresses::hostName).collect(Collectors.joining(", "))));
         if (!agent.path("status").isObject()) {
             throw new ControlException(
                     host + " does not answer: " + agent.path("error").asText());
@@ -85,64 +63,27 @@ public final class AllTable {
         return agent.path("status");
     }
 
-    private static List<List<String>> addresses(List<JsonNode> agents, Clock clock) {
-        Map<String, List<Member>> members = new TreeMap<>(BY_ADDRESS);
-        for (JsonNode agent : agents) {
-            for (JsonNode instance : agent.path("status").path("instances")) {
-                Stream.concat(
-                                instance.path("addresses").valueStream(),
-                                instance.path("excludedAddresses").valueStream())
-                        .forEach(address -> members.computeIfAbsent(address.asText(), _ -> new ArrayList<>())
-                                .add(new Member(agent, instance)));
-            }
-        }
+    private static List<List<String>> addresses(JsonNode all, Clock clock) {
+        boolean silent = all.path("agents")
+                .valueStream()
+                .anyMatch(agent -> !agent.path("status").isObject());
         List<List<String>> rows = new ArrayList<>();
-        rows.add(List.of("ADDRESS", "HOST", "SINCE", "NEXT"));
-        boolean silent = agents.stream().anyMatch(agent -> !agent.path("status").isObject());
-        members.forEach((address, of) -> {
-            List<Member> masters =
-                    of.stream().filter(member -> member.is("MASTER")).toList();
-            rows.add(List.of(
-                    address,
-                    masters.isEmpty() ? heard(of, silent) : names(masters, " and "),
-                    masters.isEmpty() ? "-" : since(masters.getLast(), clock),
-                    next(of)));
-        });
+        for (SharedAddresses shared : SharedAddresses.of(all)) {
+            List<Member> masters = shared.in("MASTER");
+            String holder = masters.isEmpty()
+                    ? shared.heardMaster().orElse(silent ? "nobody that answers" : "nobody")
+                    : names(masters, " and ");
+            String since = masters.isEmpty() ? "-" : since(masters.getLast(), clock);
+            String next = shared.next().isEmpty() ? "none known" : names(shared.next(), " or ");
+            shared.addresses().forEach(address -> rows.add(List.of(address, holder, since, next)));
+        }
+        rows.sort(Comparator.comparing(List::getFirst, SharedAddresses.BY_ADDRESS));
+        rows.addFirst(List.of("ADDRESS", "HOST", "SINCE", "NEXT"));
         return rows;
     }
 
-    /** No agent that answers is MASTER: it may be one that does not answer, or a keepalived. */
-    private static String heard(List<Member> members, boolean silent) {
-        String heard = members.stream()
-                .map(member -> member.instance().path("master").path("address").asText())
-                .filter(address -> !address.isEmpty())
-                .distinct()
-                .collect(Collectors.joining(" and "));
-        return !heard.isEmpty() ? heard : silent ? "nobody that answers" : "nobody";
-    }
-
-    /** The BACKUP of the highest priority. Of two with the same, nobody can know before. */
-    private static String next(List<Member> members) {
-        List<Member> ready =
-                members.stream().filter(member -> member.is("BACKUP")).toList();
-        int highest = ready.stream().mapToInt(Member::priority).max().orElse(0);
-        return ready.isEmpty()
-                ? "none known"
-                : names(
-                        ready.stream()
-                                .filter(member -> member.priority() == highest)
-                                .toList(),
-                        " or ");
-    }
-
     private static String names(List<Member> members, String separator) {
-        return members.stream().map(member -> name(member.agent())).collect(Collectors.joining(separator));
-    }
-
-    private static String name(JsonNode agent) {
-        return agent.path("status")
-                .path("node")
-                .asText(agent.path("node").asText(agent.path("address").asText()));
+        return members.stream().map(Member::host).collect(Collectors.joining(separator));
     }
 
     /** By this host's clock, whatever the other's says. */
@@ -153,17 +94,34 @@ public final class AllTable {
                 clock);
     }
 
-    private static List<List<String>> hosts(List<JsonNode> agents) {
+    private static List<List<String>> hosts(List<JsonNode> agents, Clock clock) {
         List<List<String>> rows = new ArrayList<>();
         rows.add(List.of("HOST", "ADDRESS", "STATE"));
-        agents.forEach(
-                agent -> rows.add(List.of(name(agent), agent.path("address").asText(), state(agent))));
+        agents.stream()
+                .sorted(Comparator.comparing(AllTable::address, SharedAddresses.BY_ADDRESS))
+                .forEach(agent ->
+                        rows.add(List.of(SharedAddresses.hostName(agent), address(agent), state(agent, clock))));
         return rows;
     }
 
-    private static String state(JsonNode agent) {
+    /** Where the agent was asked; for this host its address on the interface of the first instance. */
+    private static String address(JsonNode agent) {
+        String asked = agent.path("address").asText();
+        String first = agent.at("/status/instances/0/interface").asText();
+        return !asked.equals("this host")
+                ? asked
+                : agent.at("/status/interfaces")
+                        .path(first)
+                        .valueStream()
+                        .map(address -> address.asText().replaceFirst("/.*", ""))
+                        .min(SharedAddresses.BY_ADDRESS)
+                        .orElse(asked);
+    }
+
+    private static String state(JsonNode agent, Clock clock) {
         if (!agent.path("status").isObject()) {
-            return "does not answer: " + agent.path("error").asText();
+            return ClusterProblems.notResponding(agent, clock.instant()) + " ("
+                    + agent.path("error").asText() + ")";
         }
         Map<String, List<JsonNode>> byState = new LinkedHashMap<>();
         agent.path("status")
@@ -194,15 +152,5 @@ public final class AllTable {
                 .filter(swarm -> swarm.path("enabled").asBoolean())
                 .min(Comparator.comparing(swarm -> !swarm.path("master").asBoolean()))
                 .ifPresent(swarm -> StatusTable.swarmInShort(text.append('\n'), swarm));
-    }
-
-    private static String sortable(String address) {
-        try {
-            byte[] bytes =
-                    InetAddress.ofLiteral(address.replaceFirst("/.*", "")).getAddress();
-            return (bytes.length == 4 ? "4 " : "6 ") + HexFormat.of().formatHex(bytes) + address;
-        } catch (IllegalArgumentException e) {
-            return address;
-        }
     }
 }

@@ -3,22 +3,38 @@ package dev.holdfast.agent.status;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
+import dev.holdfast.agent.status.SharedAddresses.Member;
+import dev.holdfast.vrrp.policy.PriorityRange;
 import java.time.DateTimeException;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
-import java.util.Collection;
 import java.util.Comparator;
+import java.util.EnumSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
-import java.util.Optional;
+import java.util.Set;
 import java.util.TreeMap;
+import java.util.function.BinaryOperator;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
-/** Holds all agents against each other: who has which address, who is next, and what is wrong between them. Pure. */
+/** Compares the status of all agents and finds what is wrong between them. Pure. */
 public final class ClusterProblems {
+
+    /** The kinds that it can find. */
+    public static final Set<ProblemKind> KINDS = EnumSet.of(
+            ProblemKind.TWO_MASTERS,
+            ProblemKind.NO_MASTER,
+            ProblemKind.NOBODY_TAKES_OVER,
+            ProblemKind.HOST_SILENT,
+            ProblemKind.DUPLICATE_PRIORITY,
+            ProblemKind.DUPLICATE_NAME,
+            ProblemKind.CLOCK_SKEW,
+            ProblemKind.WEIGHT_TOO_SMALL,
+            ProblemKind.HEALING_BLOCKED);
+
     /** Two hosts may both be MASTER for a moment while one takes over. */
     private static final Duration SETTLED = Duration.ofSeconds(4);
 
@@ -26,27 +42,31 @@ public final class ClusterProblems {
     private static final long TOLERATED_SKEW_SECONDS = 5;
 
     private static final int MOST_OF_A_HOST = 50;
-
     private static final String DOCTOR = "sudo holdfast doctor   # on each of them";
 
+    private final JsonNode all;
     private final Instant now;
     private final List<Problem> problems = new ArrayList<>();
     private final List<String> silent = new ArrayList<>();
-    private final Map<String, List<Member>> byAddress = new TreeMap<>();
 
-    /** A host's part in a virtual address. */
-    private record Member(String host, JsonNode instance, Duration age) {
-        boolean is(String state) {
-            return instance.path("state").asText().equals(state);
-        }
+    /** One cause that hits many addresses is one problem. */
+    private final Map<Finding, List<String>> addressesByFinding = new LinkedHashMap<>();
 
-        String said(String field) {
-            return instance.path(field).asText();
-        }
+    /** A problem with a gap for the addresses, between {@code before} and {@code after}. */
+    private record Finding(ProblemKind kind, String before, String after, String remedy) {}
+
+    private ClusterProblems(JsonNode all, Instant now) {
+        this.all = all;
+        this.now = now;
     }
 
-    private ClusterProblems(Instant now) {
-        this.now = now;
+    /**
+     * {@return the problems that no single agent reports of itself}
+     *
+     * @param all an object with {@code agents}, each with a {@code status} or an {@code error}
+     */
+    public static List<Problem> between(JsonNode all, Instant now) {
+        return new ClusterProblems(all, now).find(SharedAddresses.of(all));
     }
 
     /**
@@ -56,19 +76,11 @@ public final class ClusterProblems {
      * @param all an object with {@code agents}, each with a {@code status} or an {@code error}
      */
     public static ObjectNode addTo(ObjectNode all, Instant now) {
-        ClusterProblems found = new ClusterProblems(now);
+        List<SharedAddresses> shared = SharedAddresses.of(all);
         ArrayNode problems = all.putArray("problems");
-        for (JsonNode agent : all.path("agents")) {
-            found.agent(agent);
-        }
-        found.names(all);
         ArrayNode addresses = all.putArray("addresses");
-        found.shared().forEach(together -> {
-            List<Member> members = Objects.requireNonNull(found.byAddress.get(together.getFirst()));
-            found.judge(members, together);
-            found.write(members, together, addresses.addObject());
-        });
-        Problem.write(found.problems, problems);
+        shared.forEach(each -> write(each, addresses.addObject()));
+        Problem.write(new ClusterProblems(all, now).find(shared), problems);
         for (JsonNode agent : all.path("agents")) {
             boolean isHere = agent.path("address").asText().equals("this host");
             String host = agent.path("status").path("node").asText();
@@ -87,25 +99,78 @@ public final class ClusterProblems {
                                 isHere ? problem.path("remedy").asText() : "sudo holdfast doctor   # on " + host);
                     });
         }
+        all.putArray("problems").addAll(onceAndErrorsFirst(problems));
         return all;
     }
 
-    private void agent(JsonNode agent) {
-        JsonNode status = agent.path("status");
-        String address = agent.path("address").asText();
-        if (!status.isObject()) {
-            String host = agent.path("node").asText(address);
-            silent.add(host);
-            problems.add(new Problem(
-                    ProblemKind.HOST_SILENT,
-                    host,
-                    host + " can't be asked: " + agent.path("error").asText()
-                            + ". It is down, it has no Holdfast, or its port 9651 is closed",
-                    "ssh " + address + " sudo holdfast doctor   # if it is gone for good: sudo holdfast forget "
-                            + host));
-            return;
+    /** Each manager reports the problems of the Swarm. The MASTER's text is the longest, because it adds what healing does. */
+    private static List<JsonNode> onceAndErrorsFirst(ArrayNode problems) {
+        Map<Object, JsonNode> once = new LinkedHashMap<>();
+        for (JsonNode problem : problems) {
+            once.merge(
+                    problem.path("subject").asText().equals("swarm") ? problem.path("code") : problem,
+                    problem,
+                    BinaryOperator.maxBy(Comparator.comparingInt(
+                            each -> each.path("text").asText().length())));
         }
-        String host = status.path("node").asText();
+        return once.values().stream()
+                .sorted(Comparator.comparing(
+                        each -> !each.path("severity").asText().equals("error")))
+                .toList();
+    }
+
+    private List<Problem> find(List<SharedAddresses> shared) {
+        for (JsonNode agent : all.path("agents")) {
+            if (agent.path("status").isObject()) {
+                checkClock(agent);
+                checkWitnesses(agent.path("status"));
+            } else {
+                addSilent(agent);
+            }
+        }
+        checkNames();
+        for (SharedAddresses each : shared) {
+            checkHolders(each);
+            checkPriorities(each);
+            checkWeights(each);
+        }
+        addressesByFinding.forEach((finding, addresses) -> problems.add(new Problem(
+                finding.kind(),
+                addresses.getFirst(),
+                finding.before() + SharedAddresses.inShort(addresses) + finding.after(),
+                finding.remedy())));
+        return problems;
+    }
+
+    private void add(ProblemKind kind, String before, SharedAddresses shared, String after, String remedy) {
+        addressesByFinding
+                .computeIfAbsent(new Finding(kind, before, after, remedy), _ -> new ArrayList<>())
+                .addAll(shared.addresses());
+    }
+
+    private void addSilent(JsonNode agent) {
+        String host = SharedAddresses.hostName(agent);
+        String address = agent.path("address").asText();
+        silent.add(host);
+        problems.add(new Problem(
+                ProblemKind.HOST_SILENT,
+                host,
+                host + " is " + notResponding(agent, now)
+                        + ": it is down, Holdfast does not run there, or a firewall blocks its port 9651",
+                address.isEmpty()
+                        ? "sudo holdfast doctor   # on that host; if it is gone for good, remove it from priorities"
+                        : "ssh " + address + " sudo holdfast doctor   # if it is gone for good: sudo holdfast forget "
+                                + address));
+    }
+
+    /** {@return "not responding", with the time if that is known and a minute or more} */
+    static String notResponding(JsonNode agent, Instant now) {
+        long minutes = age(agent.path("answeredAt"), now).toMinutes();
+        return "not responding" + (minutes < 1 ? "" : " for " + StatusTable.span(minutes * 60));
+    }
+
+    private void checkClock(JsonNode agent) {
+        String host = SharedAddresses.hostName(agent);
         long skew = agent.path("clockSkewSeconds").asLong();
         if (Math.abs(skew) > TOLERATED_SKEW_SECONDS) {
             problems.add(new Problem(
@@ -115,155 +180,178 @@ public final class ClusterProblems {
                             + " this host's",
                     "sudo timedatectl set-ntp true   # on both hosts"));
         }
-        for (JsonNode instance : status.path("instances")) {
-            Member member = new Member(host, instance, age(instance, skew));
-            for (String list : List.of("addresses", "excludedAddresses")) {
-                instance.path(list)
-                        .forEach(vip -> byAddress
-                                .computeIfAbsent(
-                                        vip.asText().replaceFirst("[/ ].*", "") + linkOf(vip.asText(), instance),
-                                        _ -> new ArrayList<>())
-                                .add(member));
-            }
+    }
+
+    /** A witness that is useless today will be useless on the night when it is needed. */
+    private void checkWitnesses(JsonNode status) {
+        if (status.at("/swarm/managers").size() < 2
+                || !Set.of("guarded", "quorum")
+                        .contains(status.at("/swarm/policy").asText())) {
+            return;
+        }
+        String host = status.path("node").asText();
+        status.at("/healing/witnesses")
+                .valueStream()
+                .filter(witness -> !witness.path("outcome").asText().equals("answered"))
+                .findFirst()
+                .ifPresent(witness -> problems.add(new Problem(
+                        ProblemKind.HEALING_BLOCKED,
+                        host,
+                        host + " could not heal the Swarm, because it has no usable witness: "
+                                + witness.path("detail").asText(),
+                        edit("swarm.heal.witnesses"))));
+    }
+
+    private void checkNames() {
+        all.path("agents")
+                .valueStream()
+                .filter(agent -> agent.path("status").isObject())
+                .collect(Collectors.groupingBy(SharedAddresses::hostName, TreeMap::new, Collectors.counting()))
+                .forEach((name, count) -> {
+                    if (count > 1) {
+                        problems.add(new Problem(
+                                ProblemKind.DUPLICATE_NAME,
+                                name,
+                                count + " hosts are called " + name + ": priorities by name can't tell them apart",
+                                "sudo hostnamectl set-hostname NAME   # on all but one of them"));
+                    }
+                });
+    }
+
+    private void checkHolders(SharedAddresses shared) {
+        List<Member> masters = shared.in("MASTER");
+        List<Member> lasting = masters.stream().filter(this::isSettled).toList();
+        if (lasting.size() > 1) {
+            add(
+                    ProblemKind.TWO_MASTERS,
+                    hosts(lasting) + (lasting.size() == 2 ? " both hold " : " all hold "),
+                    shared,
+                    ", because they don't hear each other" + difference(lasting),
+                    DOCTOR);
+        }
+        if (masters.isEmpty()
+                && shared.heardMaster().isEmpty()
+                && shared.members().stream().allMatch(this::isSettled)) {
+            add(
+                    ProblemKind.NO_MASTER,
+                    silent.isEmpty() ? "no host holds " : "no host that responds holds ",
+                    shared,
+                    "",
+                    "sudo holdfast doctor");
+        }
+        if (masters.size() == 1
+                && all.path("agents").size() > 1
+                && shared.next().isEmpty()) {
+            int absent = shared.members().size() - 1 + silent.size();
+            String why = absent == 0
+                    ? "only " + hosts(masters) + " is configured for it"
+                    : absent + " of " + (absent + 1) + " hosts " + (absent == 1 ? "is" : "are") + " not available";
+            add(
+                    ProblemKind.NOBODY_TAKES_OVER,
+                    "nobody would take over ",
+                    shared,
+                    ": " + why,
+                    "sudo holdfast doctor   # on the other hosts");
         }
     }
 
-    /** The same link-local address may well be there on two links. */
-    private static String linkOf(String vip, JsonNode instance) {
-        return vip.startsWith("fe80")
-                ? " (virtual router " + instance.path("vrid").asText() + ")"
-                : "";
+    private boolean isSettled(Member member) {
+        Instant theirNow =
+                now.plusSeconds(member.agent().path("clockSkewSeconds").asLong());
+        return age(member.instance().path("since"), theirNow).compareTo(SETTLED) >= 0;
     }
 
-    private Duration age(JsonNode instance, long skew) {
+    private static Duration age(JsonNode instant, Instant now) {
         try {
-            return Duration.between(Instant.parse(instance.path("since").asText()), now.plusSeconds(skew));
+            return Duration.between(Instant.parse(instant.asText()), now);
         } catch (DateTimeException e) {
             return Duration.ZERO;
         }
     }
 
-    private void names(JsonNode all) {
-        Map<String, Long> names = all.path("agents")
-                .valueStream()
-                .filter(agent -> agent.path("status").isObject())
-                .collect(Collectors.groupingBy(
-                        agent -> agent.path("status").path("node").asText(), TreeMap::new, Collectors.counting()));
-        names.forEach((name, count) -> {
-            if (count > 1) {
-                problems.add(new Problem(
-                        ProblemKind.DUPLICATE_NAME,
-                        name,
-                        count + " hosts are called " + name + ": priorities by name can't tell them apart",
-                        "sudo hostnamectl set-hostname NAME   # on all but one of them"));
-            }
-        });
-    }
-
-    /** Addresses that the same instances have are one matter. */
-    private Collection<List<String>> shared() {
-        Map<String, List<String>> shared = new LinkedHashMap<>();
-        byAddress.forEach((address, members) -> shared.computeIfAbsent(
-                        members.stream()
-                                .map(member -> member.host() + " " + member.said("name"))
-                                .collect(Collectors.joining("\n")),
-                        _ -> new ArrayList<>())
-                .add(address));
-        return shared.values();
-    }
-
-    private void judge(List<Member> members, List<String> addresses) {
-        String what = addresses.getFirst() + (addresses.size() == 1 ? "" : " and " + (addresses.size() - 1) + " more");
-        List<Member> masters = members.stream().filter(m -> m.is("MASTER")).toList();
-        List<Member> lasting =
-                masters.stream().filter(m -> m.age().compareTo(SETTLED) >= 0).toList();
-        if (lasting.size() > 1) {
-            problems.add(new Problem(
-                    ProblemKind.TWO_MASTERS,
-                    addresses.getFirst(),
-                    hosts(lasting) + (lasting.size() == 2 ? " both hold " : " all hold ") + what
-                            + ", because they don't hear each other" + difference(lasting),
-                    DOCTOR));
-        }
-        boolean heldElsewhere = members.stream()
-                .anyMatch(m -> m.is("BACKUP") && m.instance().path("master").isObject());
-        if (masters.isEmpty()
-                && !heldElsewhere
-                && members.stream().allMatch(m -> m.age().compareTo(SETTLED) >= 0)) {
-            problems.add(new Problem(
-                    ProblemKind.NO_MASTER,
-                    addresses.getFirst(),
-                    "no host holds " + what + (silent.isEmpty() ? "" : ", of those that answer"),
-                    "holdfast status"));
-        }
-        boolean othersAreKnown = members.size() > 1 || !silent.isEmpty();
-        if (masters.size() == 1 && othersAreKnown && next(members).isEmpty()) {
-            problems.add(new Problem(
-                    ProblemKind.NOBODY_TAKES_OVER,
-                    addresses.getFirst(),
-                    "if " + masters.getFirst().host() + " fails, nobody takes over " + what + absent(members),
-                    "holdfast status"));
-        }
-        priorities(members, what);
-    }
-
-    private String absent(List<Member> members) {
-        List<String> why = new ArrayList<>();
-        members.stream().filter(m -> !m.is("MASTER")).forEach(m -> why.add(m.host() + " is in " + m.said("state")));
-        silent.forEach(address -> why.add(address + " does not answer"));
-        return why.isEmpty() ? "" : ": " + String.join(", ", why);
-    }
-
-    /** What they say of themselves that keeps them from hearing each other. */
+    /** The setting that keeps them from hearing each other, if their status shows it. */
     private static String difference(List<Member> members) {
-        Map<String, String> compared = new LinkedHashMap<>();
-        compared.put("vrid", "virtual router ids");
-        compared.put("version", "VRRP versions");
-        compared.put("advertIntervalMillis", "intervals (ms)");
-        return compared.entrySet().stream()
+        return Stream.of(
+                        Map.entry("vrid", "virtual router ids"),
+                        Map.entry("version", "VRRP versions"),
+                        Map.entry("transport", "transports"),
+                        Map.entry("advertIntervalMillis", "intervals (ms)"))
                 .filter(field -> members.stream()
-                                .map(m -> m.said(field.getKey()))
+                                .map(m -> m.text(field.getKey()))
                                 .distinct()
                                 .count()
                         > 1)
                 .map(field -> ": their " + field.getValue() + " differ, "
-                        + members.stream().map(m -> m.said(field.getKey())).collect(Collectors.joining(" and ")))
+                        + members.stream().map(m -> m.text(field.getKey())).collect(Collectors.joining(" and ")))
                 .findFirst()
                 .orElse("");
     }
 
-    private void priorities(List<Member> members, String what) {
-        Map<String, List<Member>> same = members.stream()
-                .collect(Collectors.groupingBy(m -> m.said("priority"), TreeMap::new, Collectors.toList()));
-        same.forEach((priority, equal) -> {
-            if (equal.size() > 1) {
-                problems.add(new Problem(
-                        ProblemKind.DUPLICATE_PRIORITY,
-                        equal.getLast().host(),
-                        hosts(equal) + " have the same priority for " + what + ", " + priority
-                                + ": which of them takes over is left to their addresses",
-                        "sudoedit /etc/holdfast/holdfast.conf   # priority, on one of them"));
-            }
-        });
+    private void checkPriorities(SharedAddresses shared) {
+        shared.members().stream()
+                .collect(Collectors.groupingBy(m -> m.text("priority"), TreeMap::new, Collectors.toList()))
+                .forEach((priority, equal) -> {
+                    if (equal.size() > 1) {
+                        add(
+                                ProblemKind.DUPLICATE_PRIORITY,
+                                hosts(equal) + " have the same priority for ",
+                                shared,
+                                ", " + priority + ": their addresses decide which of them takes over",
+                                edit("priority, on one of them"));
+                    }
+                });
+    }
+
+    /** The host with the highest priority must be able to fall below another one, or its checks do nothing. */
+    private void checkWeights(SharedAddresses shared) {
+        List<Member> ranked = shared.members().stream()
+                .sorted(Comparator.comparingInt(m -> -range(m).highest()))
+                .toList();
+        if (ranked.size() < 2 || !silent.isEmpty()) {
+            return;
+        }
+        Member first = ranked.getFirst();
+        Member second = ranked.get(1);
+        range(first)
+                .neverFallsBelow(
+                        first.host(),
+                        range(second),
+                        second.host(),
+                        second.instance().path("preempt").asBoolean(true))
+                .ifPresent(why -> add(
+                        ProblemKind.WEIGHT_TOO_SMALL,
+                        "a failed check can never move ",
+                        shared,
+                        ": " + why,
+                        edit("weight, on all hosts")));
+    }
+
+    private static PriorityRange range(Member member) {
+        return new PriorityRange(
+                member.instance().path("priority").asInt(),
+                member.instance()
+                        .path("trackers")
+                        .valueStream()
+                        .filter(tracker -> !tracker.path("kind").asText().equals("file"))
+                        .map(tracker -> tracker.path("weight").asInt())
+                        .toList());
+    }
+
+    /** The first agent is this host's, so its word is safe in a command. */
+    private String edit(String what) {
+        return "sudoedit " + all.at("/agents/0/status/config/file").asText("/etc/holdfast/holdfast.conf") + "   # "
+                + what;
     }
 
     private static String hosts(List<Member> members) {
-        return members.stream().map(Member::host).collect(Collectors.joining(" and "));
+        return members.stream().map(Member::host).sorted().collect(Collectors.joining(" and "));
     }
 
-    /** The host that would take over, as far as is known. */
-    private static Optional<Member> next(List<Member> members) {
-        return members.stream()
-                .filter(m -> m.is("BACKUP"))
-                .max(Comparator.comparingInt(
-                        m -> m.instance().path("effectivePriority").asInt()));
-    }
-
-    private void write(List<Member> members, List<String> together, ObjectNode to) {
-        ArrayNode list = to.putArray("addresses");
-        together.forEach(list::add);
-        Optional<Member> holder = members.stream().filter(m -> m.is("MASTER")).findFirst();
-        to.put("holder", holder.map(Member::host).orElse(null));
-        to.put("next", next(members).map(Member::host).orElse(null));
+    private static void write(SharedAddresses shared, ObjectNode to) {
+        shared.addresses().forEach(to.putArray("addresses")::add);
+        to.put(
+                "holder",
+                shared.in("MASTER").stream().map(Member::host).findFirst().orElse(null));
+        to.put("next", shared.next().stream().map(Member::host).findFirst().orElse(null));
     }
 }

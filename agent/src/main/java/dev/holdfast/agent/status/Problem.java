@@ -23,14 +23,23 @@ public record Problem(ProblemKind kind, String subject, String text, String reme
                     return new Problem(
                             ProblemKind.of(problem.path("code").asText()),
                             problem.path("subject").asText(),
-                            host.isEmpty() || text.contains(host) ? text : host + ": " + text,
+                            host.isEmpty()
+                                            || text.contains(host)
+                                            || problem.path("subject").asText().equals("swarm")
+                                    ? text
+                                    : host + ": " + text,
                             problem.path("remedy").asText());
                 })
                 .toList();
     }
 
+    /** {@return the problem for a terminal: what is wrong, and below it the command that fixes it} */
+    public String lines() {
+        return kind.severity().label() + ": " + text + " [" + kind.label() + "]\n" + remedy.indent(4);
+    }
+
     /** Appends them as JSON. */
-    static void write(List<Problem> problems, ArrayNode to) {
+    public static void write(List<Problem> problems, ArrayNode to) {
         problems.forEach(problem -> to.addObject()
                 .put("code", problem.kind().label())
                 .put("severity", problem.kind().severity().label())

@@ -21,6 +21,10 @@ public enum ProblemKind {
     HOST_SILENT(Severity.WARNING),
     /** Two hosts have the same priority. */
     DUPLICATE_PRIORITY(Severity.WARNING),
+    /** The weights of the checks are too small to move an address. */
+    WEIGHT_TOO_SMALL(Severity.WARNING),
+    /** A manager could not heal the Swarm, because it has no usable witness. */
+    HEALING_BLOCKED(Severity.WARNING),
     /** Two hosts have the same name. */
     DUPLICATE_NAME(Severity.WARNING),
     /** The clocks of two hosts differ. */

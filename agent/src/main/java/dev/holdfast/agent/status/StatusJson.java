@@ -15,6 +15,7 @@ import dev.holdfast.swarm.services.ServiceHealth;
 import dev.holdfast.vrrp.engine.GroupStatus;
 import dev.holdfast.vrrp.engine.InstanceSpec;
 import dev.holdfast.vrrp.engine.InstanceStatus;
+import dev.holdfast.vrrp.engine.Transport;
 import dev.holdfast.vrrp.engine.VipConflict;
 import dev.holdfast.vrrp.wire.RejectReason;
 import java.time.Instant;
@@ -82,6 +83,10 @@ public final class StatusJson {
                 .put("version", spec.version().number())
                 .put("family", spec.family().name().toLowerCase(Locale.ROOT))
                 .put("interface", spec.interfaceName())
+                .put("transport", spec.transport() instanceof Transport.Unicast ? "unicast" : "multicast")
+                .put("trackInterface", spec.followsInterface())
+                .put("preempt", spec.preempt())
+                .put("downTimerAdverts", spec.downTimerAdverts())
                 .put("advertIntervalMillis", spec.advertInterval().toMillis());
         spec.virtualMac()
                 .ifPresent(mac -> node.putObject("virtualMac")

@@ -11,9 +11,7 @@ import java.time.ZonedDateTime;
 import java.time.format.DateTimeFormatter;
 import java.time.temporal.ChronoUnit;
 import java.util.ArrayList;
-import java.util.LinkedHashSet;
 import java.util.List;
-import java.util.Set;
 import java.util.stream.Collectors;
 import java.util.stream.StreamSupport;
 
@@ -46,7 +44,7 @@ public final class StatusTable {
                     .append(local(status.path("startsAt").asText(), 0, clock))
                     .append(" (startup-delay)\n");
         }
-        problems(text, List.of(status), clock);
+        problems(text, status.path("problems"));
         status.path("instances").forEach(instance -> remarks(text, instance));
         strays(text, status.path("strayRejects"));
         swarm(text, status.path("swarm"));
@@ -113,7 +111,9 @@ public final class StatusTable {
         }
         String refused = refusals(instance.path("rejected"));
         if (!refused.isEmpty()) {
-            text.append("  refused adverts: ").append(refused).append('\n');
+            text.append("  adverts refused since the start, by reason: ")
+                    .append(refused)
+                    .append('\n');
         }
         instance.path("trackers").forEach(tracker -> {
             String detail = tracker.path("detail").asText();
@@ -149,25 +149,10 @@ public final class StatusTable {
         });
     }
 
-    /** What the agents know to be wrong, each once, with what mends it. */
-    static void problems(StringBuilder text, List<JsonNode> tellers, Clock clock) {
-        Set<String> told = new LinkedHashSet<>();
-        for (JsonNode teller : tellers) {
-            for (JsonNode problem : teller.path("problems")) {
-                String subject = problem.path("subject").asText();
-                String remedy = problem.path("remedy").asText();
-                told.add("! " + (subject.isEmpty() ? "" : subject + ": ")
-                        + problem.path("text").asText()
-                        + (problem.path("since").isTextual()
-                                ? ", since " + local(problem.path("since").asText(), 0, clock)
-                                : "")
-                        + " [" + problem.path("code").asText() + "]\n"
-                        + (remedy.isEmpty() ? "" : "    " + remedy + "\n"));
-            }
-        }
-        if (!told.isEmpty()) {
-            text.append('\n').append(String.join("", told));
-        }
+    /** What is wrong, in the words that {@code doctor} uses. */
+    static void problems(StringBuilder text, JsonNode problems) {
+        text.append(problems.isEmpty() ? "" : "\n");
+        Problem.read(problems).forEach(problem -> text.append(problem.lines()));
     }
 
     /** How long ago, and when by the clock of whoever reads it. */
@@ -180,12 +165,15 @@ public final class StatusTable {
                 0,
                 Duration.between(Instant.parse(instant).minusSeconds(clockSkewSeconds), clock.instant())
                         .toSeconds());
-        String span = seconds < 120
-                ? seconds + " s"
-                : seconds < 7_200
-                        ? seconds / 60 + " min"
-                        : seconds < 172_800 ? seconds / 3_600 + " h" : seconds / 86_400 + " days";
-        return span + " ago (" + local + ")";
+        return span(seconds) + " ago (" + local + ")";
+    }
+
+    /** {@return a number of seconds in the unit that fits best, for example "12 min"} */
+    public static String span(long seconds) {
+        if (seconds < 7_200) {
+            return seconds < 60 ? seconds + " s" : seconds / 60 + " min";
+        }
+        return seconds < 172_800 ? seconds / 3_600 + " h" : seconds / 86_400 + " days";
     }
 
     /** The time, with the date if that was another day; what is no instant stays as it is. */

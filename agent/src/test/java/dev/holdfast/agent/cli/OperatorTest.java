@@ -4,9 +4,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
+import com.fasterxml.jackson.databind.node.ObjectNode;
 import dev.holdfast.agent.control.ControlServer;
 import dev.holdfast.agent.control.RunDir;
 import dev.holdfast.agent.status.AllTable;
+import dev.holdfast.agent.status.ClusterProblems;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.io.StringWriter;
@@ -202,8 +204,9 @@ class OperatorTest {
     void theStatusIsThatOfAllHostsByAddress() throws IOException {
         JsonNode all = json.readTree("""
                 {"agents": [
-                  {"address": "this host", "status": {"node": "a", "swarm": {"enabled": true, "state": "DOCKER_DOWN"}, "instances": [
-                    {"name": "VI_1", "state": "MASTER", "since": "2020-01-02T11:50:00.5Z", "effectivePriority": 100,
+                  {"address": "this host", "status": {"node": "a", "interfaces": {"eth0": ["10.0.0.10/24"]},
+                   "swarm": {"enabled": true, "state": "DOCKER_DOWN"}, "instances": [
+                    {"name": "VI_1", "interface": "eth0", "state": "MASTER", "since": "2020-01-02T11:50:00.5Z", "effectivePriority": 100,
                      "addresses": ["10.0.0.70/24", "10.0.0.9/24"], "excludedAddresses": ["fd00::70/64"]},
                     {"name": "VI_2", "state": "FAULT", "faults": ["interface eth1 is down"], "effectivePriority": 100,
                      "addresses": ["10.0.0.71/24"], "master": null}]}},
@@ -217,17 +220,17 @@ class OperatorTest {
                   {"address": "10.0.0.4", "error": "connection refused"}]}""");
 
         assertThat(AllTable.of(all, ONE_O_CLOCK)).isEqualTo("""
-                ADDRESS       HOST  SINCE                           NEXT
-                10.0.0.9/24   a     9 min ago (12:50:00)            b
-                10.0.0.70/24  a     9 min ago (12:50:00)            b
-                10.0.0.71/24  b     24 h ago (2020-01-01 13:00:00)  none known
-                fd00::70/64   a     9 min ago (12:50:00)            b
+                ADDRESS    HOST  SINCE                           NEXT
+                10.0.0.9   a     9 min ago (12:50:00)            b
+                10.0.0.70  a     9 min ago (12:50:00)            b
+                10.0.0.71  b     24 h ago (2020-01-01 13:00:00)  none known
+                fd00::70   a     9 min ago (12:50:00)            b
 
                 HOST      ADDRESS    STATE
-                a         this host  MASTER of VI_1, FAULT of VI_2 (interface eth1 is down)
                 b         10.0.0.2   BACKUP of VI_1, MASTER of VI_2
                 c         10.0.0.3   BACKUP of VI_1
-                10.0.0.4  10.0.0.4   does not answer: connection refused
+                10.0.0.4  10.0.0.4   not responding (connection refused)
+                a         10.0.0.10  MASTER of VI_1, FAULT of VI_2 (interface eth1 is down)
 
                 Swarm: leader b
                 """);
@@ -237,15 +240,16 @@ class OperatorTest {
     @Test
     void problemsAreToldOnceWithWhatMendsThem() throws IOException {
         String problem = """
-                "problems": [{"code": "other-password", "severity": "error", "subject": "10.0.0.70", "since": "2020-01-02T11:00:00Z",
-                              "text": "10.0.0.2 uses another password", "remedy": "holdfast doctor"}]""";
+                "problems": [{"code": "swarm-no-leader", "severity": "error", "subject": "swarm",
+                              "text": "the Swarm has no leader", "remedy": "holdfast doctor"}]""";
         JsonNode all = json.readTree("""
                 {"agents": [{"address": "this host", "status": {"node": "a", %1$s}}, {"address": "b", "status": {"node": "b", %1$s}}]}
                 """.formatted(problem));
 
-        assertThat(AllTable.of(all, ONE_O_CLOCK)).endsWith("""
+        assertThat(AllTable.of(ClusterProblems.addTo((ObjectNode) all, ONE_O_CLOCK.instant()), ONE_O_CLOCK))
+                .endsWith("""
 
-                        ! 10.0.0.70: 10.0.0.2 uses another password, since 12:00:00 [other-password]
+                        error: the Swarm has no leader [swarm-no-leader]
                             holdfast doctor
                         """);
     }
@@ -256,12 +260,12 @@ class OperatorTest {
             out.getBuffer().setLength(0);
             assertThat(run(Terminal.NONE, line)).isEqualTo(ExitCode.DONE);
             assertThat(out.toString())
-                    .contains("a and b", "10.0.0.3   does not answer: connection refused")
+                    .contains("a and b", "10.0.0.3   not responding (connection refused)")
                     .doesNotContain("\u001b");
         }
         assertThat(run(new Somebody(Optional.empty(), true, new AtomicInteger(1)), "status"))
                 .isEqualTo(ExitCode.DONE);
-        assertThat(out.toString()).contains("\u001b[32mMASTER\u001b[0m", "\u001b[31mdoes not answer\u001b[0m");
+        assertThat(out.toString()).contains("\u001b[32mMASTER\u001b[0m", "\u001b[31mnot responding\u001b[0m");
         for (String host : List.of("b", "10.0.0.2")) {
             out.getBuffer().setLength(0);
             assertThat(run(Terminal.NONE, "status", host)).isEqualTo(ExitCode.DONE);

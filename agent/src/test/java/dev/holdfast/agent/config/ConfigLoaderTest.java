@@ -144,7 +144,8 @@ class ConfigLoaderTest {
                 Duration.ZERO,
                 Optional.empty(),
                 false,
-                1000);
+                1000,
+                Set.of());
         SwarmConfig swarm = new SwarmConfig(
                 true,
                 URI.create("tcp://127.0.0.1:2375"),

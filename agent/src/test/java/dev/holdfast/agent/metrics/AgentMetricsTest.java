@@ -55,7 +55,7 @@ class AgentMetricsTest {
 
     @Test
     void theNamesAndLabelsAreThoseThatDashboardsRelyOn() {
-        String text = new AgentMetrics(() -> Optional.of(status()), () -> false).scrape();
+        String text = new AgentMetrics(() -> Optional.of(status()), Optional::empty, () -> false).scrape();
         assertThat(text.lines())
                 .contains(
                         "holdfast_up 1.0",
@@ -103,7 +103,7 @@ class AgentMetricsTest {
 
     @Test
     void everyNameHasHelpAndTypeOnce() {
-        String text = new AgentMetrics(() -> Optional.of(status()), () -> false).scrape();
+        String text = new AgentMetrics(() -> Optional.of(status()), Optional::empty, () -> false).scrape();
         List<String> types =
                 text.lines().filter(line -> line.startsWith("# TYPE holdfast_")).toList();
         assertThat(types).doesNotHaveDuplicates().hasSizeGreaterThan(15);
@@ -113,14 +113,14 @@ class AgentMetricsTest {
 
     @Test
     void withoutAnAnswerOnlyThatIsSaid() {
-        String text = new AgentMetrics(Optional::empty, () -> false).scrape();
+        String text = new AgentMetrics(Optional::empty, Optional::empty, () -> false).scrape();
         assertThat(text.lines().filter(line -> line.startsWith("holdfast_"))).containsExactly("holdfast_up 0.0");
     }
 
     @Test
     void whereItIsWantedDashboardsOfKeepalivedExporterFindTheirNames() {
         String common = "{iname=\"VI_1\",intf=\"eth0\",vrid=\"51\"} ";
-        String text = new AgentMetrics(() -> Optional.of(status()), () -> true).scrape();
+        String text = new AgentMetrics(() -> Optional.of(status()), Optional::empty, () -> true).scrape();
         assertThat(text.lines())
                 .contains(
                         "keepalived_up 1.0",
@@ -144,16 +144,18 @@ class AgentMetricsTest {
                         "# TYPE keepalived_vrrp_state gauge",
                         "# TYPE keepalived_advertisements_sent_total counter",
                         "holdfast_up 1.0");
-        assertThat(new AgentMetrics(Optional::empty, () -> true).scrape().lines())
+        assertThat(new AgentMetrics(Optional::empty, Optional::empty, () -> true)
+                        .scrape()
+                        .lines())
                 .contains("keepalived_up 0.0");
-        assertThat(new AgentMetrics(() -> Optional.of(status()), () -> false).scrape())
+        assertThat(new AgentMetrics(() -> Optional.of(status()), Optional::empty, () -> false).scrape())
                 .doesNotContain("keepalived_");
     }
 
     /** Each row of the page's tables names a metric and its labels: the same as a scrape has, no less and no more. */
     @Test
     void everyMetricIsExplainedAndEveryExplainedMetricExists() throws IOException {
-        String scrape = new AgentMetrics(() -> Optional.of(everything()), () -> true).scrape();
+        String scrape = new AgentMetrics(() -> Optional.of(everything()), Optional::empty, () -> true).scrape();
         Map<String, Set<String>> exposed = new TreeMap<>();
         SAMPLE.matcher(scrape).results().forEach(sample -> {
             Set<String> labels = exposed.computeIfAbsent(sample.group(1), _ -> new TreeSet<>());
@@ -282,6 +284,7 @@ class AgentMetricsTest {
                     writer.set(Thread.currentThread());
                     return Optional.of(status());
                 },
+                Optional::empty,
                 () -> false);
         assertThat(Thread.ofVirtual().start(metrics::scrape).join(Duration.ofSeconds(30)))
                 .isTrue();

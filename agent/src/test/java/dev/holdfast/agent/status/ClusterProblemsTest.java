@@ -63,6 +63,43 @@ class ClusterProblemsTest {
         assertThat(codes(ClusterProblems.addTo(cluster(hosts), NOW))).isEqualTo(expected);
     }
 
+    @ParameterizedTest
+    @CsvSource(textBlock = """
+            100, -5,  true,  weight-too-small
+            100, -10, true,  weight-too-small
+            100, -11, true,  ''
+            100, 2,   true,  weight-too-small
+            100, 11,  true,  ''
+            100, 0,   true,  ''
+            100, -50, false, weight-too-small
+            255, -200, true, weight-too-small
+            """)
+    void aWeightMustBeAbleToMoveTheAddress(int priority, int weight, boolean preempt, String expected)
+            throws Exception {
+        ObjectNode all = cluster("a MASTER 51 " + priority + " 60, b BACKUP 51 90 60");
+        for (JsonNode agent : all.path("agents")) {
+            agent.withObject("/status/instances/0")
+                    .put("preempt", preempt)
+                    .putArray("trackers")
+                    .addObject()
+                    .put("kind", "script")
+                    .put("weight", weight);
+        }
+
+        assertThat(codes(ClusterProblems.addTo(all, NOW))).isEqualTo(expected);
+    }
+
+    @Test
+    void missingHostsAreCountedAndTimed() throws Exception {
+        ObjectNode all = cluster("a MASTER 51 100 60, b -, c -");
+        all.withObject("/agents/1").put("answeredAt", NOW.minusSeconds(150).toString());
+
+        assertThat(ClusterProblems.between(all, NOW))
+                .extracting(Problem::text)
+                .anyMatch(text -> text.startsWith("b is not responding for 2 min:"))
+                .contains("nobody would take over 10.0.0.70 and 1 more: 2 of 3 hosts are not available");
+    }
+
     /** Another id for the same address: each host hears adverts, and obeys none. */
     @Test
     void twoMastersAreToldWithWhatKeepsThemApart() throws Exception {

@@ -26,6 +26,19 @@ public record IpPrefix(IpAddress address, int length) {
         return bits == 0 ? 0 : of & -1L >>> (Long.SIZE - bits);
     }
 
+    /** {@return the network of that prefix length that has the address} */
+    public static IpPrefix around(IpAddress address, int length) {
+        int hostBits = address.family().addressBytes() * 8 - length;
+        long high = address.high() ^ lowest(address.high(), Math.max(0, hostBits - Long.SIZE));
+        long low = address.low() ^ lowest(address.low(), Math.min(hostBits, Long.SIZE));
+        return new IpPrefix(new IpAddress(address.family(), high, low), length);
+    }
+
+    /** {@return whether the address is in this network} */
+    public boolean contains(IpAddress other) {
+        return other.family() == family() && around(other, length).equals(this);
+    }
+
     /** All addresses of a family. */
     static IpPrefix all(IpFamily family) {
         return new IpPrefix(new IpAddress(family, 0, 0), 0);

@@ -10,6 +10,9 @@ public enum WarningReason {
     NODE_WITHOUT_PRIORITY,
     /** Two nodes have the same priority. */
     EQUAL_PRIORITIES,
+    /** The weights of the checks are too small to move the address to the next node. */
+    WEIGHT_TOO_SMALL,
+
     /** Unicast with nobody to talk to: the instance hears nobody and becomes MASTER. */
     NO_PEERS,
     /** No VRRP instance at all. */

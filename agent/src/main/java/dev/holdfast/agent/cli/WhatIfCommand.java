@@ -1,0 +1,46 @@
+package dev.holdfast.agent.cli;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import dev.holdfast.agent.control.ControlClient;
+import dev.holdfast.agent.control.ControlException;
+import dev.holdfast.agent.whatif.WhatIf;
+import java.time.Duration;
+import java.util.Map;
+import picocli.CommandLine.Model.CommandSpec;
+import picocli.CommandLine.Model.OptionSpec;
+import picocli.CommandLine.ParseResult;
+
+/** {@code holdfast whatif}. */
+record WhatIfCommand(Output output) implements Subcommand {
+
+    @Override
+    public CommandSpec spec() {
+        return Specs.command("whatif", "Shows what a loss would do to addresses, Swarm and services. Changes nothing.")
+                .addOption(OptionSpec.builder("--lose")
+                        .required(true)
+                        .paramLabel("WHAT")
+                        .type(String[].class)
+                        .splitRegex(",")
+                        .description("a host (cube01, 10.0.0.60), a network (eth1, 10.0.1.0/24) or a witness (gateway)")
+                        .build())
+                .addOption(Specs.flag("--json", "the same for programs"))
+                .addOption(Specs.runDir());
+    }
+
+    @Override
+    public ExitCode run(ParseResult parsed) {
+        String[] lost = parsed.matchedOptionValue("--lose", new String[0]);
+        try {
+            JsonNode forecast = new ControlClient(Specs.runDir(parsed), Duration.ofSeconds(30))
+                    .ask("whatif", Map.of("lose", String.join(",", lost)));
+            if (parsed.hasMatchedOption("--json")) {
+                output.json(forecast);
+            } else {
+                output.text(WhatIf.text(forecast));
+            }
+            return ExitCode.DONE;
+        } catch (ControlException e) {
+            return output.failed(String.valueOf(e.getMessage()));
+        }
+    }
+}

@@ -1,0 +1,149 @@
+package dev.holdfast.agent.whatif;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import dev.holdfast.agent.status.SharedAddresses;
+import dev.holdfast.agent.status.SharedAddresses.Member;
+import dev.holdfast.vrrp.fsm.TimerMath;
+import dev.holdfast.vrrp.wire.VrrpVersion;
+import java.util.Comparator;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Locale;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.TimeUnit;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
+
+/**
+ * Who holds some virtual addresses after a loss.
+ *
+ * @param holders no host, one host, or several where they can't hear each other
+ * @param afterMillis how long the take-over takes at most; 0 if there is none
+ * @param text the same as a sentence
+ */
+record AddressForecast(List<String> addresses, List<String> holders, long afterMillis, String text) {
+
+    static AddressForecast of(SharedAddresses shared, Loss loss) {
+        List<String> addresses = shared.addresses();
+        String subject = shared.text() + ": ";
+        if (addresses.stream().allMatch(loss::hasNetworkOf)) {
+            return new AddressForecast(
+                    addresses, List.of(), 0, subject + "no client can reach it, because its network is down.");
+        }
+        List<Member> able = shared.members().stream()
+                .filter(member -> canHold(member, loss))
+                .toList();
+        List<String> masters = able.stream()
+                .filter(member -> member.is("MASTER") || loss.hasInterface(member.agent(), member.text("interface")))
+                .map(Member::host)
+                .toList();
+        if (masters.size() > 1) {
+            return new AddressForecast(
+                    addresses,
+                    masters,
+                    0,
+                    subject + String.join(" and ", masters) + " hold it at once, because they can't hear each other.");
+        }
+        Optional<String> foreign =
+                shared.heardMaster().filter(master -> shared.in("MASTER").isEmpty() && !loss.has(master));
+        if (foreign.isPresent()) {
+            return new AddressForecast(
+                    addresses, List.of(foreign.get()), 0, subject + "stays on " + foreign.get() + ".");
+        }
+        Optional<Member> master =
+                able.stream().filter(member -> member.is("MASTER")).findFirst();
+        List<Member> candidates = able.stream()
+                .filter(member -> master.isEmpty() || overtakes(member, master.get(), loss))
+                .sorted(Comparator.comparingInt(member -> -priority(member, loss)))
+                .toList();
+        if (candidates.isEmpty()) {
+            return new AddressForecast(
+                    addresses,
+                    masters,
+                    0,
+                    subject + (masters.isEmpty() ? "no host can take it." : "stays on " + masters.getFirst() + "."));
+        }
+        Member next = candidates.getFirst();
+        String equal = candidates.stream()
+                .filter(member -> priority(member, loss) == priority(next, loss))
+                .map(Member::host)
+                .collect(Collectors.joining(" or "));
+        long millis = masterDownMillis(next, priority(next, loss), shared);
+        return new AddressForecast(
+                addresses,
+                List.of(next.host()),
+                millis,
+                String.format(
+                        Locale.ROOT, "%smoves to %s within %.1f s.", subject, equal, Math.ceil(millis / 100.0) / 10));
+    }
+
+    /** A BACKUP that already has the higher priority is holding back for a reason, such as a hand-over. */
+    private static boolean overtakes(Member backup, Member master, Loss loss) {
+        return backup.instance().path("preempt").asBoolean()
+                && backup.priority() <= master.priority()
+                && priority(backup, loss) > priority(master, loss);
+    }
+
+    private static boolean canHold(Member member, Loss loss) {
+        return !loss.has(member.host())
+                && (member.is("MASTER") || member.is("BACKUP"))
+                && syncGroup(member).noneMatch(each -> losesInterface(each, loss));
+    }
+
+    private static boolean losesInterface(Member member, Loss loss) {
+        return (member.instance().path("trackInterface").asBoolean(true)
+                        && loss.hasInterface(member.agent(), member.text("interface")))
+                || lostWeights(member, loss).anyMatch(weight -> weight == 0);
+    }
+
+    /** The member itself, and the other instances of its sync group. */
+    private static Stream<Member> syncGroup(Member member) {
+        Set<String> names = new HashSet<>(Set.of(member.text("name")));
+        for (JsonNode group : member.agent().at("/status/groups")) {
+            List<String> members =
+                    group.path("members").valueStream().map(JsonNode::asText).toList();
+            if (members.contains(member.text("name"))) {
+                names.addAll(members);
+            }
+        }
+        return member.agent()
+                .at("/status/instances")
+                .valueStream()
+                .map(instance -> new Member(member.agent(), instance))
+                .filter(each -> names.contains(each.text("name")));
+    }
+
+    private static int priority(Member member, Loss loss) {
+        return member.priority() == 255
+                ? 255
+                : Math.max(
+                        1,
+                        member.priority()
+                                - lostWeights(member, loss).map(Math::abs).sum());
+    }
+
+    /** The weights of the tracked interfaces that go down. */
+    private static IntStream lostWeights(Member member, Loss loss) {
+        return member.instance()
+                .path("trackers")
+                .valueStream()
+                .filter(tracker -> tracker.path("kind").asText().equals("interface")
+                        && tracker.path("state").asText().equals("UP")
+                        && loss.hasInterface(
+                                member.agent(), tracker.path("name").asText()))
+                .mapToInt(tracker -> tracker.path("weight").asInt());
+    }
+
+    /** A BACKUP counts in the MASTER's interval (RFC 9568 section 6.1). */
+    private static long masterDownMillis(Member backup, int priority, SharedAddresses shared) {
+        Member master = shared.in("MASTER").stream().findFirst().orElse(backup);
+        long interval = TimeUnit.MILLISECONDS.toNanos(
+                master.instance().path("advertIntervalMillis").asLong());
+        VrrpVersion version = backup.text("version").equals("2") ? VrrpVersion.V2 : VrrpVersion.V3;
+        return TimeUnit.NANOSECONDS.toMillis(
+                backup.instance().path("downTimerAdverts").asInt(3) * interval
+                        + TimerMath.skewNanos(version, priority, interval));
+    }
+}

@@ -1,0 +1,146 @@
+package dev.holdfast.agent.whatif;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import dev.holdfast.agent.status.SharedAddresses;
+import dev.holdfast.swarm.Manager;
+import dev.holdfast.swarm.services.Placements;
+import dev.holdfast.vrrp.engine.IpPrefix;
+import dev.holdfast.vrrp.engine.VipAddress;
+import java.util.ArrayList;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+
+/** What the user wants to lose: hosts, networks and witnesses, matched against what the agents know. */
+final class Loss {
+
+    /** All names, addresses and Swarm node ids of the lost hosts and witnesses, in lower case. */
+    private final Set<String> names = new HashSet<>();
+
+    private final Set<IpPrefix> networks = new HashSet<>();
+
+    /**
+     * Looks up each word.
+     *
+     * @throws IllegalArgumentException if a word names nothing; the message lists what is accepted
+     */
+    Loss(List<String> words, JsonNode cluster, List<Manager> managers, List<Placements.Node> nodes) {
+        List<List<String>> hosts = hosts(cluster, managers, nodes);
+        Map<String, Set<IpPrefix>> known = networks(cluster);
+        for (String word : words) {
+            if (known.containsKey(word)) {
+                networks.addAll(known.get(word));
+            } else if (hosts.stream().flatMap(List::stream).anyMatch(word::equalsIgnoreCase)) {
+                names.add(lower(word));
+            } else {
+                String accepted = Stream.concat(hosts.stream().map(List::getFirst), known.keySet().stream())
+                        .distinct()
+                        .collect(Collectors.joining(", "));
+                throw new IllegalArgumentException(
+                        "no host, witness or network is called '" + word + "'. These are known: " + accepted);
+            }
+        }
+        // The Swarm and the agent may have different names for one host. A shared id or address links them.
+        for (int before = -1; before != names.size(); ) {
+            before = names.size();
+            for (List<String> host : hosts) {
+                if (host.stream().anyMatch(this::has)) {
+                    host.forEach(name -> names.add(lower(name)));
+                }
+            }
+        }
+    }
+
+    /** {@return whether the host or witness with this name, address or node id is lost} */
+    boolean has(String name) {
+        return names.contains(lower(name));
+    }
+
+    /** {@return whether this address, with or without a prefix length, is on a lost network} */
+    boolean hasNetworkOf(String address) {
+        return parse(address)
+                .anyMatch(parsed -> networks.stream().anyMatch(network -> network.contains(parsed.address())));
+    }
+
+    /** {@return whether that interface of an agent's host is on a lost network} */
+    boolean hasInterface(JsonNode agent, String name) {
+        return agent.at("/status/interfaces")
+                .path(name)
+                .valueStream()
+                .anyMatch(address -> hasNetworkOf(address.asText()));
+    }
+
+    /** Each item has the names of one host or witness. */
+    private static List<List<String>> hosts(JsonNode cluster, List<Manager> managers, List<Placements.Node> nodes) {
+        List<Stream<String>> hosts = new ArrayList<>();
+        for (JsonNode agent : cluster.path("agents")) {
+            hosts.add(Stream.concat(
+                    Stream.of(
+                            SharedAddresses.hostName(agent),
+                            agent.path("address").asText(),
+                            agent.at("/status/swarm/nodeId").asText()),
+                    agent.at("/status/interfaces")
+                            .valueStream()
+                            .flatMap(JsonNode::valueStream)
+                            .map(address -> address.asText().replaceFirst("/.*", ""))));
+        }
+        nodes.forEach(node -> hosts.add(Stream.of(node.hostname(), node.id(), node.address())));
+        managers.forEach(
+                manager -> hosts.add(Stream.of(manager.hostname(), manager.id(), SwarmForecast.address(manager))));
+        cluster.path("agents")
+                .valueStream()
+                .flatMap(agent -> agent.at("/status/healing/witnesses").valueStream())
+                .forEach(witness -> hosts.add(Stream.of(
+                        witness.path("name").asText(), witness.path("address").asText())));
+        // Fresh hosts often share a host name, which then identifies none of them.
+        Set<String> ambiguous = new HashSet<>(Set.of("", "0.0.0.0", "127.0.0.1"));
+        ambiguous.addAll(
+                repeated(nodes.stream().filter(Placements.Node::takesTasks).map(Placements.Node::hostname)));
+        ambiguous.addAll(repeated(managers.stream().filter(Manager::isReached).map(Manager::hostname)));
+        return hosts.stream()
+                .map(host -> host.filter(name -> !ambiguous.contains(name)).toList())
+                .filter(host -> !host.isEmpty())
+                .toList();
+    }
+
+    private static List<String> repeated(Stream<String> names) {
+        Set<String> seen = new HashSet<>();
+        return names.filter(name -> !seen.add(name)).toList();
+    }
+
+    /** A network is known by its prefix, and by the name of each interface on it. */
+    private static Map<String, Set<IpPrefix>> networks(JsonNode cluster) {
+        Map<String, Set<IpPrefix>> networks = new TreeMap<>();
+        for (JsonNode agent : cluster.path("agents")) {
+            agent.at("/status/interfaces")
+                    .forEachEntry((name, addresses) -> addresses
+                            .valueStream()
+                            .flatMap(address -> parse(address.asText()))
+                            .map(address -> IpPrefix.around(address.address(), address.prefixLength()))
+                            .forEach(prefix -> {
+                                networks.computeIfAbsent(name, _ -> new HashSet<>())
+                                        .add(prefix);
+                                networks.computeIfAbsent(prefix.address() + "/" + prefix.length(), _ -> new HashSet<>())
+                                        .add(prefix);
+                            }));
+        }
+        return networks;
+    }
+
+    private static Stream<VipAddress> parse(String address) {
+        try {
+            return Stream.of(VipAddress.parse(address));
+        } catch (IllegalArgumentException e) {
+            return Stream.empty();
+        }
+    }
+
+    private static String lower(String name) {
+        return name.toLowerCase(Locale.ROOT);
+    }
+}

@@ -1,0 +1,65 @@
+package dev.holdfast.agent.whatif;
+
+import dev.holdfast.swarm.services.Placements;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Set;
+import java.util.TreeSet;
+
+/**
+ * What becomes of a service after a loss.
+ *
+ * @param outcome {@code runs}: a task survives; {@code moves}: a new one starts elsewhere; {@code no-place}: no other node fits;
+ *     {@code no-leader}: nobody can start a new one
+ * @param text the same as a sentence
+ */
+record ServiceForecast(String name, String outcome, String text) {
+
+    /**
+     * Looks at each service that loses a task.
+     *
+     * @param keepsQuorum whether the Swarm goes on without healing
+     * @param healed whether healing gives it a leader again
+     */
+    static List<ServiceForecast> of(Placements now, Loss loss, boolean keepsQuorum, boolean healed) {
+        List<Placements.Node> nodes =
+                now.nodes().stream().filter(node -> !loss.has(node.id())).toList();
+        List<ServiceForecast> forecasts = new ArrayList<>();
+        Placements after = now;
+        for (Placements.Service service : now.services()) {
+            String name = service.spec().name();
+            int tasks = service.nodeIds().size();
+            long left =
+                    service.nodeIds().stream().filter(node -> !loss.has(node)).count();
+            if (left > 0) {
+                if (left < tasks) {
+                    forecasts.add(new ServiceForecast(
+                            name, "runs", name + " keeps running, with " + left + " of its " + tasks + " tasks."));
+                }
+                continue;
+            }
+            Set<String> needs = new TreeSet<>();
+            List<Placements.Node> fitting = new ArrayList<>();
+            for (Placements.Node node : nodes) {
+                after.obstacle(service, node).ifPresentOrElse(needs::add, () -> fitting.add(node));
+            }
+            if (fitting.isEmpty()) {
+                forecasts.add(new ServiceForecast(
+                        name,
+                        "no-place",
+                        name + " stops and has no place to run"
+                                + (needs.isEmpty() ? "." : ". It needs " + String.join("; ", needs) + ".")));
+            } else if (keepsQuorum || healed) {
+                after = after.withTask(service, fitting.getFirst());
+                forecasts.add(new ServiceForecast(
+                        name,
+                        "moves",
+                        name + " stops, and starts on another node" + (keepsQuorum ? "." : " after healing.")));
+            } else {
+                forecasts.add(
+                        new ServiceForecast(name, "no-leader", name + " stops until the Swarm has a leader again."));
+            }
+        }
+        return forecasts;
+    }
+}

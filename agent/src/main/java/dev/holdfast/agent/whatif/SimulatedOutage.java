@@ -1,0 +1,234 @@
+package dev.holdfast.agent.whatif;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import dev.holdfast.swarm.AdvertiseAddress;
+import dev.holdfast.swarm.Attempts;
+import dev.holdfast.swarm.ClusterFacts;
+import dev.holdfast.swarm.Endpoint;
+import dev.holdfast.swarm.Evidence;
+import dev.holdfast.swarm.ForceResult;
+import dev.holdfast.swarm.HealConfig;
+import dev.holdfast.swarm.HealMode;
+import dev.holdfast.swarm.Manager;
+import dev.holdfast.swarm.Membership;
+import dev.holdfast.swarm.Outage;
+import dev.holdfast.swarm.PeerEvidence;
+import dev.holdfast.swarm.Plan;
+import dev.holdfast.swarm.Reason;
+import dev.holdfast.swarm.SwarmSnapshot;
+import dev.holdfast.swarm.SwarmState;
+import dev.holdfast.swarm.Witness;
+import dev.holdfast.swarm.WitnessProbe;
+import dev.holdfast.swarm.condition.Situation;
+import dev.holdfast.swarm.peer.AgentReport;
+import dev.holdfast.swarm.peer.Lineage;
+import dev.holdfast.swarm.services.Placements;
+import dev.holdfast.swarm.services.SwarmService;
+import dev.holdfast.swarm.services.TaskContainer;
+import dev.holdfast.swarm.services.TaskMap;
+import java.net.InetAddress;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.EnumSet;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.Set;
+import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A lost quorum that has not happened, as each surviving agent would see it. Time 0 is when Docker reports that there is no leader.
+ *
+ * @param survivors the status of each agent that still runs
+ * @param holders the hosts that hold a virtual address after the loss
+ * @param placements null if this host's engine can't list the services
+ */
+record SimulatedOutage(
+        List<JsonNode> survivors,
+        Set<String> holders,
+        List<Manager> managers,
+        @Nullable Placements placements,
+        Loss loss) {
+
+    List<JsonNode> masters() {
+        return survivors.stream().filter(this::isMaster).toList();
+    }
+
+    /** {@return all that the conditions of one agent would know at that time} */
+    Situation seenBy(JsonNode status, long nanos) {
+        JsonNode setup = status.path("healing");
+        String id = nodeId(status);
+        List<WitnessProbe.Answer> witnesses = witnesses(setup);
+        return new Situation(
+                status.at("/swarm/enabled").asBoolean(),
+                config(status, witnesses),
+                0L,
+                new SwarmSnapshot(
+                        state(status), "", null, id, setup.path("address").asText(), managers, List.of(), null, nanos),
+                null,
+                0,
+                null,
+                Membership.of(id, managers, managers),
+                new ClusterFacts("", setup.path("autolock").asBoolean(), 0, null),
+                new Evidence(nanos, sightings(status, nanos), Set.of(), witnesses),
+                peers(status),
+                services(status),
+                advertiseAddress(setup),
+                // As if the recent forces had just been made, which gives the longest cooldown.
+                new Attempts(Collections.nCopies(
+                        Math.clamp(status.at("/swarm/attempts").asInt(), 0, 100),
+                        new Attempts.Call(0, ForceResult.SUCCESS, 0))),
+                nanos);
+    }
+
+    /** {@return the refusal if the policy is quorum and too few agents are left to promise} */
+    Optional<Plan> missingPromises(JsonNode status) {
+        int agents = status.at("/peers/configured").asInt();
+        long left = 1
+                + status.at("/peers/agents")
+                        .valueStream()
+                        .filter(peer -> peer.path("counts").asBoolean()
+                                && peer.path("connected").asBoolean())
+                        .filter(peer -> !loss.has(peer.path("name").asText()))
+                        .count();
+        return mode(status) == HealMode.QUORUM && left <= agents / 2
+                ? Optional.of(new Plan.Refuse(Reason.NO_MAJORITY, "agents left: " + left + " of " + agents))
+                : Optional.empty();
+    }
+
+    private static HealConfig config(JsonNode status, List<WitnessProbe.Answer> witnesses) {
+        HealConfig usual = HealConfig.defaults();
+        JsonNode setup = status.path("healing");
+        return new HealConfig(
+                mode(status),
+                Duration.ofMillis(setup.path("holdMillis").asLong(usual.hold().toMillis())),
+                witnesses.stream().map(WitnessProbe.Answer::witness).toList(),
+                usual.backoffMin(),
+                usual.backoffMax(),
+                setup.path("maxAttempts").asInt(usual.maxAttempts()),
+                Duration.ofMillis(
+                        setup.path("cooldownMillis").asLong(usual.cooldown().toMillis())),
+                usual.bootGrace(),
+                Duration.ofMillis(
+                        setup.path("patienceMillis").asLong(usual.patience().toMillis())),
+                List.of());
+    }
+
+    private List<WitnessProbe.Answer> witnesses(JsonNode setup) {
+        List<WitnessProbe.Answer> answers = new ArrayList<>();
+        for (JsonNode told : setup.path("witnesses")) {
+            String name = told.path("name").asText();
+            Witness witness = Objects.requireNonNullElse(Witness.parse(name), new Witness.Gateway());
+            WitnessProbe.Outcome now = named(told.path("outcome"), WitnessProbe.Outcome.SILENT);
+            // A witness that counts is reached over the Swarm's network, and is lost with it.
+            boolean lost = loss.has(name)
+                    || (now == WitnessProbe.Outcome.ANSWERED
+                            && loss.hasNetworkOf(setup.path("address").asText()));
+            answers.add(
+                    lost
+                            ? new WitnessProbe.Answer(witness, WitnessProbe.Outcome.SILENT, name)
+                            : new WitnessProbe.Answer(
+                                    witness, now, told.path("detail").asText()));
+        }
+        return answers;
+    }
+
+    private Map<Endpoint, Evidence.Sighting> sightings(JsonNode status, long nanos) {
+        Map<Endpoint, Evidence.Sighting> sightings = new HashMap<>();
+        for (Manager manager : managers) {
+            Endpoint endpoint = manager.endpoint();
+            if (endpoint != null) {
+                boolean answers = !isCutOff(status) && SwarmForecast.isReached(manager, loss);
+                sightings.put(
+                        endpoint, answers ? new Evidence.Sighting(true, nanos, null, "") : Evidence.Sighting.NEVER);
+            }
+        }
+        return sightings;
+    }
+
+    /** All copies of the Swarm are equally new, because it has a leader until the loss. */
+    private PeerEvidence peers(JsonNode status) {
+        List<AgentReport> reports = survivors.stream()
+                .filter(other -> !nodeId(other).equals(nodeId(status)))
+                .map(other -> new AgentReport(
+                        other.path("node").asText(),
+                        isMaster(other),
+                        state(other),
+                        0,
+                        nodeId(other),
+                        "",
+                        "",
+                        "",
+                        Lineage.NONE,
+                        true,
+                        mode(other) == HealMode.OBSERVE))
+                .toList();
+        Set<String> nodes = reports.stream().map(AgentReport::nodeId).collect(Collectors.toSet());
+        return new PeerEvidence(status.at("/peers/configured").asInt(), null, "", Lineage.NONE, reports, nodes);
+    }
+
+    private Outage services(JsonNode status) {
+        if (placements == null) {
+            return Outage.unknown(0, Outage.NOT_KNOWN);
+        }
+        String id = nodeId(status);
+        List<TaskMap.Placement> places = new ArrayList<>();
+        List<TaskContainer> here = new ArrayList<>();
+        Set<String> alive = new HashSet<>();
+        for (Placements.Service service : placements.services()) {
+            SwarmService spec = service.spec();
+            places.add(new TaskMap.Placement(spec.id(), spec.name(), Set.copyOf(service.nodeIds())));
+            for (String node : service.nodeIds()) {
+                // A task that must not run twice is frozen on a manager without a leader.
+                if (node.equals(id) && !spec.once()) {
+                    here.add(new TaskContainer("", "", spec.id(), spec.name(), id, false, false));
+                } else if (!node.equals(id) && !loss.has(node)) {
+                    alive.add(node);
+                }
+            }
+        }
+        return new TaskMap(id, places, Map.of(), Map.of()).outage(0, alive, here, List.of());
+    }
+
+    private static AdvertiseAddress advertiseAddress(JsonNode setup) {
+        InetAddress address = AdvertiseAddress.literal(setup.path("address").asText());
+        return address == null || setup.has("addressRefused")
+                ? new AdvertiseAddress.Unusable(
+                        named(setup.path("addressRefused"), Reason.ADVERTISE_ADDRESS_UNKNOWN), "")
+                : new AdvertiseAddress.Usable(address);
+    }
+
+    private boolean isCutOff(JsonNode status) {
+        return loss.hasNetworkOf(status.at("/healing/address").asText());
+    }
+
+    private boolean isMaster(JsonNode status) {
+        return holders.contains(status.path("node").asText());
+    }
+
+    private static SwarmState state(JsonNode status) {
+        SwarmState now = named(status.at("/swarm/state"), SwarmState.DOCKER_DOWN);
+        return now == SwarmState.HAS_LEADER ? SwarmState.NO_LEADER : now;
+    }
+
+    private static HealMode mode(JsonNode status) {
+        return named(status.at("/swarm/policy"), HealMode.OBSERVE);
+    }
+
+    private static String nodeId(JsonNode status) {
+        return status.at("/swarm/nodeId").asText();
+    }
+
+    private static <E extends Enum<E>> E named(JsonNode name, E otherwise) {
+        return EnumSet.allOf(otherwise.getDeclaringClass()).stream()
+                .filter(constant ->
+                        constant.name().equalsIgnoreCase(name.asText().replace('-', '_')))
+                .findFirst()
+                .orElse(otherwise);
+    }
+}

@@ -1,0 +1,139 @@
+package dev.holdfast.agent.whatif;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.ObjectMapper;
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import dev.holdfast.agent.status.SharedAddresses;
+import dev.holdfast.swarm.Manager;
+import dev.holdfast.swarm.services.Placements;
+import dev.holdfast.swarm.services.SwarmService;
+import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/** Predicts a loss step by step: the addresses, the quorum, healing, the services. */
+public final class WhatIf {
+
+    private static final ObjectMapper JSON = new ObjectMapper();
+
+    private WhatIf() {}
+
+    /**
+     * Makes the forecast.
+     *
+     * @param lost names or addresses of hosts and witnesses, prefixes or interface names of networks
+     * @param cluster the status of all agents
+     * @param placements null if this host's engine can't list the services
+     * @return {@code lost}, {@code addresses} and {@code notes}; {@code swarm}, {@code healing} and {@code services} where they apply
+     * @throws IllegalArgumentException if something in {@code lost} is not known
+     */
+    public static ObjectNode forecast(List<String> lost, JsonNode cluster, @Nullable Placements placements) {
+        List<Manager> managers = SwarmForecast.managers(cluster);
+        Loss loss = new Loss(lost, cluster, managers, placements == null ? List.of() : placements.nodes());
+        List<AddressForecast> addresses = SharedAddresses.of(cluster).stream()
+                .map(shared -> AddressForecast.of(shared, loss))
+                .toList();
+        Map<String, Object> answer = new LinkedHashMap<>();
+        answer.put("lost", lost);
+        answer.put("addresses", addresses);
+        if (!managers.isEmpty()) {
+            SwarmForecast swarm = SwarmForecast.of(managers, loss);
+            answer.put("swarm", swarm);
+            boolean healed = false;
+            if (!swarm.keepsQuorum()) {
+                Set<String> holders = addresses.stream()
+                        .flatMap(each -> each.holders().stream())
+                        .collect(Collectors.toSet());
+                HealingForecast healing = HealingForecast.of(
+                        new SimulatedOutage(survivors(cluster, loss), holders, managers, placements, loss));
+                answer.put("healing", healing);
+                healed = healing.heals();
+            }
+            if (placements != null) {
+                answer.put("services", ServiceForecast.of(placements, loss, swarm.keepsQuorum(), healed));
+            }
+        }
+        answer.put("notes", notes(cluster, loss, managers, placements));
+        return JSON.valueToTree(answer);
+    }
+
+    /** {@return the forecast for people, as lines} */
+    public static String text(JsonNode forecast) {
+        String lost = forecast.path("lost").valueStream().map(JsonNode::asText).collect(Collectors.joining(" and "));
+        JsonNode services = forecast.path("services");
+        return "If you lose " + lost + " now:\n"
+                + section("Addresses", forecast.path("addresses").findValuesAsText("text"))
+                + section(
+                        "Swarm",
+                        Stream.of("swarm", "healing")
+                                .filter(forecast::has)
+                                .map(part -> forecast.path(part).path("text").asText())
+                                .toList())
+                + section(
+                        "Services",
+                        services.isArray() && services.isEmpty()
+                                ? List.of("No service loses a task.")
+                                : services.findValuesAsText("text"))
+                + section(
+                        "Note",
+                        forecast.path("notes")
+                                .valueStream()
+                                .map(JsonNode::asText)
+                                .toList());
+    }
+
+    private static String section(String title, List<String> lines) {
+        return lines.isEmpty()
+                ? ""
+                : "\n" + title + "\n" + String.join("\n", lines).indent(2);
+    }
+
+    private static List<JsonNode> survivors(JsonNode cluster, Loss loss) {
+        return cluster.path("agents")
+                .valueStream()
+                .map(agent -> agent.path("status"))
+                .filter(status ->
+                        status.isObject() && !loss.has(status.path("node").asText()))
+                .toList();
+    }
+
+    /** What the forecast can't know. */
+    private static Set<String> notes(
+            JsonNode cluster, Loss loss, List<Manager> managers, @Nullable Placements placements) {
+        Set<String> notes = new LinkedHashSet<>();
+        for (JsonNode agent : cluster.path("agents")) {
+            String host = SharedAddresses.hostName(agent);
+            if (!agent.has("status") && !loss.has(host)) {
+                notes.add(host + " is not responding, so it does not count as a host that can take an address.");
+            }
+            if (managers.isEmpty() && !agent.at("/status/swarm/nodeId").asText().isEmpty()) {
+                notes.add("No agent sees a leader of the Swarm now. Ask a manager: sudo holdfast heal status");
+            }
+            if (agent.at("/status/instances").findValuesAsText("kind").stream()
+                    .anyMatch(kind -> !kind.equals("interface"))) {
+                notes.add("This assumes that tracked scripts and checks keep their results.");
+            }
+        }
+        if (managers.stream().anyMatch(manager -> loss.hasNetworkOf(SwarmForecast.address(manager)))) {
+            notes.add("Tasks on different nodes can't reach each other without the Swarm's network.");
+        }
+        if (placements == null) {
+            if (!managers.isEmpty()) {
+                notes.add(
+                        "This host can't list the services, and healing is faster when one stops. Run this on a manager.");
+            }
+        } else if (!SwarmForecast.of(managers, loss).keepsQuorum()) {
+            placements.services().stream()
+                    .map(Placements.Service::spec)
+                    .filter(SwarmService::once)
+                    .forEach(once -> notes.add(
+                            once.name() + " must not run twice, so it may be frozen until there is a leader."));
+        }
+        return notes;
+    }
+}

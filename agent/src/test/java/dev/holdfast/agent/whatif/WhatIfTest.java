@@ -1,0 +1,155 @@
+package dev.holdfast.agent.whatif;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.ObjectMapper;
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import dev.holdfast.swarm.services.Placements;
+import dev.holdfast.swarm.services.SwarmService;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.function.Consumer;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+/** Three managers a, b and c. Clients are on eth0, the Swarm and its witness on eth1. */
+class WhatIfTest {
+
+    private static final Placements.Resources NOTHING = new Placements.Resources(0, 0);
+    private static final List<String> HOSTS = List.of("a", "b", "c");
+
+    private final ObjectNode cluster = new ObjectMapper().createObjectNode();
+    private final List<Placements.Service> services = new ArrayList<>();
+
+    @BeforeEach
+    void threeManagers() throws Exception {
+        for (int i = 1; i <= 3; i++) {
+            cluster.withArrayProperty("agents").add(new ObjectMapper().readTree("""
+                    {"address": "10.0.0.%1$d", "status": {"node": "%2$s",
+                     "interfaces": {"eth0": ["10.0.0.%1$d/24"], "eth1": ["10.0.1.%1$d/24"]},
+                     "instances": [{"name": "VI_1", "state": "%3$s", "interface": "eth0", "version": 2, "preempt": true,
+                       "advertIntervalMillis": 1000, "effectivePriority": %4$d, "addresses": ["10.0.0.70/24"]}],
+                     "healing": {"address": "10.0.1.%1$d",
+                       "witnesses": [{"name": "gateway", "address": "10.0.1.254", "outcome": "answered"}]},
+                     "peers": {"configured": 3},
+                     "swarm": {"enabled": true, "state": "HAS_LEADER", "policy": "guarded", "nodeId": "id-%2$s", "managers": [
+                       {"id": "id-a", "hostname": "pi", "endpoint": "10.0.1.1:2377", "reachability": "reachable", "leader": true},
+                       {"id": "id-b", "hostname": "pi", "endpoint": "10.0.1.2:2377", "reachability": "reachable"},
+                       {"id": "id-c", "hostname": "pi", "endpoint": "10.0.1.3:2377", "reachability": "reachable"}]}}}
+                    """.formatted(
+                                    i, HOSTS.get(i - 1), i == 1 ? "MASTER" : "BACKUP", 110 - 10 * i)));
+        }
+        service("web", List.of(), NOTHING, "id-a", "id-c");
+    }
+
+    private void service(String name, List<String> constraints, Placements.Resources reserved, String... nodes) {
+        SwarmService spec = new SwarmService(name, name, nodes.length, Map.of(), List.of(), 1, false, false);
+        services.add(new Placements.Service(spec, constraints, List.of(), reserved, List.of(nodes)));
+    }
+
+    private JsonNode lose(String lost) {
+        List<Placements.Node> nodes = HOSTS.stream()
+                .map(host -> new Placements.Node(
+                        "id-" + host,
+                        "pi",
+                        "",
+                        true,
+                        Map.of("node.role", "manager", "node.labels.Disk", host.equals("a") ? "ssd" : "card"),
+                        new Placements.Resources(4, 1000)))
+                .toList();
+        return WhatIf.forecast(List.of(lost.split(" ", -1)), cluster, new Placements(nodes, services));
+    }
+
+    private void onAllHosts(String path, Consumer<ObjectNode> change) {
+        cluster.path("agents").forEach(agent -> change.accept(agent.withObject("/status" + path)));
+    }
+
+    @ParameterizedTest
+    @CsvSource(delimiter = '|', textBlock = """
+            a              | moves to b within 3.7 s | true  | ''
+            10.0.1.1       | moves to b within 3.7 s | true  | ''
+            B              | stays on a              | true  | ''
+            gateway        | stays on a              | true  | ''
+            a b            | moves to c              | false | quorum-lost
+            a b 10.0.1.254 | moves to c              | false | witness-silent
+            a b c          | no host can take it     | false | not-master
+            eth1           | stays on a              | false | witness-silent
+            10.0.0.0/24    | its network is down     | true  | ''
+            """)
+    void predictsAddressQuorumAndHealing(String lost, String address, boolean quorum, String reason) {
+        JsonNode forecast = lose(lost);
+
+        assertThat(forecast.at("/addresses/0/text").asText()).contains(address);
+        assertThat(forecast.at("/swarm/keepsQuorum").asBoolean()).isEqualTo(quorum);
+        assertThat(forecast.at("/healing/reason").asText()).isEqualTo(reason);
+    }
+
+    @Test
+    void healingWaitsLongOnlyWhileEveryServiceRuns() {
+        assertThat(lose("a b").at("/healing/afterSeconds").asInt()).isEqualTo(600);
+        assertThat(lose("a c").at("/healing/afterSeconds").asInt()).isEqualTo(30);
+    }
+
+    @ParameterizedTest
+    @CsvSource(textBlock = """
+            /swarm,               policy,   observe,   would-force, quorum-lost
+            /swarm,               policy,   quorum,    refuse,      no-majority
+            /healing,             autolock, true,      refuse,      autolock
+            /healing/witnesses/0, outcome,  elsewhere, refuse,      witness-elsewhere
+            """)
+    void theSetupOfTheSurvivorCounts(String path, String field, String value, String plan, String reason) {
+        cluster.withObject("/agents/1/status" + path).put(field, value);
+
+        JsonNode forecast = lose("a c");
+
+        assertThat(forecast.at("/healing/plan").asText()).isEqualTo(plan);
+        assertThat(forecast.at("/healing/reason").asText()).isEqualTo(reason);
+        assertThat(forecast.at("/services/0/outcome").asText()).isEqualTo("no-leader");
+    }
+
+    @Test
+    void aServiceNeedsANodeThatFits() {
+        service("pinned", List.of("Node.Labels.Disk == SSD"), NOTHING, "id-a");
+        service("free", List.of("node.role==manager", "node.labels.gpu != yes"), NOTHING, "id-a");
+        for (String name : List.of("big1", "big2", "big3")) {
+            service(name, List.of(), new Placements.Resources(0, 600), "id-a");
+        }
+
+        JsonNode forecast = lose("a");
+
+        assertThat(forecast.findValuesAsText("outcome"))
+                .containsExactly("runs", "no-place", "moves", "moves", "moves", "no-place");
+        assertThat(WhatIf.text(forecast))
+                .contains("pinned stops and has no place to run. It needs Node.Labels.Disk == SSD.");
+    }
+
+    @Test
+    void aTrackedInterfaceTakesTheAddressWithIt() {
+        onAllHosts(
+                "/instances/0",
+                instance -> instance.putArray("trackers")
+                        .addObject()
+                        .put("kind", "interface")
+                        .put("name", "eth1")
+                        .put("state", "UP"));
+
+        assertThat(lose("eth1").at("/addresses/0/holders")).isEmpty();
+    }
+
+    @Test
+    void aLostHeartbeatLinkMakesEveryHostMaster() {
+        onAllHosts("/instances/0", instance -> instance.put("interface", "eth1").put("trackInterface", false));
+
+        assertThat(lose("eth1").at("/addresses/0/holders")).hasSize(3);
+    }
+
+    @Test
+    void anUnknownNameGetsTheKnownOnes() {
+        assertThatThrownBy(() -> lose("d")).hasMessageContainingAll("'d'", "a, b, c", "gateway", "10.0.1.0/24", "eth1");
+    }
+}

@@ -1,0 +1,88 @@
+package dev.holdfast.lab;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Locale;
+import java.util.concurrent.TimeUnit;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.parallel.Isolated;
+
+/** Thirty agents share sixty addresses. Each address is an instance on every host, which is the most expensive way. It prints what that costs. */
+@EndToEnd
+@Tag("soak")
+@Isolated
+class ThirtyAgentsTest {
+    private static final int AGENTS = 30;
+    private static final int ADDRESSES = 60;
+    private static final Duration SOON = Duration.ofMinutes(2);
+    private static final Duration MEASURED = Duration.ofSeconds(30);
+
+    @Test
+    void thePageAndStatusShowAllOfThem(Lab lab) {
+        List<AgentProcess> agents = new ArrayList<>();
+        for (int count : List.of(3, AGENTS)) {
+            while (agents.size() < count) {
+                Host host = lab.host("h" + agents.size());
+                agents.add(AgentProcess.start(host, config(host, agents.size())));
+            }
+            AgentProcess first = agents.getFirst();
+            Await.untilEqual(
+                    "hosts in view",
+                    SOON,
+                    () -> first.command("status")
+                            .lines()
+                            .filter(line -> line.contains("BACKUP of"))
+                            .count(),
+                    (long) count);
+            Await.untilEqual(
+                    "problems",
+                    SOON,
+                    () -> first.json("status", "--all", "--json")
+                            .path("problems")
+                            .toString(),
+                    "[]");
+            // On a host that nobody has asked for the whole cluster.
+            ProcessHandle idle = ProcessHandle.of(agents.get(1).process().pid()).orElseThrow();
+            Duration before = idle.info().totalCpuDuration().orElseThrow();
+            SwarmTrial.pass(MEASURED);
+            Duration cpu = idle.info().totalCpuDuration().orElseThrow().minus(before);
+            long status = millis(() -> first.command("status"));
+            long page = millis(
+                    () -> assertThat(first.cluster().findValues("status")).hasSize(count));
+            System.out.printf(
+                    Locale.ROOT,
+                    "%d agents: status %d ms, page %d ms, an agent uses %.2f %% of a core%n",
+                    count,
+                    status,
+                    page,
+                    100.0 * cpu.toMillis() / MEASURED.toMillis());
+        }
+        Await.holdsFor(
+                "the agent to serve an open page",
+                MEASURED,
+                () -> agents.getFirst().cluster().path("addresses").size() == ADDRESSES);
+    }
+
+    private static long millis(Runnable task) {
+        long start = System.nanoTime();
+        task.run();
+        return TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - start);
+    }
+
+    private static String config(Host host, int number) {
+        return IntStream.rangeClosed(1, ADDRESSES)
+                .mapToObj(id ->
+                        "VI_%d { interface = eth0, virtual-router-id = %d, priority = %d, addresses = [\"10.77.0.%d/24\"] }"
+                                .formatted(id, id, 200 - 5 * ((id + number) % AGENTS), 120 + id))
+                .collect(Collectors.joining(
+                        "\n",
+                        "holdfast { node = " + host.name() + ", swarm.enabled = false, vrrp.instances {\n",
+                        "\n} }"));
+    }
+}

@@ -1,0 +1,101 @@
+package dev.holdfast.lab;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.holdfast.lab.Router.Mode;
+import java.time.Duration;
+import java.util.List;
+import java.util.Set;
+import java.util.regex.Pattern;
+import java.util.stream.Collectors;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.parallel.Execution;
+import org.junit.jupiter.api.parallel.ExecutionMode;
+
+/** What one of doctor, status, the page and the metrics calls wrong, none calls well. */
+@EndToEnd
+@Execution(ExecutionMode.CONCURRENT)
+class ViewsAgreeTest {
+    private static final Duration SOON = Duration.ofSeconds(60);
+    private static final Pattern PRINTED = Pattern.compile("(?m)^(?:error|warning): .* \\[([a-z-]+)]$");
+    private static final Pattern COUNTED = Pattern.compile("(?m)^holdfast_problem\\{code=\"([a-z-]+)\".*} [1-9]");
+
+    /** Waits until all four views show exactly these problems. Each host counts its own in the metrics, so all are scraped. */
+    private static void assertAllViewsSay(List<AgentProcess> agents, String... problems) {
+        AgentProcess asked = agents.getFirst();
+        Set<String> expected = Set.of(problems);
+        Await.untilEqual(
+                "the page",
+                SOON,
+                () -> Set.copyOf(asked.cluster().path("problems").findValuesAsText("code")),
+                expected);
+        Await.untilEqual(
+                "the metrics",
+                SOON,
+                () -> codes(COUNTED, agents.stream().map(AgentProcess::metrics).collect(Collectors.joining())),
+                expected);
+        Await.untilEqual("status", SOON, () -> codes(PRINTED, asked.command("status")), expected);
+        Await.untilEqual(
+                "doctor", SOON, () -> codes(PRINTED, asked.tryCommand("doctor").out()), expected);
+    }
+
+    private static Set<String> codes(Pattern pattern, String text) {
+        return pattern.matcher(text).results().map(found -> found.group(1)).collect(Collectors.toSet());
+    }
+
+    private static String config(Host host, int priority, String more) {
+        return Router.of(Mode.V3_FAST, priority)
+                .holdfast(host, more, "scripts.broken { command = [\"/bin/false\"], interval = 1s, fall = 1 }");
+    }
+
+    @Test
+    void withoutASwarm(Lab lab) {
+        Host hostA = lab.host("a");
+        Host hostB = lab.host("b");
+        AgentProcess b = AgentProcess.start(hostB, config(hostB, 100, "priorities { a = 200, b = 100 }"));
+        assertAllViewsSay(List.of(b), "host-silent", "nobody-takes-over");
+
+        AgentProcess a = AgentProcess.start(hostA, config(hostA, 200, ""));
+        assertAllViewsSay(List.of(b, a));
+
+        a.reload(config(hostA, 200, "track.scripts = [{ name = broken, weight = -20 }]"));
+        assertAllViewsSay(List.of(b, a), "weight-too-small");
+        assertThat(a.tryCommand("check", hostA.folder().resolve("holdfast.conf").toString())
+                        .err())
+                .contains("a failed check can never move " + Router.VIP);
+
+        a.reload(config(hostA, 200, "track.scripts = [broken]"));
+        assertAllViewsSay(List.of(b, a), "instance-fault", "nobody-takes-over");
+
+        a.reload(config(hostA, 200, "virtual-router-id = 52"));
+        assertAllViewsSay(List.of(b, a), "two-masters", "address-conflict");
+    }
+
+    @Test
+    @Tag("soak")
+    void withASwarm(Lab lab) throws Exception {
+        SwarmTrial.run("the views agree", lab, SwarmTrial.Setup.of(3), trial -> {
+            List<AgentProcess> agents =
+                    trial.managers().reversed().stream().map(trial::agent).toList();
+            AgentProcess last = agents.getFirst();
+            trial.configure(trial.manager(3), "heal.hold = 1h");
+            assertAllViewsSay(agents);
+
+            trial.manager(1).host().link().cut();
+            assertAllViewsSay(agents.subList(0, 2), "host-silent", "no-manager-may-fail", "services-not-whole");
+
+            trial.manager(2).host().link().cut();
+            last.awaitSwarmState("NO_LEADER", SwarmTrial.RAFT);
+            assertAllViewsSay(List.of(last), "host-silent", "nobody-takes-over", "swarm-no-leader");
+
+            trial.cluster().gateway().link().cut();
+            trial.configure(trial.manager(3), "");
+            last.awaitRefusal("witness-silent", SwarmTrial.RAFT);
+            assertAllViewsSay(List.of(last), "host-silent", "nobody-takes-over", "swarm-no-leader");
+            assertThat(last.command("status"))
+                    .contains("m1 is not responding", "m2 is not responding", "2 of 3 hosts", "witness")
+                    .doesNotContain("rpc error");
+        });
+    }
+}

@@ -1,0 +1,51 @@
+package dev.holdfast.vrrp.policy;
+
+import java.util.List;
+import java.util.Optional;
+import java.util.function.IntPredicate;
+
+/**
+ * The priorities that an instance can have, from all trackers failed to all trackers well.
+ *
+ * @param base the configured priority, 1..255
+ * @param weights of its trackers, each -254..254
+ */
+public record PriorityRange(int base, List<Integer> weights) {
+
+    /** {@return the priority while all trackers are well} */
+    public int highest() {
+        return with(weight -> weight > 0);
+    }
+
+    /**
+     * Checks whether this host's weights can move the address to another host.
+     *
+     * @param preempts whether the other host takes over from a MASTER with a lower priority
+     * @return why they can't; empty if they can, or if there are no weights
+     */
+    public Optional<String> neverFallsBelow(String host, PriorityRange other, String otherHost, boolean preempts) {
+        int lowest = with(weight -> weight < 0);
+        if (weights.stream().allMatch(weight -> weight == 0) || (preempts && lowest < other.highest())) {
+            return Optional.empty();
+        }
+        return Optional.of(
+                preempts
+                        ? host + " still has priority " + lowest + " when all its checks fail, and " + otherHost
+                                + " has " + other.highest()
+                        : "a weight only changes the priority, and " + otherHost + " does not preempt");
+    }
+
+    /** The owner's priority never changes. */
+    private int with(IntPredicate counts) {
+        return base == 255
+                ? base
+                : Math.clamp(
+                        base
+                                + weights.stream()
+                                        .mapToInt(Integer::intValue)
+                                        .filter(counts)
+                                        .sum(),
+                        1,
+                        254);
+    }
+}
