@@ -1,5 +1,6 @@
 package dev.holdfast.agent.control;
 
+import com.fasterxml.jackson.core.JsonFactory;
 import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
@@ -18,10 +19,9 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
-import java.util.concurrent.Executors;
 import java.util.concurrent.RejectedExecutionException;
-import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.ScheduledFuture;
+import java.util.concurrent.ScheduledThreadPoolExecutor;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
@@ -73,12 +73,18 @@ public final class ControlServer implements AutoCloseable {
 
     private final List<Endpoint> endpoints = new ArrayList<>();
     private final Duration clientLimit;
-    private final ObjectMapper json = new ObjectMapper();
-    private final ScheduledExecutorService deadlines = Executors.newSingleThreadScheduledExecutor(
-            Thread.ofPlatform().daemon().name("control-deadlines").factory());
+
+    /** By default it would keep thousands of the field names that clients make up. */
+    private final ObjectMapper json = new ObjectMapper(JsonFactory.builder()
+            .disable(JsonFactory.Feature.CANONICALIZE_FIELD_NAMES)
+            .build());
+
+    private final ScheduledThreadPoolExecutor deadlines = new ScheduledThreadPoolExecutor(
+            1, Thread.ofPlatform().daemon().name("control-deadlines").factory());
 
     private ControlServer(Duration clientLimit) {
         this.clientLimit = clientLimit;
+        deadlines.setRemoveOnCancelPolicy(true);
     }
 
     /**

@@ -61,6 +61,8 @@ public final class PeerCodec {
                             .maxTokenCount(MOST_TOKENS)
                             .build())
                     .enable(StreamReadFeature.STRICT_DUPLICATE_DETECTION)
+                    // Or it keeps thousands of the field names that a peer makes up.
+                    .disable(JsonFactory.Feature.CANONICALIZE_FIELD_NAMES)
                     .build())
             .enable(
                     DeserializationFeature.FAIL_ON_TRAILING_TOKENS,
