@@ -193,6 +193,9 @@ record InitCommand(Output output, Path keepalivedConf) implements Subcommand {
                 Found found = ThisHost.find(vip.address(), card, host);
                 heard = found.heard();
                 Optional<Overheard> master = found.toJoin(vip.address(), id, parsed.hasMatchedOption("--peers"));
+                if (master.isPresent()) {
+                    Found.checkAddresses(master.get(), vip.address(), host);
+                }
                 List<OtherHost> known = master.isPresent() ? OtherHost.knownTo(vip.address()) : List.of();
                 return new Place(
                         vip,
@@ -223,6 +226,10 @@ record InitCommand(Output output, Path keepalivedConf) implements Subcommand {
         master.ifPresent(router -> output.err()
                 .println(router.source() + " has " + address + " now, with the virtual router id "
                         + router.virtualRouterId() + ". This host joins it."));
+        Proposals.addresses(place.vip(), master, host).stream()
+                .skip(1)
+                .forEach(more -> output.err()
+                        .println("It also advertises " + more.address() + ", which this host will take over too."));
         if (place.known().stream().anyMatch(other -> other.name().equals(host.hostName()))) {
             output.err()
                     .println("warning: another host is called " + host.hostName()

@@ -100,4 +100,20 @@ public record Found(Here here, Set<Overheard> heard, boolean answers) {
         }
         return Optional.of(master);
     }
+
+    /** Anybody can send an advertisement. Refuses one with a further address that would cut this host off if it became a virtual one. */
+    public static void checkAddresses(Overheard master, IpAddress vip, Surroundings host) throws RefusedException {
+        for (IpAddress address : master.addresses()) {
+            boolean isGateway = host.route()
+                    .filter(route -> route.gateway().equals(address.toInetAddress()))
+                    .isPresent();
+            if (!address.equals(vip) && (isGateway || host.has(Set.of(address)))) {
+                throw new RefusedException(
+                        Refusal.ADVERTS_SUSPECT,
+                        master.source() + " advertises " + vip + " together with " + address + ", which is this host's "
+                                + (isGateway ? "gateway" : "own address")
+                                + "; if that is intended, copy its configuration to this host");
+            }
+        }
+    }
 }

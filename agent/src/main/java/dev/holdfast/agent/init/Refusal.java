@@ -12,6 +12,8 @@ public enum Refusal {
     SEVERAL_ROUTERS,
     /** The advertisements are signed, or their password can't be read. */
     ADVERTS_SIGNED,
+    /** The advertisements also name this host's own address or its gateway. */
+    ADVERTS_SUSPECT,
     /** Another virtual router id was ordered than the address has. */
     OTHER_ID,
     /** Unicast was ordered, and the address is advertised by multicast. */

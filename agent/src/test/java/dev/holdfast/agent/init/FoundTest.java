@@ -1,12 +1,18 @@
 package dev.holdfast.agent.init;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.catchThrowableOfType;
 
+import dev.holdfast.swarm.RouteTable;
+import dev.holdfast.vrrp.engine.NetworkCard;
 import dev.holdfast.vrrp.engine.Overheard;
+import dev.holdfast.vrrp.engine.VipAddress;
 import dev.holdfast.vrrp.wire.Authentication;
 import dev.holdfast.vrrp.wire.IpAddress;
+import java.net.InetAddress;
 import java.time.Duration;
+import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.regex.Pattern;
@@ -75,5 +81,18 @@ class FoundTest {
                         .map(router -> router.source().toString())
                         .orElse("nobody"));
         assertThat(refused == null ? joined[0] : refused.refusal().label()).isEqualTo(expected);
+    }
+
+    @ParameterizedTest
+    @CsvSource({"1, gateway", "61, own address"})
+    void anAdvertCanNotMakeTheGatewayOrTheOwnAddressVirtual(int last, String what) throws RefusedException {
+        NetworkCard card = new NetworkCard(2, "eth0", true, true, List.of(VipAddress.parse("10.0.0.61/24")));
+        RouteTable.DefaultRoute route = new RouteTable.DefaultRoute("eth0", InetAddress.ofLiteral("10.0.0.1"));
+        Surroundings host =
+                new Surroundings("a", List.of(card), Optional.of(route), false, List.of(), List.of(), false);
+
+        Found.checkAddresses(advert("60/51/100/71"), VIP, host);
+        assertThatThrownBy(() -> Found.checkAddresses(advert("60/51/100/" + last), VIP, host))
+                .hasMessageContaining(what);
     }
 }
