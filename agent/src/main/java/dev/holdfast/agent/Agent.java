@@ -572,21 +572,24 @@ public final class Agent {
         Set<InetAddress> known = new LinkedHashSet<>(others.addresses(status, List.of()));
         known.addAll(hosts.addresses());
         known.removeAll(others.local(status));
-        ObjectNode all = gather(status, List.copyOf(known));
+        ObjectNode all = gather(new StatusOfAll(PEER_LIMIT), status, List.copyOf(known));
         hosts.describeSilent(all, config.vrrp().nodes());
         return ClusterProblems.addTo(all, Instant.now());
     }
 
-    private ObjectNode gather(AgentStatus status, List<InetAddress> agents) throws InterruptedException {
-        return new StatusOfAll(PEER_LIMIT)
-                .gather(json(status), agents, config.http().listen().getPort());
+    private ObjectNode gather(StatusOfAll asker, AgentStatus status, List<InetAddress> agents)
+            throws InterruptedException {
+        return asker.gather(json(status), agents, config.http().listen().getPort());
     }
 
     /** For healing, which heeds no hearsay; an agent whose event loop does not answer knows nothing of the others. */
     private ObjectNode statusOf(List<InetAddress> more) throws InterruptedException {
         Optional<AgentStatus> own = statusIfWell();
         return own.isPresent()
-                ? gather(own.get(), others.addresses(own.get(), more))
+                ? gather(
+                        new StatusOfAll(PEER_LIMIT, StatusOfAll.BUDGET_TO_READ),
+                        own.get(),
+                        others.addresses(own.get(), more))
                 : JsonNodeFactory.instance.objectNode();
     }
 

@@ -6,6 +6,7 @@ import com.fasterxml.jackson.databind.node.JsonNodeFactory;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import dev.holdfast.agent.http.Feed;
 import dev.holdfast.agent.status.ClusterProblems;
+import dev.holdfast.swarm.StateFolder;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.HashMap;
@@ -39,7 +40,10 @@ final class ClusterView implements Feed, AutoCloseable {
     private boolean complete;
     private @Nullable Version latest;
     private boolean latestIsComplete;
-    private String latestAgents = "";
+
+    /** Of the latest version without its time. */
+    private String latestChecksum = "";
+
     private long wantedUntil;
     private final Semaphore changes = new Semaphore(0);
     private long published;
@@ -109,7 +113,7 @@ final class ClusterView implements Feed, AutoCloseable {
         if (!running && !closed) {
             running = true;
             latest = null;
-            latestAgents = "";
+            latestChecksum = "";
             latestIsComplete = false;
             complete = false;
             others = List.of();
@@ -183,16 +187,16 @@ final class ClusterView implements Feed, AutoCloseable {
                 .retainAll(answers.stream()
                         .map(other -> other.path("address").asText())
                         .toList());
-        answers.forEach(agent -> agents.add(describe(agent.<ObjectNode>deepCopy())));
+        answers.forEach(agent -> agents.add(describe(agents.objectNode().setAll((ObjectNode) agent))));
         cluster.put("complete", whole);
         if (whole) {
             ClusterProblems.addTo(cluster, Instant.now());
         }
-        String text = cluster.toString();
+        String checksum = StateFolder.checksum(cluster.toString());
         String dated = cluster.put("at", Instant.now().toString()).toString();
         synchronized (this) {
-            if (!text.equals(latestAgents)) {
-                latestAgents = text;
+            if (!checksum.equals(latestChecksum)) {
+                latestChecksum = checksum;
                 latest = new Version(++published, dated);
                 latestIsComplete = whole;
                 notifyAll();

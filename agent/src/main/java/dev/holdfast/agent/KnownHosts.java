@@ -1,23 +1,15 @@
 package dev.holdfast.agent;
 
-import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.ObjectMapper;
 import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.JsonNodeFactory;
 import com.fasterxml.jackson.databind.node.ObjectNode;
-import dev.holdfast.agent.peers.PeerCodec;
 import dev.holdfast.swarm.StateFolder;
 import java.io.IOException;
-import java.io.InputStream;
-import java.net.HttpURLConnection;
-import java.net.Inet6Address;
 import java.net.InetAddress;
 import java.net.InterfaceAddress;
 import java.net.NetworkInterface;
-import java.net.Proxy;
 import java.net.SocketException;
-import java.net.URI;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
@@ -52,9 +44,9 @@ final class KnownHosts {
 
     private static final int MOST = 64;
     private static final int MOST_ASKED = 8;
-    private static final int MOST_BYTES = 16 << 10;
-    private static final int LIMIT_MILLIS = 2_000;
-    private static final int MOST_NAME = 64;
+    private static final int BUDGET = 64 << 10;
+    private static final Duration LIMIT = Duration.ofSeconds(2);
+
     /** Hosts ask each other every few seconds. */
     private static final Duration SILENT = Duration.ofMinutes(1);
 
@@ -70,6 +62,9 @@ final class KnownHosts {
     /** The same, but by any agent. */
     private final Map<String, Long> aliveAt = new HashMap<>();
 
+    /** A host has a new name that is not on disk yet. Anybody can cause that, so the write waits for {@link #ask}. */
+    private boolean renamed;
+
     /** What is on disk. */
     private record Kept(Map<String, String> hosts, @Nullable Set<String> forgotten) {}
 
@@ -79,7 +74,7 @@ final class KnownHosts {
         this.isNear = isNear;
         Kept kept = folder.recall(FILE, Kept.class);
         if (kept != null) {
-            hosts.putAll(kept.hosts());
+            kept.hosts().forEach((address, name) -> hosts.put(address, AgentClient.hostName(name)));
             if (kept.forgotten() != null) {
                 forgotten.addAll(kept.forgotten());
             }
@@ -94,6 +89,10 @@ final class KnownHosts {
             keep();
         }
         if (hosts.containsKey(text)) {
+            String name = AgentClient.hostName(node);
+            if (!name.isEmpty()) {
+                renamed |= !name.equals(hosts.put(text, name));
+            }
             heardAt.put(text, System.nanoTime());
             alive(text, 0);
         }
@@ -101,11 +100,10 @@ final class KnownHosts {
 
     private boolean add(InetAddress address, String node) {
         String text = address.getHostAddress();
-        String name = PeerCodec.plain(node.length() > MOST_NAME ? node.substring(0, MOST_NAME) : node);
-        if (name.isBlank()
-                || address.isLoopbackAddress()
-                || name.equals(hosts.get(text))
-                || (!hosts.containsKey(text) && (hosts.size() >= MOST || !isNear.test(address)))) {
+        String name = AgentClient.hostName(node);
+        // A scope names an interface, which may be gone tomorrow and means nothing to other hosts.
+        boolean isLocal = address.isLoopbackAddress() || address.isLinkLocalAddress() || text.contains("%");
+        if (name.isEmpty() || isLocal || hosts.containsKey(text) || hosts.size() >= MOST || !isNear.test(address)) {
             return false;
         }
         hosts.put(text, name);
@@ -239,6 +237,7 @@ final class KnownHosts {
     }
 
     private void keep() {
+        renamed = false;
         boolean _ = folder.keep(FILE, new Kept(new TreeMap<>(hosts), new LinkedHashSet<>(forgotten)));
     }
 
@@ -262,29 +261,19 @@ final class KnownHosts {
     void ask(List<InetAddress> agents, String self, int port) {
         for (InetAddress agent : agents.stream().limit(MOST_ASKED).toList()) {
             try {
-                JsonNode told = read(agent, self, port);
+                JsonNode told = new AgentClient(LIMIT, BUDGET, 1)
+                        .get(agent, port, PATH, NODE_HEADER + ": " + self)
+                        .body();
                 heard(agent, told.path("node").asText());
                 learn(told);
             } catch (IOException e) {
                 // It is down, or no Holdfast, and will be asked again.
             }
         }
-    }
-
-    private static JsonNode read(InetAddress agent, String self, int port) throws IOException {
-        String host = agent instanceof Inet6Address ? "[" + agent.getHostAddress() + "]" : agent.getHostAddress();
-        HttpURLConnection connection = (HttpURLConnection)
-                URI.create("http://" + host + ":" + port + PATH).toURL().openConnection(Proxy.NO_PROXY);
-        connection.setInstanceFollowRedirects(false);
-        connection.setConnectTimeout(LIMIT_MILLIS);
-        connection.setReadTimeout(LIMIT_MILLIS);
-        connection.setRequestProperty(NODE_HEADER, self);
-        try (InputStream body = connection.getInputStream()) {
-            return new ObjectMapper().readTree(body.readNBytes(MOST_BYTES));
-        } catch (JsonProcessingException e) {
-            return JsonNodeFactory.instance.objectNode();
-        } finally {
-            connection.disconnect();
+        synchronized (this) {
+            if (renamed) {
+                keep();
+            }
         }
     }
 

@@ -3,8 +3,15 @@ package dev.holdfast.agent;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.holdfast.swarm.StateFolder;
+import java.io.IOException;
 import java.net.InetAddress;
+import java.net.ServerSocket;
+import java.net.Socket;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.List;
+import java.util.concurrent.FutureTask;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -82,5 +89,63 @@ class KnownHostsTest {
     void anAddressIsNearIfAnInterfaceHasItsNetwork() {
         assertThat(KnownHosts.isInOwnNetwork(address("127.0.0.77"))).isTrue();
         assertThat(KnownHosts.isInOwnNetwork(address("203.0.113.7"))).isFalse();
+    }
+
+    @Test
+    void aClientThatChangesItsNameDoesNotCauseAWriteForEachRequest() throws IOException {
+        heard("10.0.0.61", "one");
+        Files.delete(folder.resolve(KnownHosts.FILE));
+        heard("10.0.0.61", "two;id");
+        assertThat(folder.resolve(KnownHosts.FILE)).doesNotExist();
+
+        known.ask(List.of(), "self", 1);
+        open();
+        assertThat(known.name("10.0.0.61")).isEqualTo("two_id");
+    }
+
+    /** A silent host with the name of one that answers is not reported. */
+    @Test
+    void nobodyRenamesAnotherHost() {
+        heard("10.0.0.61", "cube01");
+        KnownHosts liar = new KnownHosts(StateFolder.in(folder.resolve("liar")), _ -> true);
+        liar.heard(address("10.0.0.61"), "liar");
+
+        known.learn(liar.tell("liar"));
+
+        assertThat(known.name("10.0.0.61")).isEqualTo("cube01");
+    }
+
+    /** It can't be parsed any more once its interface is gone. */
+    @Test
+    void anAddressWithAScopeIsNotKept() {
+        known = new KnownHosts(StateFolder.in(folder), _ -> true);
+        heard("fe80::1", "a");
+        heard("fd00::1%1", "b");
+        assertThat(known.addresses()).isEmpty();
+    }
+
+    @Test
+    void anAnswerWithoutEndIsCutOff() throws Exception {
+        try (ServerSocket server = new ServerSocket(0, 1, address("127.0.0.1"))) {
+            FutureTask<Boolean> cutOff = new FutureTask<>(() -> {
+                try (Socket client = server.accept()) {
+                    client.getOutputStream()
+                            .write("HTTP/1.1 200 OK\r\nTransfer-Encoding: chunked\r\n\r\n0\r\n"
+                                    .getBytes(StandardCharsets.US_ASCII));
+                    byte[] trailers = "name: a value of it\r\n".repeat(1_000).getBytes(StandardCharsets.US_ASCII);
+                    for (int i = 0; i < 1_000; i++) {
+                        client.getOutputStream().write(trailers);
+                    }
+                    return false;
+                } catch (IOException e) {
+                    return true;
+                }
+            });
+            Thread.ofVirtual().start(cutOff);
+
+            known.ask(List.of(server.getInetAddress()), "self", server.getLocalPort());
+
+            assertThat(cutOff.get()).isTrue();
+        }
     }
 }

@@ -41,7 +41,10 @@ public final class ClusterProblems {
     /** HTTP's dates have whole seconds, and an answer may take two. */
     private static final long TOLERATED_SKEW_SECONDS = 5;
 
-    private static final int MOST_OF_A_HOST = 50;
+    /** So many problems of one host are shown, and as many about addresses. */
+    public static final int MOST_OF_A_HOST = 50;
+
+    private static final int LONGEST_TEXT = 1_000;
     private static final String DOCTOR = "sudo holdfast doctor   # on each of them";
 
     private final JsonNode all;
@@ -143,9 +146,15 @@ public final class ClusterProblems {
     }
 
     private void add(ProblemKind kind, String before, SharedAddresses shared, String after, String remedy) {
-        addressesByFinding
-                .computeIfAbsent(new Finding(kind, before, after, remedy), _ -> new ArrayList<>())
-                .addAll(shared.addresses());
+        Finding finding = new Finding(kind, cut(before), cut(after), remedy);
+        if (addressesByFinding.size() < MOST_OF_A_HOST || addressesByFinding.containsKey(finding)) {
+            addressesByFinding.computeIfAbsent(finding, _ -> new ArrayList<>()).addAll(shared.addresses());
+        }
+    }
+
+    /** The text repeats what other hosts say. */
+    private static String cut(String text) {
+        return text.length() <= LONGEST_TEXT ? text : text.substring(0, LONGEST_TEXT) + "... ";
     }
 
     private void addSilent(JsonNode agent) {

@@ -5,11 +5,13 @@ import java.net.InetAddress;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.HexFormat;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.stream.Stream;
 
 /**
@@ -19,6 +21,9 @@ import java.util.stream.Stream;
  * @param addresses without prefix lengths, in numeric order; never empty
  */
 public record SharedAddresses(List<String> addresses, List<Member> members) {
+
+    /** So many addresses are compared, this host's first: another host can make up any number. */
+    private static final int MOST = 2048;
 
     /** IPv4 before IPv6, each in numeric order. Text that is no address comes last. */
     static final Comparator<String> BY_ADDRESS = Comparator.comparing(SharedAddresses::sortKey);
@@ -56,23 +61,25 @@ public record SharedAddresses(List<String> addresses, List<Member> members) {
     public static List<SharedAddresses> of(JsonNode cluster) {
         Map<String, List<Member>> byAddress = new HashMap<>();
         for (JsonNode agent : cluster.path("agents")) {
+            Set<String> ofThisHost = new HashSet<>();
             for (JsonNode instance : agent.at("/status/instances")) {
                 Member member = new Member(agent, instance);
                 Stream.of("addresses", "excludedAddresses")
                         .flatMap(list -> instance.path(list).valueStream())
                         .map(vip -> key(vip.asText(), member))
-                        .distinct()
+                        .filter(vip -> byAddress.size() < MOST || byAddress.containsKey(vip))
+                        .filter(ofThisHost::add)
                         .forEach(vip -> byAddress
                                 .computeIfAbsent(vip, _ -> new ArrayList<>())
                                 .add(member));
             }
         }
-        Map<List<String>, SharedAddresses> byMembers = new LinkedHashMap<>();
+        Map<List<List<String>>, SharedAddresses> byMembers = new LinkedHashMap<>();
         byAddress.entrySet().stream()
                 .sorted(Map.Entry.comparingByKey(BY_ADDRESS))
                 .forEach(entry -> {
-                    List<String> instances = entry.getValue().stream()
-                            .map(m -> m.host() + " " + m.text("name"))
+                    List<List<String>> instances = entry.getValue().stream()
+                            .map(m -> List.of(m.host(), m.text("name")))
                             .toList();
                     byMembers
                             .computeIfAbsent(instances, _ -> new SharedAddresses(new ArrayList<>(), entry.getValue()))
@@ -123,7 +130,9 @@ public record SharedAddresses(List<String> addresses, List<Member> members) {
     private static String key(String vip, Member member) {
         int slash = vip.indexOf('/');
         return (slash < 0 ? vip : vip.substring(0, slash))
-                + (vip.startsWith("fe80") ? " (virtual router " + member.text("vrid") + ")" : "");
+                + (vip.startsWith("fe80")
+                        ? " (virtual router " + member.instance().path("vrid").asInt() + ")"
+                        : "");
     }
 
     private static String sortKey(String address) {

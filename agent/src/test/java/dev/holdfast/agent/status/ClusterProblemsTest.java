@@ -4,7 +4,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
+import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
+import java.time.Clock;
 import java.time.Instant;
 import java.util.Arrays;
 import java.util.stream.Collectors;
@@ -131,5 +133,19 @@ class ClusterProblemsTest {
         assertThat(ClusterProblems.addTo(all, NOW).path("problems"))
                 .extracting(problem -> problem.path("remedy").asText())
                 .containsExactly("rm -rf /", "sudo holdfast doctor   # on b");
+    }
+
+    @ParameterizedTest
+    @CsvSource({"1", "20000"})
+    void aShortStatusDoesNotGrowIntoMegabytes(int differentAddresses) throws Exception {
+        ObjectNode all = cluster("n".repeat(250) + " MASTER 51 100 60");
+        ObjectNode instance = all.withObject("/agents/0/status/instances/0");
+        ArrayNode addresses = instance.put("vrid", "9".repeat(1_000)).putArray("addresses");
+        for (int i = 0; i < 20_000; i++) {
+            addresses.add("fe80::" + i % differentAddresses);
+        }
+
+        assertThat(ClusterProblems.addTo(all, NOW).toString().length()).isLessThan(1 << 20);
+        assertThat(AllTable.of(all, Clock.systemUTC()).length()).isLessThan(2 << 20);
     }
 }
