@@ -1,5 +1,6 @@
 package dev.holdfast.vrrp.engine;
 
+import dev.holdfast.vrrp.engine.raw.Received;
 import dev.holdfast.vrrp.wire.AdvertisementCodec;
 import dev.holdfast.vrrp.wire.AdvertisementReader;
 import dev.holdfast.vrrp.wire.Authentication;
@@ -10,8 +11,10 @@ import dev.holdfast.vrrp.wire.VrrpVersion;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** Whether a well-formed advertisement fits one instance's configuration. Pure; allocates nothing. */
+/** Decides for one instance whether a datagram is an advertisement to accept: {@link #read} runs all checks. Allocates nothing. */
 final class AdvertFilter {
+    private final AdvertisementReader reader = new AdvertisementReader();
+    private final IpFamily ownFamily;
     private final VrrpVersion version;
     private final Authentication authentication;
     private final long intervalNanos;
@@ -23,6 +26,7 @@ final class AdvertFilter {
     private final boolean hasExcluded;
 
     AdvertFilter(InstanceSpec spec) {
+        this.ownFamily = spec.family();
         this.version = spec.version();
         this.authentication = spec.authentication();
         this.intervalNanos = spec.advertInterval().toNanos();
@@ -33,6 +37,37 @@ final class AdvertFilter {
         this.checks = spec.receiveChecks();
         this.addresses = spec.addresses().stream().map(VipAddress::address).toList();
         this.hasExcluded = !spec.excludedAddresses().isEmpty();
+    }
+
+    /**
+     * Checks path, sender, form, configuration and signature, in this order.
+     *
+     * @param known whether the sender is that of the last accepted advertisement
+     * @return why it is refused, or null: then {@link #advert} has it
+     */
+    @Nullable
+    RejectReason read(Received from, boolean known, HostNetwork network, AdvertSigner signer) {
+        long high = from.sourceHigh();
+        long low = from.sourceLow();
+        long toHigh = from.destinationHigh();
+        long toLow = from.destinationLow();
+        RejectReason refused = checkPath(ownFamily, high, low, toHigh, toLow, from.hopLimit());
+        if (refused == null && network.isOwn(from.ifindex(), ownFamily, high, low)) {
+            refused = RejectReason.OWN_ADDRESS;
+        }
+        if (refused == null) {
+            refused = reader.read(from.datagram(), ownFamily, high, low, toHigh, toLow, signer.understandsTrailers());
+        }
+        if (refused == null) {
+            refused = check(reader, ownFamily, high, low, known);
+        }
+        // Last, because it costs most and remembers the sender.
+        return refused == null ? signer.verify(reader, high, low) : refused;
+    }
+
+    /** What {@link #read} has just accepted. */
+    AdvertisementReader advert() {
+        return reader;
     }
 
     /**

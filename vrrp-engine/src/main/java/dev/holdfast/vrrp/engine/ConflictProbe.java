@@ -99,8 +99,8 @@ final class ConflictProbe {
     }
 
     /** Whether there is a conflict now. */
-    boolean isOpen() {
-        return watch.isOpen();
+    boolean isOpen(long now) {
+        return watch.isOpen(now);
     }
 
     List<VipConflict> current() {

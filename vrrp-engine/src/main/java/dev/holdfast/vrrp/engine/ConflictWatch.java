@@ -19,6 +19,9 @@ final class ConflictWatch {
     /** No claim for so long, although each probe asks for one: the other is gone. */
     static final long QUIET_NANOS = 3 * PROBE_NANOS + PROBE_NANOS / 2;
 
+    /** How long the answer to a probe may take. */
+    private static final long ANSWER_NANOS = 250_000_000L;
+
     /** After so many advertisement intervals two routers that hear each other have settled who is MASTER. */
     private static final int SETTLING_ADVERTS = 3;
 
@@ -81,10 +84,10 @@ final class ConflictWatch {
         return known != null && now - known.lastNanos <= QUIET_NANOS;
     }
 
-    /** Whether there is a conflict now. */
-    boolean isOpen() {
+    /** Whether there is a conflict, and the other host has answered the last probe. */
+    boolean isOpen(long now) {
         for (Claims known : claims.values()) {
-            if (known.conflict != null) {
+            if (known.conflict != null && now - known.lastNanos <= PROBE_NANOS + ANSWER_NANOS) {
                 return true;
             }
         }

@@ -3,6 +3,7 @@ package dev.holdfast.vrrp.engine;
 import dev.holdfast.vrrp.engine.ffi.Errno;
 import dev.holdfast.vrrp.engine.raw.Outbox;
 import dev.holdfast.vrrp.engine.raw.RawSocket;
+import dev.holdfast.vrrp.engine.raw.Received;
 import dev.holdfast.vrrp.fsm.RouterSettings;
 import dev.holdfast.vrrp.fsm.TransitionReason;
 import dev.holdfast.vrrp.fsm.VirtualRouter;
@@ -10,10 +11,8 @@ import dev.holdfast.vrrp.fsm.VrrpAction;
 import dev.holdfast.vrrp.fsm.VrrpState;
 import dev.holdfast.vrrp.policy.EffectivePriority;
 import dev.holdfast.vrrp.wire.AddressClaim;
-import dev.holdfast.vrrp.wire.AdvertisementCodec;
 import dev.holdfast.vrrp.wire.AdvertisementReader;
 import dev.holdfast.vrrp.wire.IpAddress;
-import dev.holdfast.vrrp.wire.IpFamily;
 import dev.holdfast.vrrp.wire.RejectReason;
 import java.util.ArrayList;
 import java.util.EnumMap;
@@ -61,7 +60,6 @@ final class Instance {
     private final DeviceClaims claims;
     private final AdvertSigner signer;
     private final AdvertSender sender;
-    private final AdvertisementReader reader = new AdvertisementReader();
     private final Heard heard;
     private final HandOverWatch handOvers;
     private final Troubles troubles;
@@ -331,78 +329,41 @@ final class Instance {
         footing.close();
     }
 
-    /** A datagram with our virtual router id; no allocation on the way through. */
-    void received(long at, RawSocket from) {
-        RejectReason refused = read(from);
-        if (refused == null) {
-            advertReceived(at, from.arrivedNanos(at), reader, spec.family(), from.sourceHigh(), from.sourceLow());
-        } else {
-            reject(at, refused, from.sourceHigh(), from.sourceLow(), from.hopLimit());
-        }
-    }
-
-    /** Checks the way that a datagram took and its form; null, or why it is refused. */
-    private @Nullable RejectReason read(RawSocket from) {
-        IpFamily family = spec.family();
-        RejectReason misled = filter.checkPath(
-                family,
-                from.sourceHigh(),
-                from.sourceLow(),
-                from.destinationHigh(),
-                from.destinationLow(),
-                from.hopLimit());
-        if (misled != null) {
-            return misled;
-        }
-        if (host.network().isOwn(from.ifindex(), family, from.sourceHigh(), from.sourceLow())) {
-            return RejectReason.OWN_ADDRESS;
-        }
-        return reader.read(
-                from.datagram(),
-                family,
-                from.sourceHigh(),
-                from.sourceLow(),
-                from.destinationHigh(),
-                from.destinationLow(),
-                signer.understandsTrailers());
-    }
-
     /**
-     * A well-formed advertisement with our virtual router id.
+     * A datagram with our virtual router id; no allocation on the way through.
      *
      * @param arrived when it came to this host, a little before {@code at}: what Master_Down_Interval is counted from
+     * @return why it was refused, or null
      */
-    void advertReceived(
-            long at, long arrived, AdvertisementReader advert, IpFamily family, long sourceHigh, long sourceLow) {
-        boolean known = heard.isFrom(sourceHigh, sourceLow);
-        RejectReason refused = filter.check(advert, family, sourceHigh, sourceLow, known);
-        if (refused == null) {
-            // Last, because it costs most and remembers the sender.
-            refused = signer.verify(advert, sourceHigh, sourceLow);
-        }
+    @Nullable
+    RejectReason received(long at, long arrived, Received from) {
         now = at;
-        if (refused != null) {
-            if (refused == RejectReason.HMAC_STALE) {
-                clockDiffers(sourceHigh, sourceLow);
-            }
-            reject(at, refused, sourceHigh, sourceLow, AdvertisementCodec.HOP_LIMIT);
-            if (refused == RejectReason.HMAC_STALE || refused == RejectReason.HMAC_REPLAY) {
-                askWhetherMasterLives();
-            }
-            return;
+        long sourceHigh = from.sourceHigh();
+        long sourceLow = from.sourceLow();
+        boolean known = heard.isFrom(sourceHigh, sourceLow);
+        RejectReason refused = filter.read(from, known, host.network(), signer);
+        if (refused == null) {
+            accept(arrived, filter.advert(), sourceHigh, sourceLow, known);
+        } else {
+            reject(at, refused, sourceHigh, sourceLow, from.hopLimit());
         }
+        return refused;
+    }
+
+    private void accept(long arrived, AdvertisementReader advert, long sourceHigh, long sourceLow, boolean known) {
         if (!signer.isAdvert()) {
             answer();
             return;
         }
-        heard.remember(at, sourceHigh, sourceLow, advert.priority());
+        heard.remember(now, sourceHigh, sourceLow, advert.priority());
         pauseQuestions();
         try {
             if (filter.comparesAddresses(known)) {
                 compareAddresses(advert);
             }
             router.heardByOthers(!sender.isUnheard());
-            router.advertReceived(arrived, advert.priority(), family, sourceHigh, sourceLow, advert.intervalNanos());
+            router.advertReceived(
+                    arrived, advert.priority(), spec.family(), sourceHigh, sourceLow, advert.intervalNanos());
         } catch (RuntimeException e) {
             failed(e);
         }
@@ -488,15 +449,20 @@ final class Instance {
         };
     }
 
-    /** Whether that host was heard last, or is one of the configured peers. */
-    boolean goesBy(long sourceHigh, long sourceLow) {
-        return heard.isFrom(sourceHigh, sourceLow) || filter.isPeer(spec.family(), sourceHigh, sourceLow);
+    /** Whether that address may not be shut out: it was heard last or is a peer. With signed adverts none may be. */
+    boolean mustHear(long sourceHigh, long sourceLow) {
+        return spec.hmac().isPresent()
+                || heard.isFrom(sourceHigh, sourceLow)
+                || filter.isPeer(spec.family(), sourceHigh, sourceLow);
     }
 
     /** Counts a refused datagram, and tells of it now and then. */
     private void reject(long at, RejectReason refused, long sourceHigh, long sourceLow, int ttl) {
-        if (refused != RejectReason.HMAC_STALE && refused != RejectReason.HMAC_REPLAY) {
-            port.refused(at, sourceHigh, sourceLow);
+        if (refused == RejectReason.HMAC_STALE) {
+            clockDiffers(sourceHigh, sourceLow);
+        }
+        if (refused == RejectReason.HMAC_STALE || refused == RejectReason.HMAC_REPLAY) {
+            askWhetherMasterLives();
         }
         refusedSenders.remember(at, refused, sourceHigh, sourceLow);
         if (rejections.count(refused, at)) {
@@ -765,7 +731,7 @@ final class Instance {
 
     /** Whether somebody else is known to hold its addresses, too. */
     boolean isContested() {
-        return conflicts.isOpen();
+        return conflicts.isOpen(now);
     }
 
     /** An announcement could not be sent. */

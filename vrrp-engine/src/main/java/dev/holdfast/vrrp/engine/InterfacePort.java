@@ -3,6 +3,7 @@ package dev.holdfast.vrrp.engine;
 import dev.holdfast.vrrp.engine.ffi.SystemCallException;
 import dev.holdfast.vrrp.engine.netlink.Link;
 import dev.holdfast.vrrp.engine.raw.RawSocket;
+import dev.holdfast.vrrp.wire.AdvertisementCodec;
 import dev.holdfast.vrrp.wire.AdvertisementReader;
 import dev.holdfast.vrrp.wire.IpAddress;
 import dev.holdfast.vrrp.wire.IpFamily;
@@ -243,22 +244,22 @@ final class InterfacePort {
                 instance = other;
             }
         }
-        instance.received(now, from);
-    }
-
-    /** An instance has refused an advert for what it says. One that is refused for its time alone may be another's recording of the sender. */
-    void refused(long now, long sourceHigh, long sourceLow) {
-        refusedHigh = sourceHigh;
-        refusedLow = sourceLow;
-        refusals.passed(now);
+        long sourceHigh = from.sourceHigh();
+        long sourceLow = from.sourceLow();
+        boolean onLink = from.hopLimit() == AdvertisementCodec.HOP_LIMIT;
+        if (instance.received(now, from.arrivedNanos(now), from) != null && onLink) {
+            refusedHigh = sourceHigh;
+            refusedLow = sourceLow;
+            refusals.passed(now);
+        }
     }
 
     /**
-     * In a flood the last one is most likely of whoever causes it. Never somebody whom an instance goes by: the flood may only seem to come from
-     * there.
+     * Shuts out the last refused sender, which most likely causes the flood. Its address may be forged. So this is done only where a forger
+     * could take the role anyway: from this link, and without signed adverts.
      */
     private void shutOut() {
-        boolean known = all().anyMatch(instance -> instance.goesBy(refusedHigh, refusedLow));
+        boolean known = all().anyMatch(instance -> instance.mustHear(refusedHigh, refusedLow));
         if (!known && shutOut.size() < MOST_SHUT_OUT) {
             shutOut.add(new IpAddress(family, refusedHigh, refusedLow));
             // The next claim has the other claimants heard again.

@@ -14,11 +14,11 @@ import dev.holdfast.vrrp.engine.netlink.RouteRequests;
 import dev.holdfast.vrrp.engine.netlink.RuleEntry;
 import dev.holdfast.vrrp.engine.raw.Outbox;
 import dev.holdfast.vrrp.engine.raw.RawSocket;
+import dev.holdfast.vrrp.engine.raw.Received;
 import dev.holdfast.vrrp.fsm.TransitionReason;
 import dev.holdfast.vrrp.fsm.VrrpState;
 import dev.holdfast.vrrp.wire.Advertisement;
 import dev.holdfast.vrrp.wire.AdvertisementCodec;
-import dev.holdfast.vrrp.wire.AdvertisementReader;
 import dev.holdfast.vrrp.wire.IpAddress;
 import dev.holdfast.vrrp.wire.IpFamily;
 import dev.holdfast.vrrp.wire.RejectReason;
@@ -89,7 +89,6 @@ final class Rehearsal implements AutoCloseable {
     private final Arena arena = Arena.ofConfined();
     private final DeadlineQueue deadlines = new DeadlineQueue(0, () -> 0);
     private final MemorySegment timerSetting = arena.allocate(Layouts.ITIMERSPEC);
-    private final AdvertisementReader reader = new AdvertisementReader();
     private final ByteBuffer higher;
     private final RouteRequests requests;
     private final Outbox outbox;
@@ -222,17 +221,28 @@ final class Rehearsal implements AutoCloseable {
         long now = instance.router().deadlineNanos();
         deadlines.expireDue(now);
         outbox.flush();
-        RejectReason refused = reader.read(
-                higher.rewind(),
-                scene.family(),
-                scene.other.high(),
-                scene.other.low(),
-                scene.self.high(),
-                scene.self.low());
-        if (refused == null) {
-            instance.advertReceived(now, now, reader, scene.family(), scene.other.high(), scene.other.low());
-        }
+        instance.received(
+                now,
+                now,
+                new Datagram(
+                        LOOPBACK,
+                        scene.other.high(),
+                        scene.other.low(),
+                        scene.self.high(),
+                        scene.self.low(),
+                        AdvertisementCodec.HOP_LIMIT,
+                        higher.rewind()));
     }
+
+    private record Datagram(
+            int ifindex,
+            long sourceHigh,
+            long sourceLow,
+            long destinationHigh,
+            long destinationLow,
+            int hopLimit,
+            ByteBuffer datagram)
+            implements Received {}
 
     @Override
     public void close() {

@@ -72,9 +72,17 @@ class ConflictWatchTest {
         claim(1.0, 7);
         assertThat(watch.isClaimed(2 * SECOND, VIP)).isTrue();
         assertThat(watch.isClaimed(60 * SECOND, VIP)).isFalse();
-        assertThat(watch.isOpen()).isFalse();
+        assertThat(watch.isOpen(2 * SECOND)).isFalse();
         claim(4.1, 7);
-        assertThat(watch.isOpen()).isTrue();
+        assertThat(watch.isOpen(7 * SECOND)).isTrue();
+    }
+
+    @Test
+    void announcementsGoOnAfterOneUnansweredProbe() {
+        claim(1.0, 7);
+        claim(4.1, 7);
+        assertThat(watch.isOpen(8 * SECOND)).isFalse();
+        assertThat(watch.current()).hasSize(1);
     }
 
     @Test

@@ -25,6 +25,8 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /** Many instances, and much that is no advertisement. */
 @Timeout(120)
@@ -121,7 +123,7 @@ class EngineUnderLoadTest {
         InstanceSpec master = spec().v3(Duration.ofMillis(100)).build();
         one.apply(List.of(master)).join();
         await().until(() -> one.status().join().getFirst().state() == VrrpState.MASTER);
-        sendGarbage(2_000);
+        sendGarbage(2_000, 2, AdvertisementCodec.HOP_LIMIT);
         await().untilAsserted(() -> {
             long counted = one.status().join().getFirst().rejected().values().stream()
                             .mapToLong(n -> n)
@@ -136,15 +138,33 @@ class EngineUnderLoadTest {
                 .returns(0L, InstanceStatus::advertsReceived);
     }
 
-    /** From host 12: half of it random, half of it adverts for the running virtual router with the wrong bytes in them. */
-    private void sendGarbage(int datagrams) {
+    /** The forger has no key, or sits behind a router. It uses the address of a host that was silent so far. */
+    @ParameterizedTest
+    @CsvSource({"true, 255", "false, 254"})
+    void aForgedFloodDoesNotShutOutTheHostItSeemsToComeFrom(boolean signed, int ttl) {
+        SpecBuilder spec = (signed ? spec().signed() : spec()).v3(Duration.ofMillis(100));
+        one.apply(List.of(spec.priority(100).build())).join();
+        TwoEngines.awaitState(one, VrrpState.MASTER);
+        two.apply(List.of(spec.priority(50).build())).join();
+
+        sendGarbage(3 * FloodGate.MOST_PER_SECOND, 1, ttl);
+        two.apply(List.of(spec.priority(200).build())).join();
+
+        TwoEngines.awaitState(one, VrrpState.BACKUP);
+        long sent = sent(two);
+
+        assertThat(TwoEngines.status(one).advertsReceived()).isGreaterThanOrEqualTo(sent - 1);
+    }
+
+    /** From host 12: random bytes, and in every so many datagrams the id of the running virtual router. */
+    private void sendGarbage(int datagrams, int every, int ttl) {
         CompletableFuture<Void> done = new CompletableFuture<>();
         net.threads(12)
                 .newThread(() -> {
                     try (Arena arena = Arena.ofConfined()) {
                         Libc libc = new Libc(arena);
                         int fd = libc.socket(Linux.AF_INET, Linux.SOCK_RAW | Linux.SOCK_CLOEXEC, Linux.IPPROTO_VRRP);
-                        libc.setsockopt(fd, Linux.IPPROTO_IP, Linux.IP_TTL, AdvertisementCodec.HOP_LIMIT);
+                        libc.setsockopt(fd, Linux.IPPROTO_IP, Linux.IP_TTL, ttl);
                         MemorySegment data = arena.allocate(256);
                         MemorySegment to = Layouts.sockaddrIn(
                                 arena, IpAddress.parse("10.77.0.11").low());
@@ -152,7 +172,7 @@ class EngineUnderLoadTest {
                         byte[] bytes = new byte[256];
                         for (int i = 0; i < datagrams; i++) {
                             random.nextBytes(bytes);
-                            if (i % 2 == 0) {
+                            if (i % every == 0) {
                                 bytes[0] = 0x31;
                                 bytes[1] = 51;
                             }

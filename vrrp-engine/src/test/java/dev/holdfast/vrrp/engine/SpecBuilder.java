@@ -2,6 +2,9 @@ package dev.holdfast.vrrp.engine;
 
 import dev.holdfast.vrrp.engine.announce.Announcements;
 import dev.holdfast.vrrp.wire.Authentication;
+import dev.holdfast.vrrp.wire.HmacKey;
+import dev.holdfast.vrrp.wire.HmacMode;
+import dev.holdfast.vrrp.wire.HmacSettings;
 import dev.holdfast.vrrp.wire.IpAddress;
 import dev.holdfast.vrrp.wire.IpFamily;
 import dev.holdfast.vrrp.wire.VrrpVersion;
@@ -12,6 +15,7 @@ import java.util.stream.Stream;
 
 /** A spec whose values tests change one by one: VRID 51, priority 100, version 2, one second, 10.77.0.100/24 on eth0. */
 final class SpecBuilder {
+    Optional<HmacSettings> hmac = Optional.empty();
     String name = "VI_1";
     String interfaceName = "eth0";
     int virtualRouterId = 51;
@@ -189,6 +193,11 @@ final class SpecBuilder {
         return this;
     }
 
+    SpecBuilder signed() {
+        hmac = Optional.of(new HmacSettings(List.of(new HmacKey(1, new byte[32])), 1, HmacMode.ENFORCE, 5));
+        return this;
+    }
+
     InstanceSpec build() {
         InstanceSpec.Builder spec = InstanceSpec.builder(name, interfaceName, virtualRouterId)
                 .number(number)
@@ -201,6 +210,7 @@ final class SpecBuilder {
                 .excludedAddresses(excluded)
                 .transport(transport)
                 .rivals(rivals)
+                .hmac(hmac)
                 .receiveChecks(checks)
                 .authentication(authentication)
                 .announcements(announcements);

@@ -21,7 +21,7 @@ import org.jspecify.annotations.Nullable;
  * A non-blocking socket of protocol 112 that hears and speaks on one interface alone, for all virtual routers there.
  * Belongs to the thread that opened it.
  */
-public abstract sealed class RawSocket implements AutoCloseable permits Ipv4Socket, Ipv6Socket {
+public abstract sealed class RawSocket implements Received, AutoCloseable permits Ipv4Socket, Ipv6Socket {
     /** An IPv4 header with options, 255 addresses and a trailer, with room to spare. */
     private static final int MAX_DATAGRAM = 2048;
 
@@ -174,6 +174,7 @@ public abstract sealed class RawSocket implements AutoCloseable permits Ipv4Sock
     }
 
     /** The interface it was opened on. */
+    @Override
     public final int ifindex() {
         return ifindex;
     }
@@ -213,22 +214,8 @@ public abstract sealed class RawSocket implements AutoCloseable permits Ipv4Sock
      */
     public abstract @Nullable RejectReason readHeader();
 
-    /** The sender's address, upper half; 0 for IPv4. */
-    public abstract long sourceHigh();
-
-    /** The sender's address, lower half. */
-    public abstract long sourceLow();
-
-    /** The address it was sent to, upper half; 0 for IPv4. */
-    public abstract long destinationHigh();
-
-    /** The address it was sent to, lower half. */
-    public abstract long destinationLow();
-
-    /** The hop limit, or TTL, that it arrived with. */
-    public abstract int hopLimit();
-
     /** What {@link #receive} took last; always the same buffer. */
+    @Override
     public final ByteBuffer datagram() {
         return bytes;
     }
