@@ -29,6 +29,9 @@ class AttackTest {
     /** Short to send and large to keep. */
     private static final String NESTED = "{\"type\":\"Report\",\"body\":{\"x\":[" + "[],".repeat(7_900) + "[]]}}";
 
+    private static final String NEW_NAME =
+            "{\"type\":\"Inventory\",\"body\":{\"€SERIAL" + "x".repeat(45_000) + "\":1}}";
+
     /** How long an attack goes on. */
     private static final Duration LENGTH = Duration.ofSeconds(Long.getLong("holdfast.attack.seconds", 10));
 
@@ -56,6 +59,7 @@ class AttackTest {
     enum Attack {
         HTTP_CLIENTS("HTTP: requests without end, answers that nobody reads"),
         LYING_AGENT("HTTP: an agent whose status is short to send and large to keep"),
+        STATUS_SOCKET("status.sock: requests without end, each with a new field name"),
         ARP("ARP: a flood of claims to the address"),
         ADVERTS("VRRP: a flood of adverts for our virtual router with a wrong checksum"),
         SILENT("channel: connections that say nothing"),
@@ -79,7 +83,9 @@ class AttackTest {
         String address = scene.address();
         switch (attack) {
             case HTTP_CLIENTS -> stranger.hostileClients(scene.agent().host(), 120);
-            case LYING_AGENT -> stranger.lyingAgent();
+            case LYING_AGENT -> stranger.lyingAgent(address);
+            case STATUS_SOCKET ->
+                scene.local().newFieldNames(scene.agent().host().folder().resolve("run/status.sock"));
             case ARP -> stranger.arpFlood(Router.VIP);
             case ADVERTS -> stranger.advertFlood(Router.ID);
             case SILENT -> scene.connections(new byte[0]);
@@ -94,6 +100,7 @@ class AttackTest {
             case INSIDER_HANDSHAKES -> times(4, () -> stranger.handshakes(address, SECRET, ""));
             case INSIDER_MESSAGES ->
                 times(8, () -> {
+                    stranger.handshakes(address, SECRET, NEW_NAME);
                     stranger.handshakes(address, SECRET, NESTED);
                     stranger.handshakes(address, SECRET, "[".repeat(60_000));
                     stranger.handshakes(address, SECRET, "{\"type\":\"Inventory\",\"body\":{}}");

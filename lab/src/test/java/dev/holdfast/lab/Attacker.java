@@ -17,15 +17,20 @@ import java.net.InetSocketAddress;
 import java.net.NetworkInterface;
 import java.net.ServerSocket;
 import java.net.Socket;
+import java.net.UnixDomainSocketAddress;
 import java.nio.ByteBuffer;
+import java.nio.channels.SocketChannel;
 import java.nio.charset.StandardCharsets;
+import java.nio.file.Path;
 import java.security.GeneralSecurityException;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Deque;
 import java.util.List;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.locks.LockSupport;
+import java.util.stream.Stream;
 import javax.net.ssl.SSLContext;
 import javax.net.ssl.SSLEngine;
 import javax.net.ssl.SSLException;
@@ -84,19 +89,47 @@ final class Attacker implements AutoCloseable {
     }
 
     /** Answers as an agent would, with a status that is short to send and large to keep. */
-    void lyingAgent() {
-        byte[] answer = ("HTTP/1.1 200 OK\r\nContent-Type: application/json\r\nConnection: close\r\n\r\n"
-                        + "{\"node\": \"liar\", \"instances\": [" + "[],".repeat(1_300_000) + "[]]}")
-                .getBytes(StandardCharsets.US_ASCII);
+    void lyingAgent(String victim) {
+        List<byte[]> answers = Stream.of(
+                        "[],".repeat(1_300_000) + "[]",
+                        "{\"name\": \"" + "€".repeat(999) + "\", \"addresses\": [" + "1,".repeat(45_000) + "1]}",
+                        "[".repeat(998) + "]".repeat(998))
+                .map(instances -> "HTTP/1.1 200 OK\r\nConnection: close\r\n\r\n{\"node\": \"liar\", \"instances\": ["
+                        + instances + "]}")
+                .map(answer -> answer.getBytes(StandardCharsets.UTF_8))
+                .toList();
+        AtomicInteger asked = new AtomicInteger();
+        // The agent asks for the status of others only while somebody looks at its page.
+        begin(() -> {
+            try (Socket page = new Socket(InetAddress.ofLiteral(victim), HTTP_PORT)) {
+                page.getOutputStream().write("GET /api/v1/events HTTP/1.1\r\n\r\n".getBytes(StandardCharsets.US_ASCII));
+                pause(5_000);
+            }
+        });
         ServerSocket server = host.call(() -> new ServerSocket(HTTP_PORT, 50, InetAddress.ofLiteral(host.address())));
         begin(() -> {
             server.setSoTimeout(500);
             try (Socket client = server.accept()) {
-                client.getOutputStream().write(answer);
+                client.setSoTimeout(2_000);
+                if (client.getInputStream().read(new byte[1024]) > 0) {
+                    client.getOutputStream().write(answers.get(asked.getAndIncrement() % answers.size()));
+                }
             } finally {
                 if (closed) {
                     server.close();
                 }
+            }
+        });
+    }
+
+    /** Requests to the socket that every user may write to, each with a long field name of its own. */
+    void newFieldNames(Path socket) {
+        AtomicInteger serial = new AtomicInteger();
+        begin(() -> {
+            try (SocketChannel channel = SocketChannel.open(UnixDomainSocketAddress.of(socket))) {
+                channel.write(StandardCharsets.UTF_8.encode(
+                        "{\"€" + serial.incrementAndGet() + "x".repeat(4_000) + "\": 1}\n"));
+                channel.read(ByteBuffer.allocate(1024));
             }
         });
     }
@@ -196,7 +229,7 @@ final class Attacker implements AutoCloseable {
         });
     }
 
-    /** Whole handshakes. With the right secret what follows is this message, again and again, and no answer is read. */
+    /** Whole handshakes. With the right secret what follows is this message, again and again, and no answer is read. SERIAL in it becomes a new number each time. */
     void handshakes(String address, String secret, String message) {
         Insider insider = new Insider("x" + threads.size(), secret);
         begin(() -> {
@@ -205,7 +238,7 @@ final class Attacker implements AutoCloseable {
                 socket.connect(channel(address), 2_000);
                 SSLSocket tls = insider.shakeHands(socket, channel(address));
                 while (!closed && !message.isEmpty()) {
-                    Insider.say(tls, message);
+                    Insider.say(tls, message.replace("SERIAL", Long.toString(System.nanoTime())));
                     breathe(BETWEEN_MESSAGES);
                 }
             }
