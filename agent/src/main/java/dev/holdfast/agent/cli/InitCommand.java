@@ -7,6 +7,7 @@ import dev.holdfast.agent.config.Importer;
 import dev.holdfast.agent.config.LoadedConfig;
 import dev.holdfast.agent.config.report.ConfigException;
 import dev.holdfast.agent.config.report.ConfigWarning;
+import dev.holdfast.agent.config.Host;
 import dev.holdfast.agent.init.FirstConfiguration;
 import dev.holdfast.agent.init.Found;
 import dev.holdfast.agent.init.OtherHost;
@@ -241,8 +242,7 @@ record InitCommand(Output output, Path keepalivedConf) implements Subcommand {
         Map<String, Integer> priorities = priorities(parsed, host, place);
         FirstConfiguration first = new FirstConfiguration(
                 Proposals.addresses(place.vip(), master, host),
-                place.card().name(),
-                id,
+                place.card().name(), Host.isWireless(place.card().name()), id,
                 master.map(Overheard::settings).orElse(Overheard.Settings.USUAL),
                 priorities,
                 peers,

@@ -1,5 +1,7 @@
 package dev.holdfast.agent.config;
 
+import java.util.stream.Stream;
+
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.NetworkInterface;
@@ -16,6 +18,11 @@ public interface Host {
 
     /** The bridge or bond that an interface is a port of; empty if it stands for itself. */
     Optional<String> masterOf(String interfaceName);
+
+    /** Whether an interface of this host is a Wi-Fi card. */
+    static boolean isWireless(String interfaceName) {
+        return Stream.of("wireless", "phy80211").anyMatch(entry -> Files.exists(Path.of("/sys/class/net", interfaceName, entry)));
+    }
 
     /** Whether one of the interfaces has this address. */
     boolean hasAddress(InetAddress address);

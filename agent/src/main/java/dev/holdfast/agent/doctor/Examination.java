@@ -297,7 +297,10 @@ public final class Examination {
         for (InstanceSpec spec : specs) {
             add(NetworkJudge.card(spec, cards, virtual, setting));
             add(HostJudge.port(spec, Host.ofThisHost()::masterOf, setting));
-            add(HostJudge.kernel(spec, HostFacts::sysctl));
+            if (Host.isWireless(spec.interfaceName())) {
+add(HostJudge.wireless(spec, setting));
+}
+add(HostJudge.kernel(spec, HostFacts::sysctl));
             add(HostJudge.keepalived(spec, ofKeepalived));
             for (NetworkCard card : cards) {
                 if (card.name().equals(spec.interfaceName())) {

@@ -1,5 +1,8 @@
 package dev.holdfast.agent.doctor;
 
+import dev.holdfast.vrrp.fsm.RouterSettings;
+import dev.holdfast.vrrp.engine.Transport;
+
 import dev.holdfast.agent.status.Problem;
 import dev.holdfast.agent.status.ProblemKind;
 import dev.holdfast.vrrp.engine.InstanceSpec;
@@ -66,6 +69,21 @@ final class HostJudge {
                                 + ", which takes in all that arrives there",
                         setting.edit("write " + master + " as interface of " + spec.name())))
                 .toList();
+    }
+
+    /** Access points send multicast only once, and drop frames that have a second MAC address. */
+    static List<Problem> wireless(InstanceSpec spec, Setting setting) {
+        String start = spec.name() + ": " + spec.interfaceName() + " is Wi-Fi, ";
+        if (spec.virtualMac().isPresent()) {
+            return List.of(new Problem(ProblemKind.WIFI_SETTINGS, spec.interfaceName(), start + "where a virtual MAC does not work",
+                    setting.edit("remove the virtual MAC of " + spec.name())));
+        }
+        if (spec.transport() instanceof Transport.Multicast && spec.downTimerAdverts() <= RouterSettings.USUAL_DOWN_TIMER_ADVERTS) {
+            return List.of(new Problem(ProblemKind.WIFI_SETTINGS, spec.interfaceName(),
+                    start + "which often loses multicast, so this host may take over without need; use unicast, or wait for more adverts",
+                    setting.command(spec.name(), "down-timer-adverts", 8)));
+        }
+        return List.of();
     }
 
     /**

@@ -11,10 +11,8 @@ import java.nio.file.Path;
 record Setting(Path file, boolean hocon) {
     String command(String instance, String key, int value) {
         return hocon
-                ? "echo 'holdfast.vrrp.instances." + quoted(instance) + "." + key + " = " + value + "' >> " + file
-                        + " && systemctl reload holdfast"
-                : "editor " + file + "   # " + key.replace('-', '_').replaceFirst("priorities\\..*", "priority") + " "
-                        + value + " in vrrp_instance " + instance + "; then systemctl reload holdfast";
+                ? "echo 'holdfast.vrrp.instances." + quoted(instance) + "." + key + " = " + value + "' >> " + file + " && systemctl reload holdfast"
+ : edit("write " + key.replace('-', '_').replaceFirst("priorities\\..*", "priority") + " " + value + " in vrrp_instance " + instance);
     }
 
     /** Opens the file, to do what a command can't. */

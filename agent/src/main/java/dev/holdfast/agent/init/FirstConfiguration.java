@@ -20,6 +20,7 @@ import java.util.stream.Collectors;
  *
  * @param addresses the virtual address, and others of the same virtual router
  * @param interfaceName where
+ * @param wireless whether that interface is a Wi-Fi card
  * @param virtualRouterId 1..255
  * @param settings what the other hosts of the virtual router have
  * @param priorities by node; a single one is this host's
@@ -31,7 +32,7 @@ import java.util.stream.Collectors;
  */
 public record FirstConfiguration(
         List<VipAddress> addresses,
-        String interfaceName,
+        String interfaceName, boolean wireless,
         int virtualRouterId,
         Overheard.Settings settings,
         Map<String, Integer> priorities,
@@ -82,7 +83,7 @@ public record FirstConfiguration(
                                 .collect(Collectors.joining(", ")),
                         priority(),
                         shared(),
-                        adverts(),
+                        adverts() + wifi(),
                         following(),
                         healing());
     }
@@ -149,6 +150,14 @@ public record FirstConfiguration(
                     # Where the network carries no multicast: the addresses of all nodes, and adverts go to each of them.
                     #unicast.peers = [%s]
                 """.formatted(list);
+    }
+
+    private String wifi() {
+        return !wireless ? "" : """
+
+                    # Wi-Fi loses packets, so a BACKUP waits for 8 missed adverts instead of 3. Unicast helps too: holdfast init --peers.
+                    down-timer-adverts = 8
+                """;
     }
 
     private String following() {

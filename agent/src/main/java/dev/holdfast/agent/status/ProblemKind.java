@@ -59,6 +59,8 @@ public enum ProblemKind {
     INTERFACE_MISSING(Severity.ERROR),
     /** It is a port of a bridge or bond, which takes in what arrives there. */
     INTERFACE_IS_PORT(Severity.ERROR),
+    /** It is a Wi-Fi card, and the instance has settings that need a cable. */
+    WIFI_SETTINGS(Severity.WARNING),
     /** It is set down. */
     INTERFACE_DOWN(Severity.ERROR),
     /** It is up and has no link. */

@@ -161,7 +161,7 @@ class FirstConfigurationTest {
             boolean inSwarm) {
         return new FirstConfiguration(
                 List.of(VipAddress.parse(vip)),
-                "eth0.5",
+                "eth0.5", false,
                 51,
                 Overheard.Settings.USUAL,
                 Proposals.priorities(List.of("cube01", "cube02.example.org")),
@@ -231,7 +231,7 @@ class FirstConfigurationTest {
                 new Overheard.Settings(version, Duration.ofMillis(millis), Optional.of(authentication), false);
         FirstConfiguration joins = new FirstConfiguration(
                 List.of(VipAddress.parse(vip)),
-                "eth0",
+                "eth0", false,
                 7,
                 settings,
                 Map.of("cube02", 89),
