@@ -37,6 +37,8 @@
     <bouncycastle.version>1.87</bouncycastle.version>
     <docker-java.version>3.7.1</docker-java.version>
     <errorprone.version>2.50.0</errorprone.version>
+    <httpclient.version>5.6.5</httpclient.version>
+    <httpcore.version>5.4.4</httpcore.version>
     <immutables.version>2.12.0</immutables.version>
     <jackson.version>2.22.4</jackson.version>
     <jspecify.version>1.0.1</jspecify.version>
@@ -48,6 +50,8 @@
     <nullaway.version>0.14.3</nullaway.version>
     <palantir-java-format.version>2.103.0</palantir-java-format.version>
     <picocli.version>4.7.7</picocli.version>
+    <!-- The one that Micrometer asks for. -->
+    <prometheus.version>1.7.0</prometheus.version>
     <slf4j.version>2.0.20</slf4j.version>
     <typesafe-config.version>1.4.9</typesafe-config.version>
 
@@ -107,7 +111,7 @@
         <artifactId>agent</artifactId>
         <version>${project.version}</version>
       </dependency>
-      <!-- All three, so that what docker-java brings of them is of one version. -->
+      <!-- All three, so that they have one version. -->
       <dependency>
         <groupId>org.bouncycastle</groupId>
         <artifactId>bcpkix-jdk18on</artifactId>
@@ -123,14 +127,25 @@
         <artifactId>bcutil-jdk18on</artifactId>
         <version>${bouncycastle.version}</version>
       </dependency>
+      <!-- Newer than docker-java asks for: older ones have open advisories. -->
       <dependency>
-        <groupId>com.github.docker-java</groupId>
-        <artifactId>docker-java-core</artifactId>
-        <version>${docker-java.version}</version>
+        <groupId>org.apache.httpcomponents.client5</groupId>
+        <artifactId>httpclient5</artifactId>
+        <version>${httpclient.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>org.apache.httpcomponents.core5</groupId>
+        <artifactId>httpcore5</artifactId>
+        <version>${httpcore.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>org.apache.httpcomponents.core5</groupId>
+        <artifactId>httpcore5-h2</artifactId>
+        <version>${httpcore.version}</version>
       </dependency>
       <dependency>
         <groupId>com.github.docker-java</groupId>
-        <artifactId>docker-java-transport-zerodep</artifactId>
+        <artifactId>docker-java-transport-httpclient5</artifactId>
         <version>${docker-java.version}</version>
       </dependency>
       <dependency>

@@ -7,39 +7,88 @@ import java.lang.classfile.ClassHierarchyResolver;
 import java.lang.classfile.ClassModel;
 import java.lang.classfile.ClassTransform;
 import java.lang.constant.ClassDesc;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
+import java.util.ArrayDeque;
 import java.util.Collections;
+import java.util.Deque;
+import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
+import java.util.function.Predicate;
 import java.util.jar.JarEntry;
 import java.util.jar.JarFile;
 import java.util.jar.JarOutputStream;
+import java.util.regex.Pattern;
+import java.util.stream.Stream;
 
 /**
- * Rewrites a library's jar as the image wants it. Classes that were compiled for Java 5 or earlier become classes for Java 8, with the
- * stack maps that those have: an AOT cache takes no older ones, and each start would verify them. Entries that are named are left out.
- * Nothing else changes.
+ * Rewrites three libraries for the image.
+ *
+ * <ul>
+ *   <li>picocli is compiled for Java 5, and an AOT cache takes no classes that old. They get the stack maps of Java 8.
+ *   <li>HttpClient would keep ten thousand domains in memory, for cookies that no Docker engine sends. The list is left out.
+ *   <li>Of Bouncy Castle only the classes stay that our classes refer to, directly or through each other.
+ * </ul>
  */
-final class RewriteJar {
+final class RewriteJars {
+    private static final Pattern BOUNCY_CASTLE = Pattern.compile("org/bouncycastle/[\\w/$]+");
     private static final int FIRST_WITH_STACK_MAPS = ClassFile.JAVA_6_VERSION;
 
-    private RewriteJar() {}
+    private RewriteJars() {}
 
-    /** usage: java RewriteJar.java JAR [ENTRY...] */
+    /** usage: java RewriteJars.java FOLDER */
     public static void main(String[] arguments) throws IOException {
-        Set<String> unwanted = new HashSet<>(List.of(arguments).subList(1, arguments.length));
-        rewrite(Path.of(arguments[0]), unwanted);
-        if (!unwanted.isEmpty()) {
-            throw new IOException(arguments[0] + " does not have " + unwanted);
+        List<Path> jars;
+        try (Stream<Path> files = Files.list(Path.of(arguments[0]))) {
+            jars = files.filter(file -> file.toString().endsWith(".jar")).toList();
+        }
+        Set<String> used = usedOfBouncyCastle(jars);
+        for (Path jar : jars) {
+            String name = jar.getFileName().toString();
+            if (name.startsWith("picocli-")) {
+                rewrite(jar, _ -> true);
+            } else if (name.startsWith("httpclient5-")) {
+                rewrite(jar, entry -> !entry.startsWith("org/publicsuffix/"));
+            } else if (name.startsWith("bc")) {
+                rewrite(jar, used::contains);
+            }
         }
     }
 
-    private static void rewrite(Path path, Set<String> unwanted) throws IOException {
+    private static Set<String> usedOfBouncyCastle(List<Path> jars) throws IOException {
+        Map<String, byte[]> library = new HashMap<>();
+        Deque<byte[]> users = new ArrayDeque<>();
+        for (Path path : jars) {
+            try (JarFile jar = new JarFile(path.toFile(), false)) {
+                for (JarEntry entry : Collections.list(jar.entries())) {
+                    if (entry.getName().startsWith("org/bouncycastle/")) {
+                        library.put(entry.getName(), jar.getInputStream(entry).readAllBytes());
+                    } else if (entry.getName().startsWith("dev/holdfast/")) {
+                        users.add(jar.getInputStream(entry).readAllBytes());
+                    }
+                }
+            }
+        }
+        Set<String> used = new HashSet<>();
+        while (!users.isEmpty()) {
+            BOUNCY_CASTLE
+                    .matcher(new String(users.remove(), StandardCharsets.ISO_8859_1))
+                    .results()
+                    .map(name -> name.group() + ".class")
+                    .filter(name -> library.containsKey(name) && used.add(name))
+                    .forEach(name -> users.add(library.get(name)));
+        }
+        return used;
+    }
+
+    private static void rewrite(Path path, Predicate<String> stays) throws IOException {
         Path rewritten = path.resolveSibling(path.getFileName() + ".new");
-        try (JarFile jar = new JarFile(path.toFile());
+        try (JarFile jar = new JarFile(path.toFile(), false);
                 JarOutputStream out = new JarOutputStream(Files.newOutputStream(rewritten))) {
             ClassFile format = ClassFile.of(
                     ClassFile.StackMapsOption.GENERATE_STACK_MAPS,
@@ -47,7 +96,7 @@ final class RewriteJar {
                             ClassHierarchyResolver.ofResourceParsing(name -> open(jar, name))
                                     .orElse(ClassHierarchyResolver.defaultResolver())));
             for (JarEntry entry : Collections.list(jar.entries())) {
-                if (unwanted.remove(entry.getName())) {
+                if (!stays.test(entry.getName())) {
                     continue;
                 }
                 byte[] content = jar.getInputStream(entry).readAllBytes();

@@ -1,5 +1,8 @@
 package dev.holdfast.lab;
 
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -10,7 +13,7 @@ import java.util.List;
 /** The file system of a fresh Debian with systemd, unpacked by debootstrap once and shared by all labs, which never write to it. */
 final class DebianRoot {
     private static final Duration LIMIT = Duration.ofMinutes(10);
-    private static final String PACKAGES = "systemd,systemd-sysv,dbus,iproute2";
+    private static final String PACKAGES = "systemd,systemd-sysv,dbus,iproute2,curl";
 
     private DebianRoot() {}
 
@@ -18,9 +21,11 @@ final class DebianRoot {
      * Its folder; making it takes a minute or two and the distribution's packages.
      *
      * @param release Debian's name for it
+     * @param more packages that it has too
      */
-    static synchronized Path of(String release) {
-        Path root = Path.of("target", "debian", release).toAbsolutePath();
+    static synchronized Path of(String release, String... more) {
+String extra = Stream.of(more).map(name -> "," + name).collect(Collectors.joining());
+        Path root = Path.of("target", "debian", release + extra.replace(',', '-')).toAbsolutePath();
         if (Files.isDirectory(root)) {
             return root;
         }
@@ -35,7 +40,7 @@ final class DebianRoot {
                                     "--mount",
                                     "debootstrap",
                                     "--variant=minbase",
-                                    "--include=" + PACKAGES,
+                                    "--include=" + PACKAGES + extra,
                                     release,
                                     draft.toString()))
                     .orThrow();

@@ -7,9 +7,8 @@ import com.fasterxml.jackson.core.exc.StreamConstraintsException;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import com.fasterxml.jackson.databind.node.ObjectNode;
-import com.github.dockerjava.core.LocalDirectorySSLConfig;
 import com.github.dockerjava.transport.DockerHttpClient;
-import com.github.dockerjava.zerodep.ZerodepDockerHttpClient;
+import com.github.dockerjava.httpclient5.ApacheDockerHttpClient;
 import dev.holdfast.swarm.ApiReply;
 import dev.holdfast.swarm.EngineFault;
 import dev.holdfast.swarm.services.TaskContainer;
@@ -49,7 +48,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * One engine's HTTP API over docker-java's zerodep transport: a request goes out, and JSON or a named failure comes back. Paths
+ * One engine's HTTP API over docker-java's transport: a request goes out, and JSON or a named failure comes back. Paths
  * carry no API version, so that the engine uses its own: new engines refuse old fixed versions.
  *
  * <p>Neither a request's body nor the body of a good answer is ever logged or made part of a failure: both may hold a token.
@@ -79,17 +78,28 @@ final class DockerApi implements AutoCloseable {
 
     private final URI dockerHost;
     private final Duration readTimeout;
-    private final DockerHttpClient client;
+    private @Nullable DockerHttpClient client;
+private boolean closed;
 
     /** Connects at the first request; {@code DOCKER_TLS_VERIFY} and {@code DOCKER_CERT_PATH} are honoured. */
     DockerApi(URI dockerHost, Duration readTimeout) {
         this.dockerHost = dockerHost;
         this.readTimeout = readTimeout;
-        this.client = client(dockerHost, readTimeout);
+        }
+
+    /** Made for the first request, so that missing certificates fail that request and not the agent's start. */
+    private synchronized DockerHttpClient client() throws IOException {
+        if (closed) {
+            throw new IOException("the connection is closed");
+        }
+        if (client == null) {
+            client = client(dockerHost, readTimeout);
+        }
+        return client;
     }
 
     private static DockerHttpClient client(URI dockerHost, Duration readTimeout) {
-        ZerodepDockerHttpClient.Builder builder = new ZerodepDockerHttpClient.Builder()
+        ApacheDockerHttpClient.Builder builder = new ApacheDockerHttpClient.Builder()
                 .dockerHost(dockerHost)
                 .maxConnections(2)
                 .connectionTimeout(CONNECT_TIMEOUT)
@@ -99,7 +109,7 @@ final class DockerApi implements AutoCloseable {
         if ("tcp".equals(dockerHost.getScheme())
                 && "1".equals(environment.get("DOCKER_TLS_VERIFY"))
                 && certificates != null) {
-            builder.sslConfig(new LocalDirectorySSLConfig(certificates));
+            builder.sslConfig(new DockerTls(Path.of(certificates)));
         } else if ("unix".equals(dockerHost.getScheme())) {
             builder.sslConfig(DockerApi::noTls);
         }
@@ -107,10 +117,8 @@ final class DockerApi implements AutoCloseable {
     }
 
     /** The client wants to be ready for TLS also where there is none, and would read all the system's certificates for it. */
-    private static SSLContext noTls() throws KeyManagementException, NoSuchAlgorithmException {
-        SSLContext context = SSLContext.getInstance("TLS");
-        context.init(null, new TrustManager[0], null);
-        return context;
+    private static SSLContext noTls() {
+return new SSLContext(null, null, "none") {};
     }
 
     /**
@@ -213,9 +221,10 @@ final class DockerApi implements AutoCloseable {
     }
 
     @Override
-    public void close() {
-        try {
-            client.close();
+    public synchronized void close() {
+closed = true;
+try {
+if (client != null) { client.close(); }
         } catch (IOException e) {
             LOG.debug("closing the connection to the engine: {}", e.toString());
         }
@@ -253,7 +262,7 @@ final class DockerApi implements AutoCloseable {
             String text = body == null ? "" : body.toString();
             request.body(new ByteArrayInputStream(text.getBytes(StandardCharsets.UTF_8)));
         }
-        try (DockerHttpClient.Response response = client.execute(request.build())) {
+        try (DockerHttpClient.Response response = client().execute(request.build())) {
             byte[] bytes;
             try (InputStream stream = response.getBody()) {
                 bytes = stream.readNBytes(MAX_BODY + 1);

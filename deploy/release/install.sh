@@ -1,0 +1,75 @@
+#!/bin/sh
+# Installs or upgrades Holdfast: curl -fsSL @URL@/install.sh | sh
+# It uses apt or dnf if the host has one, and otherwise the .tar.gz. Every download is checked against the key below.
+set -eu
+url='@URL@'
+version='@VERSION@'
+
+key() {
+  cat <<'KEY'
+@KEY@
+KEY
+}
+
+die() {
+  echo "install.sh: $*" >&2
+  exit 1
+}
+
+as_root() {
+  if [ "$(id -u)" = 0 ]; then "$@"; else sudo "$@"; fi
+}
+
+write() {
+  cat >"$work/file"
+  as_root install -D -m 644 "$work/file" "$1"
+}
+
+with_apt() {
+  [ "$(dpkg --print-architecture)" = "$arch" ] || die "this system has 32-bit programs; Holdfast needs a 64-bit system"
+  list=/etc/apt/sources.list.d/holdfast.list
+  key | write /etc/apt/keyrings/holdfast.asc
+  echo "deb [signed-by=/etc/apt/keyrings/holdfast.asc] $url/apt ./" | write "$list"
+  # Only this repository, so that another one that is down does not matter.
+  as_root apt-get update -qq --error-on=any -o Dir::Etc::SourceList="$list" -o Dir::Etc::SourceParts=- -o APT::Get::List-Cleanup=0
+  as_root apt-get install -y -q -o Dpkg::Options::=--force-confold holdfast
+}
+
+with_dnf() {
+  key | write /etc/pki/rpm-gpg/RPM-GPG-KEY-holdfast
+  printf '[holdfast]\nname=Holdfast\nbaseurl=%s/rpm\ngpgcheck=1\nrepo_gpgcheck=1\ngpgkey=file:///etc/pki/rpm-gpg/RPM-GPG-KEY-holdfast\n' "$url" \
+    | write /etc/yum.repos.d/holdfast.repo
+  as_root dnf install -y --refresh --best holdfast
+}
+
+with_tar() {
+  command -v gpgv >/dev/null || die "gpgv is needed to check the download; install GnuPG"
+  name=holdfast-$version-linux-$arch
+  cd "$work"
+  curl -fsSL -O "$url/SHA256SUMS" -O "$url/SHA256SUMS.asc" -O "$url/$name.tar.gz"
+  key | grep -v '^[-=]' | base64 -d >key.gpg
+  gpgv --quiet --keyring ./key.gpg SHA256SUMS.asc SHA256SUMS || die "the signature is wrong; nothing was installed"
+  grep -qxF "$(sha256sum "$name.tar.gz")" SHA256SUMS || die "the checksum is wrong; nothing was installed"
+  tar -xzpf "$name.tar.gz"
+  as_root sh "$name/install.sh"
+}
+
+# Nothing runs before the last line, so a download that is cut off does nothing.
+main() {
+  case $(uname -sm) in
+    'Linux x86_64') arch=amd64 ;;
+    'Linux aarch64') arch=arm64 ;;
+    *) die "Holdfast runs on 64-bit Linux (x86_64 or aarch64), and this is $(uname -sm)" ;;
+  esac
+  work=$(mktemp -d)
+  trap 'rm -rf "$work"' EXIT
+  if command -v apt-get >/dev/null; then
+    with_apt
+  elif command -v dnf >/dev/null; then
+    with_dnf
+  else
+    with_tar
+  fi
+}
+
+main </dev/null

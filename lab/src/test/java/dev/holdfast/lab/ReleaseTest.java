@@ -1,0 +1,171 @@
+package dev.holdfast.lab;
+
+import org.junit.jupiter.api.BeforeAll;
+import java.time.Duration;
+import com.sun.net.httpserver.HttpServer;
+import java.net.InetSocketAddress;
+import java.time.Instant;
+import java.util.List;
+import java.nio.file.Path;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.api.Test;
+import java.net.URL;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import com.sun.net.httpserver.SimpleFileServer;
+import dev.holdfast.lab.Router.Mode;
+
+/** Fresh hosts with a real systemd install and upgrade from a signed download site, which a lab host serves. */
+@EndToEnd
+@Tag("soak")
+class ReleaseTest {
+    private static final Duration SOON = Duration.ofSeconds(60);
+    private static final String URL = "http://10.77.0.99:8000";
+    private static final String INSTALL = "curl -fsSL " + URL + "/install.sh | sh";
+    private static final String CONFIG = "/etc/holdfast/holdfast.conf";
+    private static final String OLD = "0.0.9";
+    private static final String NEW = "0.1.0";
+
+    @TempDir
+    private static Path folder;
+
+    @BeforeAll
+    static void publishTwoVersions() {
+        shell("""
+                export GNUPGHOME=$PWD/keys
+                mkdir -m 700 keys
+                trap 'gpgconf --kill gpg-agent' EXIT
+                gpg --batch --passphrase '' --quick-generate-key test rsa2048 sign never
+                for version in %s %s; do
+                  "$deploy/deb/build" "$image" $version $version/apt
+                  "$deploy/rpm/build" "$image" $version $version/rpm
+                  "$deploy/tar/build" "$image" $version $version
+                  "$deploy/release/publish" $version $version %s test
+                done
+                """.formatted(OLD, NEW, URL));
+    }
+
+    private static String shell(String script) {
+        return Command.run(Duration.ofMinutes(15), List.of("env", "--chdir=" + folder, "SOURCE_DATE_EPOCH=1767225600", "XZ_LEVEL=0",
+                        "deploy=" + Path.of("../deploy").toAbsolutePath(), "image=" + AgentProcess.executable().getParent().getParent(), "sh", "-ec", script))
+                .orThrow().out().strip();
+    }
+
+    private static void serve(Lab lab) {
+        offer(OLD);
+        HttpServer server = lab.host("site", "eth0", "10.77.0.99/24").call(() -> {
+            HttpServer files = SimpleFileServer.createFileServer(new InetSocketAddress(8000), folder.resolve("site"), SimpleFileServer.OutputLevel.NONE);
+            files.start();
+            return files;
+        });
+        lab.closeWithLab(() -> server.stop(0));
+    }
+
+    private static void offer(String version) {
+        shell("rm -rf site && cp -a " + version + " site");
+    }
+
+    private static String on(Debian host, String script) {
+        return host.run("sh", "-ec", script).orThrow().out();
+    }
+
+    /** The README word for word, on Debian 13 and 12. */
+    @Test
+    void threeHostsInstallShareAnAddressAndKeepItThroughAnUpgrade(Lab lab) {
+        serve(lab);
+        List<Debian> hosts = List.of(
+                Debian.boot(lab.host("a"), lab, DebianRoot.of("trixie")),
+                Debian.boot(lab.host("b"), lab, DebianRoot.of("trixie")),
+                Debian.boot(lab.host("c"), lab, DebianRoot.of("bookworm", "dnf")));
+        Debian first = hosts.getFirst();
+        Instant began = Instant.now();
+        for (Debian host : hosts) {
+            assertThat(on(host, INSTALL)).contains("Next: sudo holdfast init");
+            on(host, "holdfast init --vip " + Router.VIP + " && systemctl start holdfast");
+            lab.awaitSoleHolder(first.host(), Router.VIP, SOON);
+        }
+        Await.untilEqual("hosts in an ordinary user's status", SOON,
+                () -> on(first, "setpriv --reuid=nobody --clear-groups holdfast").lines().filter(line -> line.endsWith(" of VI_1")).count(), 3L);
+        System.out.println("From nothing to an address on three hosts: " + Duration.between(began, Instant.now()).toSeconds() + " s");
+        Probe probe = new Probe(lab.host("client"), Router.VIP, hosts.stream().map(Debian::host).toList());
+        lab.closeWithLab(probe);
+        Await.until("an answer", SOON, () -> probe.answering().isPresent());
+        Instant upgrade = Instant.now();
+
+        offer(NEW);
+        for (Debian host : hosts) {
+            on(host, INSTALL);
+            assertThat(on(host, "dpkg-query --show holdfast")).contains(NEW);
+            lab.awaitSoleHolder(first.host(), Router.VIP, SOON);
+        }
+
+        assertThat(probe.longestGapSince(upgrade).length()).as("a take-over without a hand-over takes three adverts").isLessThan(Duration.ofSeconds(2));
+    }
+
+    /** Debian has dnf too. Its RPM database is empty, so an empty package stands in for the base system. */
+    @Test
+    void withDnf(Lab lab) {
+        serve(lab);
+        Debian host = Debian.boot(lab.host("a"), lab, DebianRoot.of("bookworm", "dnf"));
+        shell("""
+                printf '%s\\n' 'Name: base' 'Version: 1' 'Release: 1' 'Summary: base' 'License: none' 'BuildArch: noarch' \\
+                  'Provides: system-release, glibc = 2.36, coreutils, grep, /bin/sh, libz.so.1()(64bit)' %description base %files >base.spec
+                rpmbuild -bb --quiet --define "_topdir $PWD/base" base.spec
+                cp base/RPMS/noarch/*.rpm site/base.rpm
+                """);
+        on(host, "rm /usr/bin/apt-get && dnf install -y " + URL + "/base.rpm");
+
+        installUpgradeAndRemove(lab, host, "dnf remove -y holdfast");
+    }
+
+    @Test
+    void withoutAPackageManager(Lab lab) {
+        serve(lab);
+        Debian host = Debian.boot(lab.host("a"), lab, DebianRoot.of("bookworm", "dnf"));
+        on(host, "rm /usr/bin/apt-get /usr/bin/dnf");
+        shell("cd site && for file in *.tar.gz; do echo >>$file; done");
+        assertThat(host.run("sh", "-c", INSTALL).err()).contains("the checksum is wrong");
+        shell("cd site && sha256sum *.tar.gz >SHA256SUMS");
+        assertThat(host.run("sh", "-c", INSTALL).err()).contains("the signature is wrong");
+        offer(OLD);
+
+        installUpgradeAndRemove(lab, host, "cd /tmp; curl -fsS " + URL + "/" + shell("cd " + NEW + " && ls *.tar.gz") + " | tar -xz; holdfast-*/install.sh --remove");
+    }
+
+    private static void installUpgradeAndRemove(Lab lab, Debian host, String remove) {
+        Host other = lab.host("b");
+        AgentProcess.start(other, Router.of(Mode.V2_MULTICAST, 100).holdfast(other));
+        assertThat(on(host, INSTALL)).contains("Next: sudo holdfast init");
+        String config = Router.of(Mode.V2_MULTICAST, 200).holdfast(host.host());
+        host.write(CONFIG, config);
+        on(host, "systemctl is-enabled holdfast && systemctl start holdfast");
+        lab.awaitSoleHolder(host.host(), Router.VIP, SOON);
+        String process = host.property("holdfast", "MainPID");
+
+        offer(NEW);
+        on(host, INSTALL);
+
+        lab.awaitSoleHolder(host.host(), Router.VIP, SOON);
+        assertThat(host.property("holdfast", "MainPID")).isNotEqualTo(process);
+        assertThat(on(host, "cat " + CONFIG)).isEqualTo(config);
+        assertThat(on(host, "journalctl --unit holdfast")).contains("handed over").doesNotContain("slower");
+
+        on(host, remove);
+
+        lab.awaitSoleHolder(other, Router.VIP, SOON);
+        assertThat(on(host, "find /usr /etc/systemd -name '*holdfast*'")).isEmpty();
+    }
+
+    @Test
+    void theContainerImageHoldsAnAddress(Lab lab) {
+        Host host = lab.host("a");
+        Dockerd engine = Dockerd.start(host, lab);
+        shell("docker --host " + engine.url() + " load --input \"$(\"$deploy/oci/build\" \"$image\" " + NEW + " oci)\"");
+        Path config = host.write("holdfast.conf", Router.of(Mode.V3_FAST, 200).holdfast(host));
+
+        engine.docker("run", "--detach", "--network=host", "--cap-add=NET_ADMIN", "--volume", config + ":" + CONFIG, "holdfast:" + NEW);
+
+        lab.awaitSoleHolder(host, Router.VIP, SOON);
+    }
+}
