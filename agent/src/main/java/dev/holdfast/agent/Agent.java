@@ -717,9 +717,13 @@ public final class Agent {
         }
 
         @Override
-        public Page status() {
-            return statusIfWell()
-                    .map(status -> new Page(200, "application/json", json(status) + "\n"))
+        public Page status() { return statusPage(Agent.this::json); }
+
+@Override
+public Page minimalStatus() { return statusPage(status -> StatusJson.minimal(json(status))); }
+
+private Page statusPage(Function<AgentStatus, ObjectNode> json) {
+return statusIfWell().map(status -> new Page(200, "application/json", json.apply(status) + "\n"))
                     .orElseGet(() ->
                             new Page(503, "application/json", "{\"error\":\"the event loop does not answer\"}\n"));
         }

@@ -31,6 +31,12 @@ final class StatusOfAll {
     /** The budget where the result is read once and dropped. */
     static final int BUDGET_TO_READ = 8 << 20;
 
+    /** With more instances on all other hosts together, their full status would not fit the budget. */
+    private static final int MOST_INSTANCES_IN_FULL = 300;
+
+    /** The same for the number of hosts, each with a full timeline. */
+    private static final int MOST_HOSTS_IN_FULL = 12;
+
     private final Duration limit;
     private final int budget;
 
@@ -56,10 +62,12 @@ final class StatusOfAll {
         ArrayNode agents = answer.putArray("agents");
         agents.addObject().put("address", "this host").set("status", own);
         Set<String> known = new HashSet<>(Set.of(identity(own)));
-        try (ExecutorService threads = Executors.newVirtualThreadPerTaskExecutor()) {
+        boolean large = others.size() > MOST_HOSTS_IN_FULL || others.size() * own.path("instances").size() > MOST_INSTANCES_IN_FULL;
+String prefer = "Prefer: return=" + (large ? "minimal" : "representation");
+try (ExecutorService threads = Executors.newVirtualThreadPerTaskExecutor()) {
             AgentClient client = new AgentClient(limit, budget, others.size());
             Map<InetAddress, Future<AgentClient.Answer>> asked = new LinkedHashMap<>();
-            others.forEach(address -> asked.put(address, threads.submit(() -> ask(client, address, port))));
+            others.forEach(address -> asked.put(address, threads.submit(() -> ask(client, address, port, prefer))));
             try {
                 for (Map.Entry<InetAddress, Future<AgentClient.Answer>> entry : asked.entrySet()) {
                     ObjectNode agent =
@@ -81,8 +89,8 @@ final class StatusOfAll {
         return answer;
     }
 
-    private static AgentClient.Answer ask(AgentClient client, InetAddress address, int port) throws IOException {
-        AgentClient.Answer answer = client.get(address, port, "/api/v1/status", "User-Agent: holdfast");
+    private static AgentClient.Answer ask(AgentClient client, InetAddress address, int port, String prefer) throws IOException {
+        AgentClient.Answer answer = client.get(address, port, "/api/v1/status", prefer);
         ObjectNode status = answer.body();
         if (!status.path("instances").isArray()) {
             throw new IOException(AgentClient.NO_AGENT);

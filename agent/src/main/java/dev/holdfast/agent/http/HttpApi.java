@@ -28,7 +28,8 @@ public final class HttpApi implements AutoCloseable {
     private final SharedPage metrics;
     private final SharedPage health;
     private final SharedPage status;
-    private final SharedPage cluster;
+    private final SharedPage minimalStatus;
+private final SharedPage cluster;
     private @Nullable HttpServer server;
     private boolean closed;
 
@@ -51,7 +52,8 @@ public final class HttpApi implements AutoCloseable {
         this.metrics = new SharedPage(pages::metrics);
         this.health = new SharedPage(pages::health);
         this.status = new SharedPage(pages::status);
-        this.cluster = new SharedPage(pages::cluster);
+        this.minimalStatus = new SharedPage(pages::minimalStatus);
+this.cluster = new SharedPage(pages::cluster);
         this.opener = Thread.ofVirtual().name("http-open").start(this::open);
     }
 
@@ -148,7 +150,7 @@ public final class HttpApi implements AutoCloseable {
             case "/metrics" -> send(exchange, metrics.get());
             case "/healthz" -> send(exchange, health.get());
             case "/readyz" -> send(exchange, pages.readiness());
-            case "/api/v1/status" -> send(exchange, status.get());
+            case "/api/v1/status" -> send(exchange, (exchange.asked("Prefer").equals("return=minimal") ? minimalStatus : status).get());
             case "/api/v1/cluster" -> send(exchange, cluster.get());
             case "/api/v1/hosts" -> send(exchange, pages.hosts(exchange.from(), exchange.asked("Holdfast-Node")));
             case "/api/v1/events" -> send(exchange, new Pages.Page(200, "text/event-stream", ""));

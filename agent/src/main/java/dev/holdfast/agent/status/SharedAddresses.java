@@ -31,8 +31,8 @@ public record SharedAddresses(List<String> addresses, List<Member> members) {
     /**
      * One instance on one host.
      *
-     * @param agent an item of {@code agents} in the status of all agents
-     * @param instance an item of that agent's {@code instances}
+     * @param agent one item of the status of all agents
+     * @param instance one of that agent's instances
      */
     public record Member(JsonNode agent, JsonNode instance) {
 

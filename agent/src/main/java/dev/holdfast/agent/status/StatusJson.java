@@ -1,5 +1,8 @@
 package dev.holdfast.agent.status;
 
+import com.fasterxml.jackson.databind.JsonNode;
+import java.util.List;
+
 import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.JsonNodeFactory;
 import com.fasterxml.jackson.databind.node.ObjectNode;
@@ -57,6 +60,21 @@ public final class StatusJson {
         ArrayNode timeline = root.putArray("timeline");
         status.timeline().forEach(entry -> timeline.add(entry(entry)));
         return root;
+    }
+
+    /** Removes counters, empty lists, usual settings and older events from a status. {@return the same object} */
+    public static ObjectNode minimal(ObjectNode status) {
+        ObjectNode usual = NODES.objectNode().put("trackInterface", true).put("preempt", true).put("downTimerAdverts", 3);
+        for (JsonNode instance : status.path("instances")) {
+            ((ObjectNode) instance)
+                    .remove(List.of("reason", "family", "heldAddresses", "advertsSent", "advertsReceived", "transitions", "hooks"))
+                    .removeIf(field -> field.isContainerNode() && field.isEmpty())
+                    .properties()
+                    .removeAll(usual.properties());
+        }
+        List<JsonNode> latest = status.path("timeline").valueStream().limit(10).toList();
+        status.putArray("timeline").addAll(latest);
+        return status;
     }
 
     private static ObjectNode entry(Timeline.Entry entry) {

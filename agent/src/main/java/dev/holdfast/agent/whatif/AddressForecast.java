@@ -81,7 +81,7 @@ record AddressForecast(List<String> addresses, List<String> holders, long afterM
 
     /** A BACKUP that already has the higher priority is holding back for a reason, such as a hand-over. */
     private static boolean overtakes(Member backup, Member master, Loss loss) {
-        return backup.instance().path("preempt").asBoolean()
+        return backup.instance().path("preempt").asBoolean(true)
                 && backup.priority() <= master.priority()
                 && priority(backup, loss) > priority(master, loss);
     }
