@@ -169,6 +169,12 @@ public final class Dockerd implements AutoCloseable {
         run(lab);
     }
 
+    /** Shuts the engine down in order, as {@code systemctl stop docker} does. */
+    public void stop() {
+        signalEngine("TERM");
+        process().awaitExit(READY_LIMIT);
+    }
+
     /** Kills the engine with its containers at once. */
     public void kill() {
         process().close();

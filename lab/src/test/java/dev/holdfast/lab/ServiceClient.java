@@ -1,5 +1,6 @@
 package dev.holdfast.lab;
 
+import java.util.ArrayList;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
@@ -75,6 +76,22 @@ final class ServiceClient implements AutoCloseable {
                 .map(host -> host + ": " + WebPages.read(cluster.gateway(), host, WebPages.ASK_ALL + NAME))
                 .filter(page -> page.contains(WebPages.SILENT) || page.lines().count() != NAMESAKES)
                 .toList();
+    }
+
+    /** Asks each of these hosts at its published port for all tasks of both services, by name; returns the answers that lack one. */
+    static List<String> unanswered(SwarmCluster cluster, List<Dockerd> present) {
+        List<String> unanswered = new ArrayList<>();
+        for (Host host : SwarmCluster.hosts(present)) {
+            for (String service : SERVICES) {
+                String page = WebPages.read(cluster.gateway(), host, WebPages.ASK_ALL + service);
+                int wanted = service.equals(NAME) ? NAMESAKES : present.size();
+                if (page.contains(WebPages.SILENT) || page.lines().count() < wanted) {
+                    unanswered.add(service + " at " + host + ": " + page.lines().sorted().toList());
+                    break;
+                }
+            }
+        }
+        return unanswered;
     }
 
     /** How long it went without the page until now, in words. */
