@@ -190,10 +190,13 @@ public final class Dockerd implements AutoCloseable {
         signalEngine("CONT");
     }
 
+    /** The process id of {@code dockerd} itself. */
+    public long pid() {
+        return onlyChildOf(onlyChildOf(process().pid()));
+    }
+
     private void signalEngine(String signal) {
-        long shell = onlyChildOf(process().pid());
-        Command.run("kill", "-s", signal, "--", Long.toString(onlyChildOf(shell)))
-                .orThrow();
+        Command.run("kill", "-s", signal, "--", Long.toString(pid())).orThrow();
     }
 
     private static long onlyChildOf(long pid) {

@@ -19,8 +19,8 @@ import org.slf4j.LoggerFactory;
 /**
  * After a host is lost, and after it returns, every name and port answers from every host within a minute.
  *
- * <p>The clock starts when an answer is physically possible: the link is up, the engine answers, or the Swarm has a leader again. It stops at the
- * end of the last gap, because a returned host first answers with old tasks that Swarm is about to stop.
+ * <p>The clock starts when an answer is physically possible: at the loss of one host, when a healed Swarm has its leader, when the link is up or
+ * the engine answers. It stops at the end of the last gap, because a returned host first answers with old tasks that Swarm is about to stop.
  */
 @EndToEnd
 @Tag("soak")
@@ -79,7 +79,7 @@ class ServicesRecoverSoakTest {
                 }
                 case LONG_CUT -> {
                     Instant end = link.cut().plus(Duration.ofMinutes(3));
-                    measureWhileAway(others);
+                    measure("meanwhile", others);
                     SwarmTrial.pass(Duration.between(Instant.now(), end));
                     link.mend();
                 }
@@ -91,14 +91,14 @@ class ServicesRecoverSoakTest {
                     link.cut();
                     trial.agent(engine).close();
                     engine.kill();
-                    measureWhileAway(others);
+                    measure("meanwhile", others);
                     link.mend();
                     trial.powerOn(List.of(engine));
                 }
                 case QUORUM_LOSS -> {
                     QuorumLoss.loseForGood(trial, others);
                     forces++;
-                    measureWhileAway(List.of(engine));
+                    measure("meanwhile", List.of(engine));
                     others.forEach(other -> other.host().link().mend());
                 }
             }
@@ -106,10 +106,7 @@ class ServicesRecoverSoakTest {
             trial.assertForces(forces);
         }
 
-        private void measureWhileAway(List<Dockerd> left) {
-            SwarmCluster.awaitLeader(left, SwarmTrial.RAFT);
-            measure("meanwhile", left);
-        }
+        
 
         private void measure(String phase, List<Dockerd> present) {
             String name = "#%d %s %s (%s)".formatted(number, engine.host().name(), kind.text, phase);

@@ -10,6 +10,8 @@ public enum Action implements Labelled {
     FORCE,
     /** The overlay network of this node, which a force has left dead, is started again. */
     REVIVE_NETWORK,
+    /** One task on this host is stopped, and the Swarm replaces it. */
+    RESTART_TASK,
     /** The Swarm replaces the tasks of a service, one after the other. */
     REFRESH_SERVICE,
     /** The engine of this host is restarted. */
@@ -35,7 +37,7 @@ public enum Action implements Labelled {
 
     /** What is done for services that run and are not reached. */
     public static final Set<Action> CURES =
-            Collections.unmodifiableSet(EnumSet.of(REVIVE_NETWORK, REFRESH_SERVICE, RESTART_ENGINE));
+            Collections.unmodifiableSet(EnumSet.of(REVIVE_NETWORK, RESTART_TASK, REFRESH_SERVICE, RESTART_ENGINE));
 
     /** What changes who belongs to a Swarm, and as what. */
     public static final Set<Action> REPAIRS = Collections.unmodifiableSet(EnumSet.range(LEAVE, UNLOCK));

@@ -1,5 +1,6 @@
 package dev.holdfast.swarm;
 
+import java.util.UUID;
 import dev.holdfast.swarm.condition.Conditions;
 import dev.holdfast.swarm.condition.Situation;
 import dev.holdfast.swarm.peer.AgentReport;
@@ -67,8 +68,9 @@ final class HealCycle {
     private final ServiceWatcher services;
     private final Diagnostician diagnostician;
     private final NetworkRevival revival;
-    private Outage outage;
-    private @Nullable ServiceHealth judged;
+    private final Journal journal;
+private final CureRunner cures;
+private Outage outage;
     /** What stopped the last force right before the call, and when another one may be tried. */
     private @Nullable Plan stopped;
 
@@ -78,8 +80,7 @@ final class HealCycle {
     HealCycle(
             HealPorts ports,
             StateFolder folder,
-            HealRecorder recorder,
-            EngineWatcher engine,
+            Journal journal, HealRecorder recorder, EngineWatcher engine,
             PeerCoordinator peers,
             Executor executor,
             Runnable acting) {
@@ -94,7 +95,9 @@ final class HealCycle {
         this.peers = peers;
         this.services = new ServiceWatcher(ports.services(), ports.managers(), folder, clock, executor);
         this.diagnostician = new Diagnostician(ports, engine, executor);
-        this.revival = new NetworkRevival(ports, engine, recorder);
+        this.revival = new NetworkRevival(ports, engine, journal);
+this.journal = journal;
+this.cures = new CureRunner(ports, services, journal);
         this.outage = Outage.unknown(clock.nanos(), 0);
     }
 
@@ -116,7 +119,7 @@ final class HealCycle {
             plan = obstacle == null ? Conditions.decide(situation(mine)) : obstacle;
         }
         peers.release();
-        cure(mine);
+        cures.run(engine.snapshot(), mine.config().heal(), mine.configLasts());
         return plan;
     }
 
@@ -126,7 +129,7 @@ final class HealCycle {
     private void load(SwarmConfig config) {
         if (recorder.loadOnce(config.heal().backoffMax())) {
             engine.load();
-            revival.resume(recorder.takeRevival());
+            revival.resume();
         }
     }
 
@@ -273,12 +276,12 @@ final class HealCycle {
         }
         // All that must be on disk is written first: a slow one must not stand between the last look and the call.
         KnownManagers before = engine.managersBefore(seen);
-        String id;
-        try {
+        String id = UUID.randomUUID().toString();
+try {
             folder.save(KnownManagers.FILE_BEFORE_HEAL, before.content(clock.now()));
             // So that the watch is unbroken also where a write takes long.
             engine.look();
-            id = recorder.before(decided, before.managers());
+            journal.before(id, decided, before.managers());
         } catch (IOException e) {
             return new Plan.Refuse(Reason.STATE_NOT_SAVED, e.toString());
         }
@@ -287,7 +290,7 @@ final class HealCycle {
         if (stopped != null) {
             retryNanos = clock.nanos() + RETRY.toNanos();
             peers.takeBack(lastCall);
-            recorder.cancelled(id, stopped.explanation());
+            journal.cancelled(id, stopped.explanation());
             return stopped;
         }
         // Said, and not written: the journal has the attempt.
@@ -372,37 +375,9 @@ final class HealCycle {
         return min + (bound > min ? random.nextLong(bound - min + 1) : 0);
     }
 
-    // ---- check the services
-
-    /** A leader is not yet a service: what clients do not reach from this host is cured, as mildly as possible. */
-    @SuppressWarnings("ReferenceEquality")
-    private void cure(Authority mine) {
-        HealConfig heal = mine.config().heal();
-        SwarmSnapshot seen = engine.snapshot();
-        ServiceHealth health = services.health();
-        // Each look at the services is judged once: it does not know yet what was done about it.
-        if (seen == null || health == null || health == judged) {
-            return;
-        }
-        judged = health;
-        Plan plan = Cures.decide(
-                health, seen, heal.mode(), !heal.restartEngine().isEmpty(), recorder::begunLately, clock.nanos());
-        recorder.cure(plan);
-        // To try the services takes up to half a minute, in which an operator may have said something else.
-        if (plan instanceof Plan.Act act
-                && !act.onlySaid()
-                && mine.configLasts().getAsBoolean()) {
-            recorder.perform(
-                    act,
-                    () -> HealRecorder.describe(
-                            act.action() == Action.RESTART_ENGINE
-                                    ? ports.commands().apply(heal.restartEngine())
-                                    : ports.services().refresh(act.subject())));
-            services.cured(act.subject());
-        }
-    }
-
     // ---- for the status
+
+Plan cure() { return cures.plan(); }
 
     /** {@return what the services have lost, as of the latest round without a leader} */
     Outage outage() {

@@ -28,8 +28,7 @@ final class HealRecorder {
     private boolean loaded;
     private boolean loadFailed;
     private Plan plan = new Plan.Nothing(Reason.NOT_MASTER, "");
-    private final EnumMap<Action, Long> cures = new EnumMap<>(Action.class);
-    private Plan cure = new Plan.Nothing(Reason.AS_IT_SHOULD_BE, "");
+    private Journal.@Nullable Begun unfinished;
     private boolean firstDecision = true;
     private String lastAnswer = "";
 
@@ -53,7 +52,8 @@ final class HealRecorder {
         }
         try {
             attempts = journal.forces(unknownPause);
-            loaded = true;
+            unfinished = journal.unfinished(Action.FORCE);
+loaded = true;
             return true;
         } catch (IOException e) {
             if (!loadFailed) {
@@ -70,104 +70,19 @@ final class HealRecorder {
 
     /** The agent died in a force, and now its node leads: the force has succeeded, as far as anybody can tell. */
     void finish(SwarmSnapshot seen) {
-        if (!seen.selfIsLeader()) {
-            return;
-        }
-        String id = journal.takeUnfinished();
-        if (id != null && attempts.last() != null) {
+        if (seen.selfIsLeader() && unfinished != null && attempts.last() != null) {
             List<Attempts.Call> before = attempts.calls();
             attempts = new Attempts(before.subList(0, before.size() - 1))
                     .with(new Attempts.Call(clock.nanos(), ForceResult.SUCCESS, 0));
             String detail = "the agent ended meanwhile; now this node leads";
-            journal.after(id, Action.FORCE, ForceResult.SUCCESS, Duration.ZERO, detail);
+            journal.after(unfinished.id(), Action.FORCE, ForceResult.SUCCESS, Duration.ZERO, detail);
+unfinished = null;
             LOG.warn("Swarm: the force before the restart has succeeded ({})", detail);
         }
     }
 
     Attempts attempts() {
         return attempts;
-    }
-
-    /** Puts on record that the engine is about to be called; {@return the call's id} */
-    String before(Plan.Act force, List<Manager> managers) throws IOException {
-        String id = UUID.randomUUID().toString();
-        journal.before(id, force, managers);
-        return id;
-    }
-
-    /**
-     * Makes a call that is no force, with a line in the journal before and after it. Nothing is done where the journal can't be written, since the
-     * limits are counted there.
-     */
-    void perform(Plan.Act act, Supplier<String> call) {
-        String id = begin(act);
-        if (id != null) {
-            done(id, act.action(), call.get());
-        }
-    }
-
-    /** Puts on record that a call which is no force is about to be made; {@return its id, null if it must not be made, for the journal can't be written} */
-    @Nullable
-    String begin(Plan.Act act) {
-        String id;
-        try {
-            id = before(act, List.of());
-        } catch (IOException e) {
-            LOG.error(
-                    "Swarm: {} not done, for the journal can't be written: {}",
-                    act.action().label(),
-                    e.toString());
-            return null;
-        }
-        cures.merge(act.action(), 1L, Long::sum);
-        LOG.warn("Swarm: {} {}: {} [{}]", act.kind(), act.subject(), act.explanation(), act.reasonLabel());
-        return id;
-    }
-
-    /** {@return the revival of the network in which the agent ended, null if there was none} Only the first time. */
-    Journal.@Nullable Begun takeRevival() {
-        return journal.takeRevival();
-    }
-
-    /** A call has ended; what came of it shows later. */
-    void done(String id, Action action, String answer) {
-        LOG.warn("Swarm: {}: {}", action.label(), answer);
-        journal.after(id, action, ForceResult.SUCCESS, Duration.ZERO, answer);
-    }
-
-    /** {@return how many calls of that kind were begun within the last hour} Too many where nobody can tell. */
-    int begunLately(Action action) {
-        try {
-            return journal.begun(action, Duration.ofHours(1));
-        } catch (IOException e) {
-            LOG.warn("Swarm: cannot read the journal: {}", e.toString());
-            return Integer.MAX_VALUE;
-        }
-    }
-
-    /** What is meant to be done for the services; said when it changes. */
-    void cure(Plan decided) {
-        if (!decided.sameAs(cure) && !(decided instanceof Plan.Act act && !act.onlySaid())) {
-            if (decided instanceof Plan.Nothing || decided instanceof Plan.Wait) {
-                LOG.info("Swarm, services: {} [{}]", decided.explanation(), decided.reasonLabel());
-            } else {
-                LOG.warn("Swarm, services: {}: {} [{}]", decided.kind(), decided.explanation(), decided.reasonLabel());
-            }
-        }
-        cure = decided;
-    }
-
-    Plan cure() {
-        return cure;
-    }
-
-    Map<Action, Long> cures() {
-        return cures;
-    }
-
-    /** The engine was not called after all. */
-    void cancelled(String id, String detail) {
-        journal.cancelled(id, detail);
     }
 
     /** An operator said something. */
@@ -181,6 +96,7 @@ final class HealRecorder {
         attempts = attempts.with(new Attempts.Call(clock.nanos(), result, pauseNanos));
         forces.merge(result, 1L, Long::sum);
         lastAnswer = detail;
+unfinished = null;
         journal.after(id, Action.FORCE, result, Duration.ofNanos(pauseNanos), detail);
         switch (result) {
             case SUCCESS -> LOG.warn("Swarm: healed, this node leads ({})", detail);

@@ -1,5 +1,7 @@
 package dev.holdfast.swarm;
 
+import java.io.IOException;
+import java.io.UncheckedIOException;
 import dev.holdfast.swarm.services.ServiceWatcher;
 import java.net.InetAddress;
 import java.time.Duration;
@@ -16,7 +18,7 @@ final class NetworkRevival {
     private static final Duration NETWORK_WITHIN = Duration.ofSeconds(25);
 
     /** After that time somebody has looked after a node that did not come back. */
-    static final Duration REVIVAL_WITHIN = Duration.ofMinutes(10);
+    private static final Duration REVIVAL_WITHIN = Duration.ofMinutes(10);
 
     /**
      * A node that was ended, until it leads again.
@@ -30,14 +32,14 @@ final class NetworkRevival {
     private final HealPorts ports;
     private final HealClock clock;
     private final EngineWatcher engine;
-    private final HealRecorder recorder;
+    private final Journal journal;
     private @Nullable Ended ended;
 
-    NetworkRevival(HealPorts ports, EngineWatcher engine, HealRecorder recorder) {
+    NetworkRevival(HealPorts ports, EngineWatcher engine, Journal journal) {
         this.ports = ports;
         this.clock = ports.clock();
         this.engine = engine;
-        this.recorder = recorder;
+        this.journal = journal;
     }
 
     /**
@@ -55,7 +57,7 @@ final class NetworkRevival {
         if (!engine.isLeaderNow() || engine.managers().size() > 1 || !mayAct.getAsBoolean()) {
             return false;
         }
-        String id = recorder.begin(new Plan.Act(
+        String id = journal.begin(new Plan.Act(
                 Action.REVIVE_NETWORK,
                 new Endpoint(request.advertiseAddress().getHostAddress(), request.port()).toString(),
                 Reason.NETWORK_DEAD,
@@ -83,10 +85,12 @@ final class NetworkRevival {
     }
 
     /** The agent before this one ended in a revival: this one goes on with it. */
-    void resume(Journal.@Nullable Begun before) {
+    void resume() {
+Journal.Begun before;
+try { before = journal.unfinished(Action.REVIVE_NETWORK); } catch (IOException e) { throw new UncheckedIOException(e); }
         Endpoint node = before == null ? null : Endpoint.parse(before.subject(), Endpoint.SWARM_PORT);
         InetAddress address = node == null ? null : node.address();
-        if (before != null && node != null && address != null) {
+        if (before != null && node != null && address != null && before.age().compareTo(REVIVAL_WITHIN) < 0) {
             ended = new Ended(
                     before.id(),
                     new SwarmGateway.ForceRequest(address, node.port(), engine.dataPathPortBefore()),
@@ -114,7 +118,7 @@ final class NetworkRevival {
             leads = engine.isLeaderNow();
         }
         if (leads || left || node.untilNanos() - clock.nanos() <= 0) {
-            recorder.done(node.id(), Action.REVIVE_NETWORK, (leads ? "this node leads again; " : "in vain; ") + answer);
+            journal.end(node.id(), Action.REVIVE_NETWORK, leads, (leads ? "this node leads again; " : "in vain; ") + answer);
             ended = null;
         }
     }

@@ -3,6 +3,11 @@ package dev.holdfast.swarm;
 /** What to do now, always with a named reason. Never final: the next look decides anew. */
 public sealed interface Plan {
 
+    /** {@return the plan where nothing is wrong} */
+    static Plan allWell() {
+        return new Nothing(Reason.AS_IT_SHOULD_BE, "");
+    }
+
     /** {@return the reason, as it is counted and logged} */
     Reason reason();
 

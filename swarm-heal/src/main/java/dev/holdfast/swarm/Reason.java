@@ -107,6 +107,7 @@ public enum Reason implements Labelled {
     SETTLING("a service runs and is not reached; it may still come right by itself"),
     /** A check of a service fails that was right before, and its tasks run. */
     NOT_REACHED("a service runs, and clients do not reach it"),
+    RESTART_UNSAFE("a service is not reached, but restarting its tasks could do harm; look at it yourself"),
     CURED_LATELY("the same was done within the last hour and did not last; look at it yourself"),
     /** It has never been reached like this from here, or the last cure did not help: no restart mends a firewall. */
     NO_CURE(

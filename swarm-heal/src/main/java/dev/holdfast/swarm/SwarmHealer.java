@@ -128,7 +128,7 @@ public final class SwarmHealer implements AutoCloseable {
         this.lineage = new LineageKeeper(folder, desk, clock.nanos());
         this.engine = new EngineWatcher(ports, folder, lineage, listener);
         this.peers = new PeerCoordinator(ports, engine, lineage, desk, probes);
-        this.cycle = new HealCycle(ports, folder, recorder, engine, peers, probes, () -> status = describe());
+        this.cycle = new HealCycle(ports, folder, journal, recorder, engine, peers, probes, () -> status = describe());
         this.caretaker = caretaker;
         this.status = describe();
     }
@@ -491,8 +491,7 @@ public final class SwarmHealer implements AutoCloseable {
                 lineage.lineage(),
                 leaderless ? cycle.outage() : null,
                 cycle.services(),
-                recorder.cure(),
-                recorder.cures(),
+                cycle.cure(), journal.made(),
                 now.enabled() ? cycle.diagnosis() : null,
                 leaderless ? Conditions.all(cycle.situation(authority(false))) : List.of());
     }

@@ -1,5 +1,6 @@
 package dev.holdfast.swarm;
 
+import java.util.ArrayList;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.io.IOException;
@@ -34,7 +35,24 @@ class JournalTest {
         journal().before(id, PLAN, Swarms.managers(2, 0));
     }
 
+        /** The limits are counted in the journal: as seen, an engine was restarted 30 times in 50 minutes. */
     @Test
+    void nothingIsDoneWhereTheJournalCantBeWritten() {
+                Journal journal = new Journal(
+                new MemoryFiles(() -> {
+                    throw new IOException("Read-only file system");
+                }),
+                clock);
+        List<String> done = new ArrayList<>();
+        Plan.Act restart = new Plan.Act(Action.RESTART_ENGINE, "m1", Reason.NETWORK_DEAD, "", false);
+        journal.perform(restart, () -> {
+            done.add("restarted");
+            return new ApiReply.Ok<>("");
+        });
+        assertThat(done).isEmpty();
+    }
+
+@Test
     void whatWasWrittenIsReadBack() throws IOException {
         attempt("a");
         clock.advance(Duration.ofSeconds(10));

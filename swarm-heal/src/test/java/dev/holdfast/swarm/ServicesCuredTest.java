@@ -24,6 +24,8 @@ class ServicesCuredTest {
     private final List<String> done = new ArrayList<>();
     private boolean nameIsRight = true;
     private boolean cureHelps = true;
+    private int replicas = 1;
+    private ApiReply<String> reply = new ApiReply.Ok<>("done");
     private Rig rig;
 
     @BeforeEach
@@ -33,7 +35,7 @@ class ServicesCuredTest {
             @Override
             public ApiReply<List<SwarmService>> services() {
                 return new ApiReply.Ok<>(
-                        List.of(new SwarmService("web", "web", 1, Map.of(), List.of(), done.size(), false, false)));
+                        List.of(new SwarmService("web", "web", replicas, Map.of(), List.of(), done.size(), false, false)));
             }
 
             @Override
@@ -56,7 +58,7 @@ class ServicesCuredTest {
             public ApiReply<String> refresh(String serviceId) {
                 done.add("refresh " + serviceId);
                 nameIsRight = cureHelps;
-                return new ApiReply.Ok<>("done");
+                return reply;
             }
         };
         rig.newHealer(HealMode.GUARDED);
@@ -98,6 +100,33 @@ class ServicesCuredTest {
         rig.runSeconds(4_000);
         assertThat(done).containsExactly("refresh web");
         assertThat(rig.healer.status().cure().reason()).isEqualTo(Reason.NO_CURE);
+    }
+
+    @Test
+    void aRefusedCureIsOnRecordAsAFailureAndTriedThreeTimesAtMost() throws Exception {
+        reply = new ApiReply.Refused<>(500, "update out of sequence");
+        cureHelps = false;
+        nameGoesStale();
+        assertThat(rig.healer.journal(100))
+                .filteredOn(line -> line.contains("out of sequence"))
+                .allMatch(line -> line.contains("\"result\":\"failure\""))
+                .hasSize(3);
+    }
+
+    /** Its image may be gone, for example: the task that is left would not come back either. */
+    @Test
+    void aServiceWhoseTasksDoNotAllStartKeepsThoseThatRun() {
+        replicas = 2;
+        nameGoesStale();
+        assertThat(done).isEmpty();
+        assertThat(rig.healer.status().cure().reasonLabel()).isEqualTo("restart-unsafe");
+    }
+
+    private void nameGoesStale() {
+        rig.runSeconds(30);
+        nameIsRight = false;
+        somebodyReturns();
+        rig.runSeconds(1_500);
     }
 
     @Test

@@ -160,8 +160,9 @@ final class DockerApi implements AutoCloseable {
     }
 
     /** Has the tasks of a service replaced, at the service's own pace, as {@code docker service update --force} does. */
-    ApiReply<String> replaceTasks(String serviceId, String options) {
-        return update("/services/" + serviceId, options, spec -> {
+    ApiReply<String> replaceTasks(String serviceId) {
+// Private images go on being pulled with what the service has for them.
+return update("/services/" + serviceId, "&registryAuthFrom=spec", spec -> {
             ObjectNode template = spec.withObject("/TaskTemplate");
             template.put("ForceUpdate", template.path("ForceUpdate").asLong() + 1);
         });

@@ -131,8 +131,7 @@ public final class DockerSwarmAdministration implements SwarmAdministration {
 
     @Override
     public ApiReply<String> placeAnew(String serviceId) {
-        // Private images go on being pulled with what the service has for them.
-        return api.replaceTasks(serviceId, "&registryAuthFrom=spec");
+        return api.replaceTasks(serviceId);
     }
 
     @Override

@@ -26,7 +26,7 @@ import org.slf4j.LoggerFactory;
  */
 public final class Keepers implements Caretaker, PeerAnswers, AutoCloseable {
 
-    private static final Logger LOG = LoggerFactory.getLogger(Keepers.class);
+    
 
     private final KeeperPorts ports;
     private final Repairs repairs;
@@ -122,7 +122,8 @@ public final class Keepers implements Caretaker, PeerAnswers, AutoCloseable {
             if (round.observing() && plan instanceof Plan.Act act && !isOwed(task, act)) {
                 plan = new Plan.Act(act.action(), act.subject(), act.reason(), act.detail(), true);
             }
-            conclude(task, plan);
+            Journal.logChange(task.label(), plans.getOrDefault(task, Plan.allWell()), plan);
+plans.put(task, plan);
             if (plan instanceof Plan.Act act && !act.onlySaid() && !acted) {
                 status = describe(now);
                 Keeper.Obstacle met = entry.getValue().act(act, now);
@@ -138,23 +139,6 @@ public final class Keepers implements Caretaker, PeerAnswers, AutoCloseable {
     /** Who only watches still opens what it was given the key for, and brings a node back that it has taken out itself. */
     private static boolean isOwed(KeepTask task, Plan.Act act) {
         return task == KeepTask.UNLOCK || act.reason() == Reason.REJOINING;
-    }
-
-    private void conclude(KeepTask task, Plan plan) {
-        Plan before = plans.put(task, plan);
-        if (before != null && plan.sameAs(before)) {
-            return;
-        }
-        if (plan instanceof Plan.Nothing) {
-            // A keeper that was never needed has nothing to say.
-            if (before != null && !(before instanceof Plan.Nothing)) {
-                LOG.info("Swarm, {}: {} [{}]", task.label(), plan.explanation(), plan.reasonLabel());
-            }
-        } else if (plan instanceof Plan.Wait) {
-            LOG.info("Swarm, {}: wait: {} [{}]", task.label(), plan.explanation(), plan.reasonLabel());
-        } else if (!(plan instanceof Plan.Act act) || act.onlySaid()) {
-            LOG.warn("Swarm, {}: {}: {} [{}]", task.label(), plan.kind(), plan.explanation(), plan.reasonLabel());
-        }
     }
 
     private ManagersStatus describe(ManagersConfig now) {

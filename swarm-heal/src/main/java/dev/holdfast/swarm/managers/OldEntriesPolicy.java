@@ -24,14 +24,14 @@ final class OldEntriesPolicy {
     /** A node that joins is heard within seconds. */
     static final Duration NEVER = Duration.ofMinutes(10);
 
-    private static final Plan NOTHING = new Plan.Nothing(Reason.AS_IT_SHOULD_BE, "");
+    
 
     private OldEntriesPolicy() {}
 
     /** {@return what to do about the first old entry; nothing if there is none, or it is not this agent's business} */
     static Plan decide(RedundancyPolicy.Inputs in) {
         if (in.config().rejoin() == RejoinMode.OFF || RedundancyPolicy.mayChange(in) != null) {
-            return NOTHING;
+            return Plan.allWell();
         }
         for (SwarmNode node : in.snapshot().nodes()) {
             if (hasNeverCome(node, in)) {
@@ -46,7 +46,7 @@ final class OldEntriesPolicy {
             }
             if (!node.isManagerByRole()) {
                 // Demoted already; raft has not let go of it yet.
-                return NOTHING;
+                return Plan.allWell();
             }
             long stableAt = in.history().membersSince() + RedundancyPolicy.STABLE.toNanos();
             if (stableAt - in.nowNanos() > 0) {
@@ -57,7 +57,7 @@ final class OldEntriesPolicy {
                     ? new Plan.Act(act.action(), act.subject(), act.reason(), name(node, successor), false)
                     : plan;
         }
-        return NOTHING;
+        return Plan.allWell();
     }
 
     private static boolean hasNeverCome(SwarmNode node, RedundancyPolicy.Inputs in) {

@@ -25,7 +25,7 @@ final class RebalanceKeeper implements Keeper {
     private final SwarmAdministration administration;
     private final Repairs repairs;
     private NodeHistory history = NodeHistory.NONE;
-    private Plan latest = new Plan.Nothing(Reason.AS_IT_SHOULD_BE, "");
+    private Plan latest = Plan.allWell();
     private final Map<String, Long> placed = new HashMap<>();
     private @Nullable Long askedNanos;
 
@@ -41,7 +41,7 @@ final class RebalanceKeeper implements Keeper {
         RedundancyPolicy.Inputs in = new RedundancyPolicy.Inputs(
                 config, round.master(), round.snapshot(), history, Set.of(), Set.of(), round.nowNanos());
         if (!config.rebalance() || !RebalancePolicy.isCalm(in)) {
-            latest = new Plan.Nothing(Reason.AS_IT_SHOULD_BE, "");
+            latest = Plan.allWell();
             return latest;
         }
         Long asked = askedNanos;

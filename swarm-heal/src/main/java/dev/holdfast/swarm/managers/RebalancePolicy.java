@@ -50,7 +50,7 @@ final class RebalancePolicy {
                 }
             }
         }
-        return new Plan.Nothing(Reason.AS_IT_SHOULD_BE, "");
+        return Plan.allWell();
     }
 
     private static boolean lacks(String node, PlacedService placed) {

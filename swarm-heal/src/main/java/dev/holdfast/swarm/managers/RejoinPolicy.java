@@ -161,7 +161,7 @@ final class RejoinPolicy {
         String ownLeader = seen.leader().map(Manager::id).orElse("");
         if (standing.kind() == Standing.Kind.REACHABLE
                 || (leads && ownLeader.equals(survivor.report().leaderId()))) {
-            return new Plan.Nothing(Reason.AS_IT_SHOULD_BE, "");
+            return Plan.allWell();
         }
         long mine = in.lineage().epoch();
         long theirs = survivor.report().lineage().epoch();

@@ -22,7 +22,7 @@ import org.slf4j.LoggerFactory;
 /** Makes the calls that change the Swarm, each with a line in the journal and in the log before and after it, and counts them. */
 final class Repairs {
 
-    private static final Logger LOG = LoggerFactory.getLogger(Keepers.class);
+    
 
     /** After a call that did not help. */
     static final Duration PAUSE = Duration.ofSeconds(30);
@@ -51,34 +51,15 @@ final class Repairs {
      * @return null if it was made and the engine agreed; what came of it only the next look shows
      */
     synchronized Keeper.@Nullable Obstacle perform(Plan.Act act, Function<SwarmAdministration, ApiReply<String>> call) {
-        String id = UUID.randomUUID().toString();
-        String what = act.action().label() + (act.subject().isEmpty() ? "" : " " + act.subject());
-        try {
-            journal.before(id, act, List.of());
-        } catch (IOException e) {
-            LOG.error("Swarm: {} not done, for the journal can't be written: {}", what, e.toString());
-            return failed(act, "the journal can't be written: " + e);
-        }
-        LOG.warn("Swarm: {}: {} [{}]", what, act.explanation(), act.reasonLabel());
-        ApiReply<String> reply = call.apply(administration);
+        ApiReply<String> reply = journal.perform(act, () -> call.apply(administration));
         boolean agreed = reply instanceof ApiReply.Ok<String>;
         if (act.action() == Action.JOIN) {
             failedJoins = agreed ? 0 : failedJoins + 1;
         }
         counts.compute(act.action(), (_, count) -> (count == null ? ManagersStatus.Count.NONE : count).plus(agreed));
-        String answer = reply.text();
-        if (agreed) {
-            LOG.warn("Swarm: {}: {}", what, answer);
-        } else {
-            LOG.error("Swarm: {} failed: {}", what, answer);
-        }
-        journal.after(id, act.action(), agreed ? ForceResult.SUCCESS : ForceResult.FAILURE, Duration.ZERO, answer);
-        return agreed ? null : failed(act, answer);
-    }
-
-    private Keeper.Obstacle failed(Plan.Act act, String answer) {
+        if (agreed) { return null; }
         return stop(
-                new Plan.Refuse(Reason.CALL_FAILED, act.action().label() + "; " + answer),
+                new Plan.Refuse(Reason.CALL_FAILED, act.action().label() + "; " + reply.text()),
                 act.action() == Action.JOIN ? pauseBeforeNextJoin() : PAUSE);
     }
 

@@ -4,7 +4,7 @@ package dev.holdfast.swarm.services;
  * One thing that was tried as a client would.
  *
  * @param subject whom it is about: the id of a service, or of a node where it is about a node
- * @param target where: a node's id for {@link Kind#PORT} and {@link Kind#MESH}, else the same as the subject
+ * @param target where: a node's id for {@link Kind#PORT} and {@link Kind#MESH}, a container's for {@link Kind#LOCAL_TASK}, else the same as the subject
  * @param good whether it is as it should be
  * @param text what it is and how it is, for people
  */
@@ -29,7 +29,9 @@ public record Check(Kind kind, String subject, String target, boolean good, Stri
         /** Does a name lead to the tasks that run, and to no others. */
         NAME,
         /** Do the tasks' own addresses answer a container of this host. */
-        ADDRESS
+        ADDRESS,
+        /** Does a task on this host answer a container beside it that reaches other tasks. No firewall between hosts plays a part. */
+        LOCAL_TASK
     }
 
     static Check of(Kind kind, String subject, boolean good, String text) {

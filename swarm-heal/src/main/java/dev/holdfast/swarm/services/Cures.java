@@ -1,5 +1,7 @@
 package dev.holdfast.swarm.services;
 
+import java.util.List;
+import java.util.function.UnaryOperator;
 import dev.holdfast.swarm.Action;
 import dev.holdfast.swarm.HealMode;
 import dev.holdfast.swarm.Manager;
@@ -14,7 +16,7 @@ import java.util.function.ToIntFunction;
  * Chooses the mildest cure for what clients do not reach. Pure.
  *
  * <p>A cure stops tasks that run. So it is for what nothing else explains: a name that leads to tasks that are gone, a published port that answers on other
- * nodes, an engine that has lost its part of the overlay networks. A task that does not answer may be meant to, and no restart opens a firewall.
+ * nodes, a task that its neighbours on this host no longer reach, an engine that has lost its part of the overlay networks. No restart opens a firewall.
  */
 public final class Cures {
 
@@ -44,6 +46,7 @@ public final class Cures {
      * @param seen a look at a Swarm with a leader
      * @param canRestart whether there is a command that restarts the engine
      * @param begun how many cures of a kind were begun within the last hour
+     * @param risk {@link ServiceGateway#restartRisk} by the id of a service
      */
     public static Plan decide(
             ServiceHealth health,
@@ -51,50 +54,71 @@ public final class Cures {
             HealMode mode,
             boolean canRestart,
             ToIntFunction<Action> begun,
-            long nowNanos) {
-        // The engine first: without it no name is right. Of services one that can be helped goes first.
-        ServiceHealth.Fault fault = health.faults().stream()
-                .filter(each -> isCurable(each.check(), seen.nodeId()))
-                .min(Comparator.comparing(
-                                (ServiceHealth.Fault each) -> each.check().kind() != Check.Kind.NETWORK)
-                        .thenComparing(each -> !each.worked()))
-                .orElse(null);
-        if (fault == null) {
-            return new Plan.Nothing(Reason.AS_IT_SHOULD_BE, "");
-        }
-        Check check = fault.check();
+            UnaryOperator<String> risk, long nowNanos) {
+List<Plan> plans = health.faults().stream()
+    .filter(fault -> isCurable(fault.check(), seen.nodeId()))
+    // Without the engine's network no name is right, so nothing else is tried.
+    .filter(fault -> health.networkUp() || fault.check().kind() == Check.Kind.NETWORK)
+    .sorted(Comparator.comparing((ServiceHealth.Fault fault) -> !fault.worked()).thenComparing(fault -> cure(fault.check())))
+    .map(fault -> {
+        Plan plan = plan(fault, seen, mode, canRestart, begun, nowNanos);
+        if (plan instanceof Plan.Act act && act.action() != Action.RESTART_ENGINE) {
+ plan = ifSafe(act, fault.check().subject(), health, risk);
+}
+// Last, so that a refusal stays in the status between two checks.
+boolean stale = nowNanos - fault.seenNanos() > FRESH.toNanos();
+return plan instanceof Plan.Act && stale ? new Plan.Wait(Reason.SETTLING, plan.detail(), nowNanos) : plan;
+    })
+    .toList();
+return plans.stream().filter(Plan.Act.class::isInstance).findFirst().orElse(plans.isEmpty() ? Plan.allWell() : plans.getFirst());
+}
+
+private static Plan ifSafe(Plan.Act act, String serviceId, ServiceHealth health, UnaryOperator<String> risk) {
+    boolean lacksTasks = health.faults().stream().map(ServiceHealth.Fault::check)
+        .anyMatch(check -> check.kind() == Check.Kind.TASKS && check.subject().equals(serviceId));
+    String why = lacksTasks ? "not all of its tasks start" : risk.apply(serviceId);
+    return why.isEmpty() ? act : new Plan.Refuse(Reason.RESTART_UNSAFE, act.detail() + "; " + why);
+}
+
+private static Action cure(Check check) {
+    return switch (check.kind()) {
+        case NETWORK -> Action.RESTART_ENGINE;
+        case LOCAL_TASK -> Action.RESTART_TASK;
+        default -> Action.REFRESH_SERVICE;
+    };
+}
+
+private static Plan plan(ServiceHealth.Fault fault, SwarmSnapshot seen, HealMode mode, boolean canRestart, ToIntFunction<Action> begun, long nowNanos) {
+Check check = fault.check();
+Action action = cure(check);
+boolean task = action == Action.RESTART_TASK;
         boolean network = check.kind() == Check.Kind.NETWORK;
         long until = fault.sinceNanos()
                 + (network ? NETWORK_PERSISTS : PERSISTS).toNanos()
-                + turn(seen) * (network ? ENGINE_TURN : SERVICE_TURN).toNanos();
-        Plan later = new Plan.Wait(Reason.SETTLING, check.text(), until);
-        if (until - nowNanos > 0) {
-            return later;
+                + (task ? 0 : turn(seen)) * (network ? ENGINE_TURN : SERVICE_TURN).toNanos();
+        if (until - nowNanos > 0) { return new Plan.Wait(Reason.SETTLING, check.text(), until);
         }
         if (!network && !fault.worked()) {
             return new Plan.Refuse(Reason.NO_CURE, check.text());
         }
-        if (nowNanos - fault.seenNanos() > FRESH.toNanos()) {
-            return later;
-        }
+        
         if (network && !canRestart) {
             return new Plan.Refuse(Reason.NETWORK_DEAD, "restart the engine: systemctl restart docker");
         }
         if (network && isNeeded(seen)) {
             return new Plan.Refuse(Reason.WOULD_LOSE_QUORUM, "when this host's engine restarts");
         }
-        Action action = network ? Action.RESTART_ENGINE : Action.REFRESH_SERVICE;
         if (begun.applyAsInt(action) >= (network ? 1 : MOST)) {
             return new Plan.Refuse(Reason.CURED_LATELY, check.text());
         }
         Reason reason = network ? Reason.NETWORK_DEAD : Reason.NOT_REACHED;
-        return new Plan.Act(action, check.subject(), reason, check.text(), mode == HealMode.OBSERVE);
+        return new Plan.Act(action, task ? check.target() : check.subject(), reason, check.text(), mode == HealMode.OBSERVE);
     }
 
     private static boolean isCurable(Check check, String here) {
         return switch (check.kind()) {
             case NODE, OVERLAY, TASKS, PORT, CONTAINER, ADDRESS -> false;
-            case NETWORK, NAME -> true;
+            case NETWORK, NAME, LOCAL_TASK -> true;
             // Between this host and another there may be a firewall.
             case MESH -> check.target().equals(here);
         };

@@ -49,7 +49,7 @@ final class FaultBook {
         for (Check check : checks) {
             if (!check.good()) {
                 ServiceHealth.Fault known = before.get(check.key());
-                long since = known == null ? now : known.sinceNanos();
+                long since = known == null || !known.check().target().equals(check.target()) ? now : known.sinceNanos();
                 faults.put(
                         check.key(),
                         new ServiceHealth.Fault(

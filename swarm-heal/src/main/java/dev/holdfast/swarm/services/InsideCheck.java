@@ -57,8 +57,12 @@ final class InsideCheck {
 
     private static final Pattern ADDRESS = Pattern.compile("(?<![\\d.])(?!127\\.)\\d{1,3}(?:\\.\\d{1,3}){3}(?![\\d.])");
 
-    /** A container here, and the networks that it is on, by id. */
-    private record Inside(TaskContainer container, Set<String> networks) {}
+    /** A container here, and its address on each of its networks, by the network's id. */
+    private record Inside(TaskContainer container, Map<String, String> addresses) {
+        Set<String> networks() {
+            return addresses.keySet();
+        }
+    }
 
     /**
      * What a container said.
@@ -81,20 +85,21 @@ final class InsideCheck {
         if (!(gateway.containers() instanceof ApiReply.Ok<List<TaskContainer>>(List<TaskContainer> running))) {
             return List.of();
         }
-        Map<String, Set<String>> networks = tasks.stream()
+        Map<String, Map<String, String>> addresses = tasks.stream()
                 .filter(SwarmTask::isRunning)
                 .collect(
-                        Collectors.toMap(SwarmTask::id, task -> task.addresses().keySet(), (one, _) -> one));
+                        Collectors.toMap(SwarmTask::id, SwarmTask::addresses, (one, _) -> one));
         List<Inside> here = running.stream()
                 .filter(container -> !container.paused())
-                .map(container -> new Inside(container, networks.getOrDefault(container.taskId(), Set.of())))
+                .map(container -> new Inside(container, addresses.getOrDefault(container.taskId(), Map.of())))
                 .sorted(Comparator.comparing(inside -> inside.container().container()))
                 .toList();
         List<Check> checks = new ArrayList<>();
         Set<String> asked = new HashSet<>();
-        int failures = 0;
+        Set<String> done = new HashSet<>();
+int failures = 0;
         for (Inside inside : here) {
-            if (asked.containsAll(inside.networks()) || failures >= MOST_FAILURES) {
+            if (done.containsAll(inside.networks()) || failures >= MOST_FAILURES) {
                 continue;
             }
             List<String> words = words(inside, services, tasks);
@@ -102,10 +107,20 @@ final class InsideCheck {
             Answer answer = parse(reply);
             if (answer == null) {
                 failures += reply instanceof ApiReply.Failed<String> ? 5 : 1;
-            } else {
-                asked.addAll(inside.networks());
-                checks.addAll(judge(inside.container(), inside.networks(), services, tasks, answer));
-            }
+continue;
+}
+asked.addAll(inside.networks());
+checks.addAll(evaluate(inside.container(), inside.networks(), services, tasks, answer));
+for (String network : inside.networks()) {
+    if (reachesAnother(inside, network, tasks, answer)) {
+        checks.addAll(localTasks(inside, network, here, answer));
+        done.add(network);
+    } else if (answer.silent().isEmpty()) {
+        done.add(network);
+    }
+}
+// One that reaches nobody may be the broken one itself. The next container can tell.
+failures += done.containsAll(inside.networks()) ? 0 : 5;
         }
         if (here.stream().anyMatch(inside -> !asked.containsAll(inside.networks()))) {
             checks.add(Check.of(Check.Kind.NAME, "", true, NOT_TRIED));
@@ -113,7 +128,28 @@ final class InsideCheck {
         return checks;
     }
 
-    private static List<String> words(Inside inside, List<SwarmService> services, List<SwarmTask> tasks) {
+    private static boolean reachesAnother(Inside asked, String network, List<SwarmTask> tasks, Answer answer) {
+    return tasks.stream()
+        .filter(task -> task.isRunning() && !task.id().equals(asked.container().taskId()))
+        .map(task -> task.addresses().getOrDefault(network, ""))
+        .anyMatch(address -> answer.addresses().contains(address) && !answer.silent().contains(address));
+}
+
+private static List<Check> localTasks(Inside asked, String network, List<Inside> here, Answer answer) {
+    List<Check> checks = new ArrayList<>();
+    for (Inside local : here) {
+        String address = local.addresses().getOrDefault(network, "");
+        if (answer.addresses().contains(address)) {
+            TaskContainer task = local.container();
+            boolean good = !answer.silent().contains(address);
+            String text = "task %s of %s on this host, asked in %s: %s".formatted(address, task.service(), asked.container().service(), good ? "reached" : "no answer");
+            checks.add(new Check(Check.Kind.LOCAL_TASK, task.serviceId(), task.container(), good, text));
+        }
+    }
+    return checks;
+}
+
+private static List<String> words(Inside inside, List<SwarmService> services, List<SwarmTask> tasks) {
         // Its own name first: where not even that is found, no other one is waited for.
         Set<String> names = new TreeSet<>(Comparator.comparing(
                         (String name) -> !name.equals(inside.container().service()))
@@ -182,7 +218,7 @@ final class InsideCheck {
         return (ROOM_OF_ANSWER - name) / (name + 16);
     }
 
-    static List<Check> judge(
+    private static List<Check> evaluate(
             TaskContainer asked,
             Set<String> networks,
             List<SwarmService> services,
@@ -217,13 +253,11 @@ final class InsideCheck {
                             + (right
                                     ? ": right"
                                     : ": leads to " + listed + ", while its tasks have " + wanted.getFirst())));
-            if (!wanted.stream().allMatch(answer.addresses()::containsAll)) {
-                continue;
-            }
             Set<String> silent = wanted.stream()
                     .flatMap(Set::stream)
                     .filter(answer.silent()::contains)
                     .collect(Collectors.toCollection(TreeSet::new));
+if (silent.isEmpty() && !wanted.stream().allMatch(answer.addresses()::containsAll)) { continue; }
             checks.add(Check.of(
                     Check.Kind.ADDRESS,
                     service.id(),

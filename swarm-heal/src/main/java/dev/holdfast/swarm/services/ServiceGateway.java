@@ -25,6 +25,12 @@ public interface ServiceGateway extends AutoCloseable {
     /** Has the Swarm replace every task of a service, in the way that the service's own update settings say; only a manager with a leader can. */
     ApiReply<String> refresh(String serviceId);
 
-    @Override
+    /** Stops the container of a task on this engine, with the task's own signal and grace period. The Swarm then starts another. */
+ApiReply<String> stop(String containerId);
+
+/** Why replacing a task of the service could do harm, in words; empty if its settings show no risk. */
+ApiReply<String> restartRisk(String serviceId);
+
+@Override
     default void close() {}
 }

@@ -1,5 +1,6 @@
 package dev.holdfast.swarm.docker;
 
+import org.junit.jupiter.api.Test;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import org.junit.jupiter.params.ParameterizedTest;
@@ -8,6 +9,36 @@ import org.junit.jupiter.params.provider.CsvSource;
 class DockerServiceGatewayTest {
 
     @ParameterizedTest
+    @CsvSource(delimiter = '|', textBlock = """
+            # mode        | restart policy           | mount                        | constraint         | risk
+            Replicated    | "Condition":"any"        | "Type":"tmpfs"               | node.role==manager | ^$
+            ReplicatedJob | "Condition":"any"        | "Type":"tmpfs"               | node.role==manager | job
+            Replicated    | "Condition":"on-failure" | "Type":"tmpfs"               | node.role==manager | restart policy
+            Replicated    | "MaxAttempts":3          | "Type":"tmpfs"               | node.role==manager | restart policy
+            Replicated    | "MaxAttempts":0          | "Source":"d"                 | node.role==manager | data
+            Replicated    | "MaxAttempts":0          | "Source":"d"                 | node.hostname != a | data
+            Replicated    | "MaxAttempts":0          | "Source":"d"                 | node.hostname == a | ^$
+            Replicated    | "MaxAttempts":0          | "Source":"d","ReadOnly":true | node.role==manager | ^$
+            Global        | "MaxAttempts":0          | "Source":"d"                 | node.role==manager | ^$
+            Global        | "MaxAttempts":0          | "Type":"volume"              | node.role==manager | data
+            """)
+void whatARestartPutsAtRisk(String mode, String restart, String mount, String constraint, String risk) throws Exception {
+  String spec = """
+                {"Mode":{"%s":{}},"TaskTemplate":{"RestartPolicy":{%s},
+                 "ContainerSpec":{"Mounts":[{%s}]},"Placement":{"Constraints":["%s"]}}}
+                """.formatted(mode, restart, mount, constraint);
+  assertThat(DockerServiceGateway.riskOf(DockerApi.JSON.readTree(spec))).containsPattern(risk);
+}
+
+@Test
+void theLabelOnceAlsoCountsOnTheContainers() throws Exception {
+  String service = """
+                {"Spec":{"TaskTemplate":{"ContainerSpec":{"Labels":{"holdfast.once":"true"}}}}}
+                """;
+  assertThat(DockerServiceGateway.service(DockerApi.JSON.readTree(service)).once()).isTrue();
+}
+
+@ParameterizedTest
     @CsvSource(delimiter = '|', textBlock = """
             {}                                                                                                | true
             {"memory_stats":{"usage":60000000,"limit":67108864,"stats":{}}}                                   | false

@@ -37,7 +37,7 @@ class CuresTest {
 
     private static Plan decide(
             HealMode mode, boolean canRestart, int begun, SwarmSnapshot seen, ServiceHealth.Fault... faults) {
-        return Cures.decide(new ServiceHealth(1, Arrays.asList(faults)), seen, mode, canRestart, _ -> begun, NOW);
+        return Cures.decide(new ServiceHealth(1, Arrays.asList(faults)), seen, mode, canRestart, _ -> begun, _ -> "", NOW);
     }
 
     @ParameterizedTest
@@ -54,6 +54,10 @@ class CuresTest {
             MESH@m1,        90,   true,     3, refuse,                cured-lately
             MESH@m2,       600,   true,     0, nothing-to-do,         as-it-should-be
             NAME,          600,  false,     0, refuse,                no-cure
+            LOCAL_TASK@c1,  89,   true,     0, wait,                  settling
+            LOCAL_TASK@c1,  90,   true,     0, restart-task,          c1
+            LOCAL_TASK@c1,  90,  false,     0, refuse,                no-cure
+            LOCAL_TASK@c1,  90,   true,     3, refuse,                cured-lately
             NETWORK,        29,  false,     0, wait,                  settling
             NETWORK,        30,  false,     0, restart-engine,        web
             NETWORK,        30,  false,     1, refuse,                cured-lately
@@ -71,6 +75,20 @@ class CuresTest {
     }
 
     @Test
+void oneTaskIsRestartedBeforeAllAre() {
+ assertThat(decide(HealMode.GUARDED, true, 0, managers("reachable"), fault("NAME", 90, true), fault("LOCAL_TASK@c1", 90, true)).kind()).isEqualTo("restart-task");
+}
+
+@ParameterizedTest
+@CsvSource({"NAME", "MESH@m1", "LOCAL_TASK@c1"})
+void aRiskyRestartIsRefused(String kind) {
+ ServiceHealth health = new ServiceHealth(1, List.of(fault(kind, 90, true)));
+ Plan plan = Cures.decide(health, managers("reachable"), HealMode.GUARDED, true, _ -> 0, id -> id + " is a job", NOW);
+ assertThat(plan.reasonLabel()).isEqualTo("restart-unsafe");
+ assertThat(plan.detail()).endsWith("web is a job");
+}
+
+@Test
     void underObserveItIsOnlySaid() {
         assertThat(decide(HealMode.OBSERVE, true, 0, managers("reachable"), fault("NAME", 90, true))
                         .kind())

@@ -1,0 +1,71 @@
+package dev.holdfast.swarm;
+
+import dev.holdfast.swarm.services.Cures;
+import dev.holdfast.swarm.services.ServiceHealth;
+import dev.holdfast.swarm.services.ServiceWatcher;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.function.BooleanSupplier;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** Carries out what {@link Cures} decides. Used by the healer's thread alone. */
+final class CureRunner {
+
+    private static final Logger LOG = LoggerFactory.getLogger(SwarmHealer.class);
+
+    private final HealPorts ports;
+    private final ServiceWatcher services;
+    private final Journal journal;
+    private @Nullable ServiceHealth handled;
+    private Plan plan = Plan.allWell();
+
+    CureRunner(HealPorts ports, ServiceWatcher services, Journal journal) {
+        this.ports = ports;
+        this.services = services;
+        this.journal = journal;
+    }
+
+    /** @param configLasts the checks take up to half a minute, in which an operator may have changed the policy */
+    @SuppressWarnings("ReferenceEquality")
+    void run(@Nullable SwarmSnapshot seen, HealConfig heal, BooleanSupplier configLasts) {
+        ServiceHealth health = services.health();
+        // Each result is used once: it does not show yet what was done about it.
+        if (seen == null || health == null || health == handled) {
+            return;
+        }
+        handled = health;
+        Plan before = plan;
+        plan = Cures.decide(health, seen, heal.mode(), !heal.restartEngine().isEmpty(), this::begunLately, this::restartRisk, ports.clock().nanos());
+        Journal.logChange("services", before, plan);
+        if (plan instanceof Plan.Act act && !act.onlySaid() && configLasts.getAsBoolean()) {
+            ApiReply<String> reply = journal.perform(act, () -> switch (act.action()) {
+                case RESTART_ENGINE -> ports.commands().apply(heal.restartEngine());
+                case RESTART_TASK -> ports.services().stop(act.subject());
+                default -> ports.services().refresh(act.subject());
+            });
+            // A refused call has changed nothing, so the fault stays and the hourly limit bounds the tries.
+            if (!(reply instanceof ApiReply.Refused<String>)) {
+                services.cured(act.subject());
+            }
+        }
+    }
+
+    Plan plan() {
+        return plan;
+    }
+
+    private String restartRisk(String serviceId) {
+        return ports.services().restartRisk(serviceId).text();
+    }
+
+    private int begunLately(Action action) {
+        try {
+            return journal.begun(action, Duration.ofHours(1));
+        } catch (IOException e) {
+            LOG.warn("Swarm: cannot read the journal: {}", e.toString());
+            return Integer.MAX_VALUE;
+        }
+    }
+}
