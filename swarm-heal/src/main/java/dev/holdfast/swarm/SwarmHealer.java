@@ -213,7 +213,7 @@ public final class SwarmHealer implements AutoCloseable {
                     tenure != null,
                     clock.nanos(),
                     look.everInSwarm(),
-                    settings.config().heal().mode() == HealMode.OBSERVE)));
+                    () -> settings.config().heal().mode() == HealMode.OBSERVE)));
         }
     }
 

@@ -476,6 +476,16 @@ class ConditionsTest {
     }
 
     @Test
+void everyConditionHasARowThatItDecides() {
+ List<String> deciding = rows().flatMap(row -> {
+   Case situation = new Case();
+   row.change().accept(situation);
+   return Conditions.all(situation.situation()).stream().filter(checked -> checked.objection() != null).limit(1);
+ }).map(Conditions.Checked::sentence).toList();
+ assertThat(Conditions.all(new Case().situation())).extracting(Conditions.Checked::sentence).isSubsetOf(deciding);
+}
+
+@Test
     void oneSilentWitnessOfThreeIsEnoughToRefuse() {
         Case situation = new Case();
         List<Witness> three = List.of(

@@ -40,7 +40,6 @@ final class KeeperAnswers implements PeerAnswers {
     private final Repairs repairs;
     private final RoleMemory roles;
     private volatile ManagersConfig config = ManagersConfig.defaults();
-    private volatile boolean observing;
     private volatile @Nullable SwarmSnapshot latest;
     private @Nullable LetIn last;
 
@@ -54,9 +53,8 @@ final class KeeperAnswers implements PeerAnswers {
     }
 
     /** Remembers a look. Called on the healer's thread alone. */
-    synchronized void looked(SwarmSnapshot seen, ManagersConfig now, boolean onlyWatching) {
+    synchronized void looked(SwarmSnapshot seen, ManagersConfig now) {
         config = now;
-        observing = onlyWatching;
         latest = seen;
         roles.looked(seen.nodes());
     }
@@ -131,7 +129,7 @@ final class KeeperAnswers implements PeerAnswers {
         // quorum. So of three managers the one that fell out leaves raft first.
         if (manager && stillMember && reached < RedundancyPolicy.quorum(members + 1)) {
             String numbers = "%d of %d managers reached".formatted(reached, members);
-            return config.rejoin() != RejoinMode.OFF && !observing && makeRoom(formerNodeId, numbers)
+            return config.rejoin() != RejoinMode.OFF && !repairs.isObserving() && makeRoom(formerNodeId, numbers)
                     ? PeerReply.refused(Reason.CHANGE_UNDER_WAY, "the former entry leaves raft first")
                     : PeerReply.refused(
                             Reason.WOULD_LOSE_QUORUM, numbers + "; docker node demote " + formerNodeId + " first");

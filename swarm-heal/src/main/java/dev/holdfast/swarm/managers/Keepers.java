@@ -106,7 +106,8 @@ public final class Keepers implements Caretaker, PeerAnswers, AutoCloseable {
     @Override
     public void attend(Round round) {
         ManagersConfig now = config;
-        answers.looked(round.snapshot(), now, round.observing());
+        repairs.follow(round.observing());
+answers.looked(round.snapshot(), now);
         boolean acted = false;
         for (Map.Entry<KeepTask, Keeper> entry : keepers.entrySet()) {
             KeepTask task = entry.getKey();
@@ -119,7 +120,7 @@ public final class Keepers implements Caretaker, PeerAnswers, AutoCloseable {
                     && stopped.untilNanos() - round.nowNanos() > 0) {
                 plan = stopped.plan();
             }
-            if (round.observing() && plan instanceof Plan.Act act && !isOwed(task, act)) {
+            if (plan instanceof Plan.Act act && !repairs.isAllowed(act)) {
                 plan = new Plan.Act(act.action(), act.subject(), act.reason(), act.detail(), true);
             }
             Journal.logChange(task.label(), plans.getOrDefault(task, Plan.allWell()), plan);
@@ -136,10 +137,7 @@ plans.put(task, plan);
         status = describe(now);
     }
 
-    /** Who only watches still opens what it was given the key for, and brings a node back that it has taken out itself. */
-    private static boolean isOwed(KeepTask task, Plan.Act act) {
-        return task == KeepTask.UNLOCK || act.reason() == Reason.REJOINING;
-    }
+    
 
     private ManagersStatus describe(ManagersConfig now) {
         List<ManagersStatus.Task> tasks = new ArrayList<>();

@@ -1,5 +1,6 @@
 package dev.holdfast.swarm.managers;
 
+import java.util.function.BooleanSupplier;
 import dev.holdfast.swarm.Action;
 import dev.holdfast.swarm.ApiReply;
 import dev.holdfast.swarm.ForceResult;
@@ -35,6 +36,7 @@ final class Repairs {
     private final HealClock clock;
     private final EnumMap<Action, ManagersStatus.Count> counts = new EnumMap<>(Action.class);
     private int failedJoins;
+private volatile BooleanSupplier observing = () -> false;
 
     Repairs(Journal journal, SwarmAdministration administration, HealClock clock) {
         this.journal = journal;
@@ -45,13 +47,23 @@ final class Repairs {
         }
     }
 
+    void follow(BooleanSupplier policyIsObserve) { observing = policyIsObserve; }
+
+boolean isObserving() { return observing.getAsBoolean(); }
+
+/** Under observe the agent still unlocks with the key it was given, and brings back a node that it took out itself. */
+boolean isAllowed(Plan.Act act) {
+ return !isObserving() || act.action() == Action.UNLOCK || act.reason() == Reason.REJOINING;
+}
+
     /**
-     * Makes a call, unless the journal can't be written.
+     * Makes a call, unless the policy has become observe since the plan was made, or the journal can't be written.
      *
      * @return null if it was made and the engine agreed; what came of it only the next look shows
      */
     synchronized Keeper.@Nullable Obstacle perform(Plan.Act act, Function<SwarmAdministration, ApiReply<String>> call) {
-        ApiReply<String> reply = journal.perform(act, () -> call.apply(administration));
+        if (!isAllowed(act)) { return stop(new Plan.Refuse(Reason.POLICY_OBSERVE, ""), PAUSE); }
+ApiReply<String> reply = journal.perform(act, () -> call.apply(administration));
         boolean agreed = reply instanceof ApiReply.Ok<String>;
         if (act.action() == Action.JOIN) {
             failedJoins = agreed ? 0 : failedJoins + 1;

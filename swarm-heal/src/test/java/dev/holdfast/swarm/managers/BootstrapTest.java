@@ -154,7 +154,7 @@ class BootstrapTest {
         }
 
         String round() {
-            keepers.attend(new Caretaker.Round(look(), master, clock.nanos(), ever, false));
+            keepers.attend(new Caretaker.Round(look(), master, clock.nanos(), ever, () -> false));
             return reason();
         }
 

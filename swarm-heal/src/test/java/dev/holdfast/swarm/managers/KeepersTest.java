@@ -66,7 +66,7 @@ class KeepersTest {
         for (int i = 0; i < 60; i++) {
             clock.advance(Duration.ofSeconds(2));
             SwarmSnapshot seen = look(clock.nanos(), manager(1), manager(2), gone(3), worker(4));
-            keepers.attend(new Caretaker.Round(seen, true, clock.nanos(), true, true));
+            keepers.attend(new Caretaker.Round(seen, true, clock.nanos(), true, () -> true));
         }
         assertThat(administration.calls).isEmpty();
         assertThat(task(keepers).plan()).isEqualTo("would-demote");

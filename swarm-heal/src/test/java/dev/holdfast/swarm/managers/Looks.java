@@ -115,7 +115,7 @@ final class Looks {
     }
 
     static Caretaker.Round round(SwarmSnapshot look, boolean master) {
-        return new Caretaker.Round(look, master, look.observedNanos(), true, false);
+        return new Caretaker.Round(look, master, look.observedNanos(), true, () -> false);
     }
 
     /** A replicated service, where its tasks run, and where some have ended. */

@@ -40,7 +40,8 @@ class RejoinTest {
     private final FakeAdministration fallen = new FakeAdministration();
     private final FakeAdministration leaders = new FakeAdministration();
     private boolean hearing = true;
-    private String asking = "a";
+    private boolean tokenAsked;
+private String asking = "a";
     private Lineage leadersLineage = Lineage.NONE;
     private Keepers leader;
     private Keepers keepers;
@@ -65,7 +66,8 @@ class RejoinTest {
 
         @Override
         public PeerReply ask(String agent, PeerRequest request, Duration within) {
-            return hearing ? leader.answer(asking, request) : new PeerReply.NoAnswer("silent");
+            tokenAsked |= request instanceof PeerRequest.Tokens;
+return hearing ? leader.answer(asking, request) : new PeerReply.NoAnswer("silent");
         }
     };
 
@@ -153,7 +155,16 @@ class RejoinTest {
                 .doesNotContain("\"M\"");
     }
 
-    @Test
+    /** Getting the token and checking the managers takes up to a quarter of a minute. */
+@Test
+void observeStopsALeaveThatIsBeingPrepared() {
+ rounds(Duration.ofMinutes(2), SwarmState.WORKER, limbo());
+ keepers.attend(new Caretaker.Round(Looks.look(SwarmState.WORKER, clock.nanos()), false, clock.nanos(), true, () -> tokenAsked));
+ assertThat(tokenAsked).isTrue();
+ assertThat(fallen.calls).isEmpty();
+}
+
+@Test
     void aNodeThatIsBackHasTheLabelsOfTheOneThatItWas() {
         rounds(Duration.ofSeconds(122), SwarmState.WORKER, limbo());
         rounds(Duration.ofSeconds(2), SwarmState.INACTIVE, limbo());
