@@ -111,7 +111,7 @@ public record Diagnosis(Reason reason, String detail, List<String> steps) {
         String folder = known.dataFolder() + "/swarm";
         List<String> steps = new ArrayList<>();
         if (!known.others().isEmpty()) {
-            steps.add("docker node ls   # on " + names(known.others())
+            steps.add("docker node ls   # on " + Manager.names(known.others())
                     + ": if one of them lists the nodes, go no further, but leave and join here: docker swarm"
                     + " leave --force");
         }
@@ -122,7 +122,7 @@ public record Diagnosis(Reason reason, String detail, List<String> steps) {
                 START,
                 "docker swarm init --force-new-cluster --advertise-addr " + address(known)));
         if (!known.others().isEmpty()) {
-            steps.add("docker swarm join-token manager   # then on " + names(known.others())
+            steps.add("docker swarm join-token manager   # then on " + Manager.names(known.others())
                     + ": docker swarm leave --force, and the command that this prints");
         }
         return steps;
@@ -149,7 +149,7 @@ public record Diagnosis(Reason reason, String detail, List<String> steps) {
                 Reason.COPY_OLD,
                 known.missing() + " changes are missing",
                 List.of(
-                        START + "   # on " + names(known.others()) + ": each of them may have what is missing here",
+                        START + "   # on " + Manager.names(known.others()) + ": each of them may have what is missing here",
                         "holdfast heal now   # only if they are lost for good: it gives up what is missing"));
     }
 
@@ -162,7 +162,7 @@ public record Diagnosis(Reason reason, String detail, List<String> steps) {
                 : known.others().isEmpty()
                         ? List.of(add)
                         : List.of(
-                                add + "   # and its old address on each of " + names(known.others())
+                                add + "   # and its old address on each of " + Manager.names(known.others())
                                         + " that has a new one, too",
                                 "docker node ls   # the leader comes back by itself within a minute");
         return new Diagnosis(
@@ -183,9 +183,7 @@ public record Diagnosis(Reason reason, String detail, List<String> steps) {
                 "docker node rm " + id(known) + there);
     }
 
-    private static String names(List<Manager> managers) {
-        return managers.stream().map(Manager::displayName).collect(Collectors.joining(", "));
-    }
+    
 
     private static String id(Known known) {
         return known.self() == null ? "NODE" : known.self().id();

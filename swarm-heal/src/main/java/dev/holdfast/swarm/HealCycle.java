@@ -368,10 +368,7 @@ try {
     private static long pauseAfter(long failures, HealConfig heal, RandomGenerator random) {
         long min = heal.backoffMin().toNanos();
         long max = heal.backoffMax().toNanos();
-        long bound = min;
-        for (int i = 0; i < failures && bound < max; i++) {
-            bound = bound > max / 2 ? max : bound * 2;
-        }
+        long bound = (long) Math.min((double) max, min * Math.pow(2, (double) failures));
         return min + (bound > min ? random.nextLong(bound - min + 1) : 0);
     }
 

@@ -1,5 +1,6 @@
 package dev.holdfast.swarm;
 
+import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -13,7 +14,10 @@ import org.jspecify.annotations.Nullable;
  */
 public record Manager(String id, String hostname, @Nullable Endpoint endpoint, String reachability, boolean leader) {
 
-    /** {@return whether the leader reaches it} */
+    /** {@return their names for people} */
+public static String names(List<Manager> managers) { return String.join(", ", managers.stream().map(Manager::displayName).toList()); }
+
+/** {@return whether the leader reaches it} */
     public boolean isReached() {
         return reachability.equals("reachable");
     }

@@ -71,7 +71,7 @@ final class PeerCoordinator {
     /** {@return whether no MASTER without a leader has a copy as new as this one's} It would heal by itself, and two must not. */
     boolean isNewerThanMasters() {
         return heardWithin(SwarmSnapshot.MAX_AGE).stream()
-                .filter(report -> report.mayHeal() && runsWithoutLeader(report) && engine.isKin(report))
+                .filter(report -> report.mayHeal() && report.runsWithoutLeader() && engine.isKin(report))
                 .noneMatch(report -> report.lineage().compareTo(lineage.lineage()) >= 0);
     }
 
@@ -153,13 +153,10 @@ final class PeerCoordinator {
      */
     private static boolean isNewer(AgentReport report, Lineage own) {
         return report.lineage().epoch() > own.epoch()
-                || (runsWithoutLeader(report) && report.lineage().compareTo(own) > 0);
+                || (report.runsWithoutLeader() && report.lineage().compareTo(own) > 0);
     }
 
-    private static boolean runsWithoutLeader(AgentReport report) {
-        SwarmState state = report.state();
-        return state == SwarmState.NO_LEADER || state == SwarmState.ELECTING || state == SwarmState.STARTING;
-    }
+    
 
     private PeerEvidence.Better ask(String agent) {
         PeerReply reply = CompletableFuture.supplyAsync(

@@ -72,9 +72,7 @@ public interface StateFolder {
                     : JSON.readerFor(type)
                             .with(DeserializationFeature.FAIL_ON_TRAILING_TOKENS)
                             .withoutFeatures(without)
-                            .readValue(text(content), type);
-        } catch (DamagedException e) {
-            throw new IOException(where(name) + " is damaged: " + e.getMessage(), e);
+                            .readValue(text(name, content), type);
         } catch (JacksonException e) {
             throw new IOException(where(name) + " cannot be understood: " + e.getOriginalMessage(), e);
         }
@@ -109,14 +107,7 @@ public interface StateFolder {
         }
     }
 
-    /** A file is not what was written. */
-    final class DamagedException extends IOException {
-        private static final long serialVersionUID = 1L;
-
-        DamagedException() {
-            super("the checksum is wrong");
-        }
-    }
+    
 
     /** {@return a line of text, and its {@link #checksum} on the next} */
     static byte[] withChecksum(String line) {
@@ -124,12 +115,12 @@ public interface StateFolder {
     }
 
     /** {@return the text that {@link #withChecksum} was given; or all of it if it is a single line, as older agents wrote it} */
-    static String text(byte[] content) throws DamagedException {
+    private String text(String name, byte[] content) throws IOException {
         String all = new String(content, StandardCharsets.UTF_8);
         int end = all.indexOf('\n');
         String line = end < 0 ? all : all.substring(0, end);
         if (end >= 0 && !Arrays.equals(content, withChecksum(line))) {
-            throw new DamagedException();
+            throw new IOException(where(name) + " is damaged: the checksum is wrong");
         }
         return line;
     }

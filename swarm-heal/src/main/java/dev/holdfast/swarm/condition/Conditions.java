@@ -1,5 +1,8 @@
 package dev.holdfast.swarm.condition;
 
+import java.util.stream.Stream;
+import java.util.stream.Collectors;
+import java.util.function.Predicate;
 import dev.holdfast.swarm.Action;
 import dev.holdfast.swarm.AdvertiseAddress;
 import dev.holdfast.swarm.Evidence;
@@ -52,13 +55,7 @@ public final class Conditions {
 
     /** {@return the plan for this moment} Pure: the same situation gives the same plan. */
     public static Plan decide(Situation now) {
-        for (Condition condition : ALL) {
-            Plan objection = condition.objection(now);
-            if (objection != null) {
-                return objection;
-            }
-        }
-        return force(now, now.config().mode() == HealMode.OBSERVE, evidence(now));
+        return objections(now, _ -> true).findFirst().orElseGet(() -> force(now, now.config().mode() == HealMode.OBSERVE, evidence(now)));
     }
 
     /**
@@ -66,30 +63,19 @@ public final class Conditions {
      * behind which a force destroys something. An operator who knows that managers that answer are beyond help stops Docker on them.
      */
     public static Plan order(Situation now) {
-        for (Condition condition : ALL) {
-            Plan objection = condition.yieldsToOrder() ? null : condition.objection(now);
-            if (objection != null) {
-                return objection;
-            }
-        }
-        List<String> overruled = overruled(now).stream().map(Plan::reasonLabel).toList();
-        return force(
-                now,
-                false,
-                "an operator's order; " + evidence(now)
-                        + (overruled.isEmpty() ? "" : "; overruled: " + String.join(", ", overruled)));
-    }
+        String overruled = overruled(now).stream().map(Plan::reasonLabel).collect(Collectors.joining(", "));
+String why = "an operator's order; " + evidence(now) + (overruled.isEmpty() ? "" : "; overruled: " + overruled);
+return objections(now, condition -> !condition.yieldsToOrder()).findFirst().orElseGet(() -> force(now, false, why));
+}
+
+private static Stream<Plan> objections(Situation now, Predicate<Condition> asked) {
+ return ALL.stream().filter(asked).flatMap(condition -> Stream.ofNullable(condition.objection(now)));
+}
 
     /** {@return what an order would go past now; empty if a force is due anyway} */
     public static List<Plan> overruled(Situation now) {
-        List<Plan> overruled = new ArrayList<>();
-        for (Condition condition : ALL) {
-            Plan objection = condition.yieldsToOrder() ? condition.objection(now) : null;
-            if (objection != null) {
-                overruled.add(objection);
-            }
-        }
-        switch (now.config().mode()) {
+        List<Plan> overruled = new ArrayList<>(objections(now, Condition::yieldsToOrder).toList());
+switch (now.config().mode()) {
             case OBSERVE -> overruled.add(new Plan.Refuse(Reason.POLICY_OBSERVE, ""));
             case QUORUM -> overruled.add(new Plan.Refuse(Reason.POLICY_QUORUM, ""));
             case GUARDED, EAGER -> {}

@@ -29,7 +29,7 @@ final class FirstOfTheMasters implements PatientCondition {
         }
         for (AgentReport other : now.peers().reports()) {
             if (other.mayHeal()
-                    && couldForce(other.state())
+                    && other.runsWithoutLeader()
                     && goesFirst(other, now.peers().own(), seen.nodeId())) {
                 return new Plan.Refuse(Reason.OTHER_MASTER, other.agent());
             }
@@ -42,10 +42,7 @@ final class FirstOfTheMasters implements PatientCondition {
         return null;
     }
 
-    /** An engine that can't tell for a moment is one that can the next. */
-    private static boolean couldForce(@Nullable SwarmState state) {
-        return state == SwarmState.NO_LEADER || state == SwarmState.ELECTING || state == SwarmState.STARTING;
-    }
+    
 
     private static boolean goesFirst(AgentReport other, Lineage own, String nodeId) {
         int newer = other.lineage().compareTo(own);

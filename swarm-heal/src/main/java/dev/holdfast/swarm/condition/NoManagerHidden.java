@@ -33,7 +33,7 @@ final class NoManagerHidden implements PatientCondition {
                     .filter(manager -> hidden.contains(manager) || now.answer(manager) != HealPreview.Answer.SILENT)
                     .count();
             if (!hidden.isEmpty() && perhapsAlive + 1 >= NoQuorumAlive.quorum(view)) {
-                return new Plan.Refuse(Reason.MANAGER_HIDDEN, NoQuorumAlive.names(hidden));
+                return new Plan.Refuse(Reason.MANAGER_HIDDEN, Manager.names(hidden));
             }
         }
         return null;

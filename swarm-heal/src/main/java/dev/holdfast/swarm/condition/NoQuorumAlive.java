@@ -59,7 +59,7 @@ final class NoQuorumAlive implements Condition {
                 .filter(manager -> now.answer(manager) == HealPreview.Answer.NOT_ASKED)
                 .toList();
         if (!unasked.isEmpty()) {
-            return new Plan.Refuse(Reason.MANAGER_NOT_PROBED, names(unasked));
+            return new Plan.Refuse(Reason.MANAGER_NOT_PROBED, Manager.names(unasked));
         }
         for (List<Manager> view : now.membership().views()) {
             int quorum = quorum(view);
@@ -107,7 +107,5 @@ final class NoQuorumAlive implements Condition {
                 .toList();
     }
 
-    static String names(List<Manager> managers) {
-        return managers.stream().map(Manager::displayName).collect(Collectors.joining(", "));
-    }
+    
 }

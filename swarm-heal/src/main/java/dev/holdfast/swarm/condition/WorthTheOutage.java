@@ -38,10 +38,7 @@ final class WorthTheOutage implements PatientCondition {
     }
 
     private static String silent(Situation now) {
-        String names = now.membership().others().stream()
-                .filter(manager -> !now.answers(manager))
-                .map(Manager::displayName)
-                .collect(Collectors.joining(", "));
+        String names = Manager.names(now.membership().others().stream().filter(manager -> !now.answers(manager)).toList());
         return names.isEmpty() ? "" : "; waiting for " + names;
     }
 }

@@ -1,5 +1,6 @@
 package dev.holdfast.swarm.docker;
 
+import dev.holdfast.swarm.Endpoint;
 import com.fasterxml.jackson.core.JacksonException;
 import com.fasterxml.jackson.core.JsonFactory;
 import com.fasterxml.jackson.core.StreamReadConstraints;
@@ -198,16 +199,10 @@ return update("/services/" + serviceId, "&registryAuthFrom=spec", spec -> {
         return "?filters=" + URLEncoder.encode("{\"" + name + "\":[\"" + value + "\"]}", StandardCharsets.UTF_8);
     }
 
-    /** An address as the engine wants it, IPv6 in brackets. */
-    static String literal(InetAddress address) {
-        String host = address.getHostAddress();
-        return host.indexOf(':') >= 0 ? "[" + host + "]" : host;
-    }
-
-    /** Listening on every address of the family of {@code advertised}. */
-    static String listen(InetAddress advertised, int port) {
-        return (advertised instanceof Inet6Address ? "[::]" : "0.0.0.0") + ":" + port;
-    }
+    /** {@return the start of an init or a join: the node listens on every address of the family that it advertises} */
+static ObjectNode nodeAddresses(InetAddress advertised, int port) {
+ return JSON.createObjectNode().put("ListenAddr", (advertised instanceof Inet6Address ? "[::]:" : "0.0.0.0:") + port).put("AdvertiseAddr", new Endpoint(advertised.getHostAddress(), port).toString());
+}
 
     static String text(JsonNode node, String field) {
         return node.path(field).asText("");

@@ -41,7 +41,7 @@ public final class DockerSwarmAdministration implements SwarmAdministration {
 
     @Override
     public ApiReply<String> join(JoinRequest request) {
-        ObjectNode body = address(request.advertise(), request.port());
+        ObjectNode body = DockerApi.nodeAddresses(request.advertise(), request.port());
         body.put("JoinToken", request.token().reveal());
         request.managers().forEach(manager -> body.withArray("/RemoteAddrs").add(manager.toString()));
         return hiding(request.token(), api.command("POST", "/swarm/join", body));
@@ -49,17 +49,12 @@ public final class DockerSwarmAdministration implements SwarmAdministration {
 
     @Override
     public ApiReply<String> init(InetAddress advertise, int port) {
-        ObjectNode body = address(advertise, port).put("ForceNewCluster", false);
+        ObjectNode body = DockerApi.nodeAddresses(advertise, port).put("ForceNewCluster", false);
         body.putObject("Spec");
         return api.post("/swarm/init", body, node -> "node " + node.asText());
     }
 
-    private static ObjectNode address(InetAddress advertise, int port) {
-        return DockerApi.JSON
-                .createObjectNode()
-                .put("ListenAddr", DockerApi.listen(advertise, port))
-                .put("AdvertiseAddr", DockerApi.literal(advertise) + ":" + port);
-    }
+    
 
     @Override
     public ApiReply<String> unlock(Secret key) {
@@ -120,13 +115,10 @@ public final class DockerSwarmAdministration implements SwarmAdministration {
 
     @Override
     public ApiReply<String> inherit(String from, String to) {
-        ApiReply<JsonNode> former = api.get("/nodes/" + from, node -> node.path("Spec"));
-        return former instanceof ApiReply.Ok<JsonNode>(JsonNode spec)
-                ? api.update("/nodes/" + to, "", own -> {
-                    own.set("Labels", spec.path("Labels").isObject() ? spec.path("Labels") : own.objectNode());
-                    own.put("Availability", text(spec, "Availability"));
-                })
-                : new ApiReply.NotAsked<>();
+        return api.get("/nodes/" + from, node -> node.path("Spec")).then(spec -> api.update("/nodes/" + to, "", own -> {
+own.set("Labels", spec.path("Labels").isObject() ? spec.path("Labels") : own.objectNode());
+own.put("Availability", text(spec, "Availability"));
+}));
     }
 
     @Override
@@ -136,20 +128,13 @@ public final class DockerSwarmAdministration implements SwarmAdministration {
 
     @Override
     public ApiReply<List<PlacedService>> placedServices() {
-        ApiReply<JsonNode> tasks = api.get("/tasks", list -> list);
-        return tasks instanceof ApiReply.Ok<JsonNode>(JsonNode all)
-                ? api.get("/services", services -> placed(services, all))
-                : new ApiReply.NotAsked<>();
+        return api.get("/tasks", list -> list).then(tasks -> api.get("/services", services -> placed(services, tasks)));
     }
 
     static List<PlacedService> placed(JsonNode services, JsonNode tasks) {
         List<PlacedService> placed = new ArrayList<>();
         for (JsonNode service : services) {
-            if (!service.path("Spec")
-                    .path("Mode")
-                    .path("Replicated")
-                    .path("Replicas")
-                    .isNumber()) {
+            if (!service.at("/Spec/Mode/Replicated/Replicas").isNumber()) {
                 continue;
             }
             Map<String, Integer> running = new HashMap<>();

@@ -90,15 +90,15 @@ public final class DockerSwarmGateway implements SwarmGateway {
 
     @Override
     public ApiReply<String> forceNewCluster(ForceRequest request) {
-        return force(request, DockerApi.listen(request.advertiseAddress(), request.port()));
+        return init(forceBody(request));
     }
 
     @Override
     public ApiReply<String> reviveNetwork(ForceRequest request) {
         // A node that can't listen ends before it has touched anything: its state stays on the disk.
         try (ServerSocket taken = new ServerSocket(0, 1, request.advertiseAddress())) {
-            String listen = DockerApi.literal(request.advertiseAddress()) + ":" + taken.getLocalPort();
-            ApiReply<String> ended = force(request, listen);
+            Endpoint listen = new Endpoint(request.advertiseAddress().getHostAddress(), taken.getLocalPort());
+ApiReply<String> ended = init(forceBody(request).put("ListenAddr", listen.toString()));
             if (!(ended instanceof ApiReply.Refused<String>(int _, String message))
                     || !message.contains("address already in use")) {
                 return ended;
@@ -120,17 +120,17 @@ public final class DockerSwarmGateway implements SwarmGateway {
         return reply;
     }
 
-    private ApiReply<String> force(ForceRequest request, String listen) {
-        ObjectNode body = DockerApi.JSON
-                .createObjectNode()
-                .put("ListenAddr", listen)
-                .put("AdvertiseAddr", DockerApi.literal(request.advertiseAddress()) + ":" + request.port())
-                .put("ForceNewCluster", true);
+    private static ObjectNode forceBody(ForceRequest request) {
+ObjectNode body = DockerApi.nodeAddresses(request.advertiseAddress(), request.port()).put("ForceNewCluster", true);
         if (request.dataPathPort() > 0) {
             body.put("DataPathPort", request.dataPathPort());
         }
         body.putObject("Spec");
-        return force.post("/swarm/init", body, node -> "200, node " + node.asText());
+        return body;
+}
+
+private ApiReply<String> init(ObjectNode body) {
+return force.post("/swarm/init", body, node -> "200, node " + node.asText());
     }
 
     @Override
@@ -163,9 +163,7 @@ public final class DockerSwarmGateway implements SwarmGateway {
                         ? null
                         : new ClusterFacts(
                                 clusterId,
-                                cluster.path("Spec")
-                                        .path("EncryptionConfig")
-                                        .path("AutoLockManagers")
+                                cluster.at("/Spec/EncryptionConfig/AutoLockManagers")
                                         .asBoolean(false),
                                 cluster.path("DataPathPort").asInt(0),
                                 trustRoot.isEmpty() ? null : trustRoot));
@@ -185,14 +183,14 @@ public final class DockerSwarmGateway implements SwarmGateway {
                     node.path("Version").path("Index").asLong(0),
                     manager(node));
         });
-        return nodes.stream().map(node -> judged(node, nodes)).toList();
+        return nodes.stream().map(node -> withTrueReachability(node, nodes)).toList();
     }
 
     /**
      * What the leader sends to a manager that is dead reaches whoever has its address now, such as the host that was put in its place. So it calls
      * both reachable, and there is one.
      */
-    private static SwarmNode judged(SwarmNode old, List<SwarmNode> all) {
+    private static SwarmNode withTrueReachability(SwarmNode old, List<SwarmNode> all) {
         Manager raft = old.manager();
         if (raft == null || raft.endpoint() == null || !old.state().equals("down")) {
             return old;

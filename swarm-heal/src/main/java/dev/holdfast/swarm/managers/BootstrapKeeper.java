@@ -32,8 +32,7 @@ final class BootstrapKeeper implements Keeper {
     /** Made when somebody takes this host out of its Swarm while its agent looks on. */
     static final String LEFT = "left-swarm";
 
-    private static final AdvertiseAddress NOT_NEEDED =
-            new AdvertiseAddress.Unusable(Reason.ADVERTISE_ADDRESS_UNKNOWN, "not looked for");
+    
     private static final Logger LOG = LoggerFactory.getLogger(Keepers.class);
 
     private final KeeperPorts ports;
@@ -72,7 +71,7 @@ final class BootstrapKeeper implements Keeper {
     }
 
     @Override
-    public Plan plan(Caretaker.Round round, ManagersConfig now) {
+    public Plan plan(Caretaker.Round round, ManagersConfig now) throws IOException {
         SwarmSnapshot seen = round.snapshot();
         try {
             load();
@@ -90,7 +89,7 @@ final class BootstrapKeeper implements Keeper {
                     left,
                     hasBegun(),
                     rejoining,
-                    seen.state() == SwarmState.INACTIVE && now.bootstrap() ? advertise() : NOT_NEEDED,
+                    seen.state() == SwarmState.INACTIVE && now.bootstrap() ? advertise() : AdvertiseAddress.notNeeded(),
                     round.nowNanos()));
             boolean failed = failedUntil != null && failedUntil - round.nowNanos() > 0;
             synchronized (lock) {
@@ -105,7 +104,7 @@ final class BootstrapKeeper implements Keeper {
                 fresh = false;
                 ready = false;
             }
-            return new Plan.Refuse(Reason.STATE_NOT_SAVED, e.toString());
+            throw e;
         }
     }
 
@@ -175,19 +174,15 @@ final class BootstrapKeeper implements Keeper {
     }
 
     @Override
-    public @Nullable Obstacle act(Plan.Act act, ManagersConfig now) {
+    public @Nullable Obstacle act(Plan.Act act, ManagersConfig now) throws IOException {
         if (!(advertise() instanceof AdvertiseAddress.Usable(InetAddress address))) {
             return null;
         }
-        try {
             Obstacle failed = act.action() == Action.INIT ? init(act, address) : join(act, address);
             if (failed == null) {
                 enteredNanos = repairs.nanos();
             }
             return failed;
-        } catch (IOException e) {
-            return repairs.stop(new Plan.Refuse(Reason.STATE_NOT_SAVED, e.toString()), Repairs.PAUSE);
-        }
     }
 
     private @Nullable Obstacle init(Plan.Act act, InetAddress address) throws IOException {

@@ -1,5 +1,6 @@
 package dev.holdfast.swarm.managers;
 
+import java.io.IOException;
 import dev.holdfast.swarm.Caretaker;
 import dev.holdfast.swarm.Plan;
 import org.jspecify.annotations.Nullable;
@@ -11,9 +12,9 @@ interface Keeper {
     record Obstacle(Plan plan, long untilNanos) {}
 
     /** Makes the plan for this moment; changes nothing in the Swarm. */
-    Plan plan(Caretaker.Round round, ManagersConfig config);
+    Plan plan(Caretaker.Round round, ManagersConfig config) throws IOException;
 
     /** Does what the plan of this very round says; {@return what stopped it, or null} */
     @Nullable
-    Obstacle act(Plan.Act act, ManagersConfig config);
+    Obstacle act(Plan.Act act, ManagersConfig config) throws IOException;
 }

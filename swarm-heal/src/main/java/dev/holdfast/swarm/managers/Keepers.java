@@ -1,5 +1,7 @@
 package dev.holdfast.swarm.managers;
 
+import java.io.IOException;
+import org.jspecify.annotations.Nullable;
 import dev.holdfast.swarm.Action;
 import dev.holdfast.swarm.AdvertiseAddress;
 import dev.holdfast.swarm.Caretaker;
@@ -109,37 +111,35 @@ public final class Keepers implements Caretaker, PeerAnswers, AutoCloseable {
         repairs.follow(round.observing());
 answers.looked(round.snapshot(), now);
         boolean acted = false;
-        for (Map.Entry<KeepTask, Keeper> entry : keepers.entrySet()) {
-            KeepTask task = entry.getKey();
-            Plan plan = entry.getValue().plan(round, now);
-            Keeper.Obstacle stopped = obstacles.get(task);
-            // The pause after a join that seemed to fail is none for a node that is back.
-            if (plan instanceof Plan.Act due
-                    && due.action() != Action.LABEL
-                    && stopped != null
-                    && stopped.untilNanos() - round.nowNanos() > 0) {
-                plan = stopped.plan();
-            }
-            if (plan instanceof Plan.Act act && !repairs.isAllowed(act)) {
-                plan = new Plan.Act(act.action(), act.subject(), act.reason(), act.detail(), true);
-            }
-            Journal.logChange(task.label(), plans.getOrDefault(task, Plan.allWell()), plan);
-plans.put(task, plan);
-            if (plan instanceof Plan.Act act && !act.onlySaid() && !acted) {
-                status = describe(now);
-                Keeper.Obstacle met = entry.getValue().act(act, now);
-                if (met != null) {
-                    obstacles.put(task, met);
-                }
-                acted = true;
-            }
-        }
-        status = describe(now);
-    }
+for (Map.Entry<KeepTask, Keeper> entry : keepers.entrySet()) {
+ KeepTask task = entry.getKey();
+ Plan plan = plan(task, entry.getValue(), round, now);
+ Journal.logChange(task.label(), plans.getOrDefault(task, Plan.allWell()), plan);
+ plans.put(task, plan);
+ if (plan instanceof Plan.Act act && !act.onlySaid() && !acted) {
+   status = describe(now);
+   obstacles.compute(task, (_, _) -> act(entry.getValue(), act, now));
+   acted = true;
+ }
+}
+status = describe(now);
+}
 
-    
+private Plan plan(KeepTask task, Keeper keeper, Round round, ManagersConfig now) {
+ Plan plan;
+ try { plan = keeper.plan(round, now); } catch (IOException e) { return new Plan.Refuse(Reason.STATE_NOT_SAVED, e.toString()); }
+ if (!(plan instanceof Plan.Act act)) { return plan; }
+ Keeper.Obstacle stopped = obstacles.get(task);
+ // The pause after a join that seemed to fail is none for a node that is back.
+ if (act.action() != Action.LABEL && stopped != null && stopped.untilNanos() - round.nowNanos() > 0) { return stopped.plan(); }
+ return repairs.isAllowed(act) ? act : new Plan.Act(act.action(), act.subject(), act.reason(), act.detail(), true);
+}
 
-    private ManagersStatus describe(ManagersConfig now) {
+private Keeper.@Nullable Obstacle act(Keeper keeper, Plan.Act act, ManagersConfig now) {
+ try { return keeper.act(act, now); } catch (IOException e) { return repairs.stop(new Plan.Refuse(Reason.STATE_NOT_SAVED, e.toString()), Repairs.PAUSE); }
+}
+
+private ManagersStatus describe(ManagersConfig now) {
         List<ManagersStatus.Task> tasks = new ArrayList<>();
         plans.forEach((task, plan) -> tasks.add(new ManagersStatus.Task(
                 task,

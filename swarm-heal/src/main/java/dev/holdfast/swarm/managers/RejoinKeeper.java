@@ -42,8 +42,7 @@ final class RejoinKeeper implements Keeper {
     /** Somebody else may have changed the node in the same moment. */
     private static final int MOST_LABEL_TRIES = 2;
 
-    private static final AdvertiseAddress NOT_NEEDED =
-            new AdvertiseAddress.Unusable(Reason.ADVERTISE_ADDRESS_UNKNOWN, "not looked for");
+    
 
     private final KeeperPorts ports;
     private final StateFolder folder;
@@ -74,17 +73,13 @@ final class RejoinKeeper implements Keeper {
     }
 
     @Override
-    public Plan plan(Caretaker.Round round, ManagersConfig config) {
-        try {
+    public Plan plan(Caretaker.Round round, ManagersConfig config) throws IOException {
             load(round.nowNanos());
             // One that is on its way back must not forget what it was.
             if (pending == null || round.snapshot().state() == SwarmState.HAS_LEADER) {
                 learn(round.snapshot());
             }
             return pending != null ? joining(pending, round, config) : deciding(round, config);
-        } catch (IOException e) {
-            return new Plan.Refuse(Reason.STATE_NOT_SAVED, e.toString());
-        }
     }
 
     private void load(long nowNanos) throws IOException {
@@ -238,7 +233,7 @@ final class RejoinKeeper implements Keeper {
                 foundCase == null ? null : caseSince,
                 hasMoved(round, node),
                 lost,
-                foundCase == null ? NOT_NEEDED : addresses.apply(node.address()),
+                foundCase == null ? AdvertiseAddress.notNeeded() : addresses.apply(node.address()),
                 foundCase == null ? 0 : repairs.begun(Action.LEAVE, LATELY),
                 round.nowNanos());
     }
@@ -265,9 +260,8 @@ final class RejoinKeeper implements Keeper {
     }
 
     @Override
-    public @Nullable Obstacle act(Plan.Act act, ManagersConfig config) {
+    public @Nullable Obstacle act(Plan.Act act, ManagersConfig config) throws IOException {
         PendingJoin join = pending;
-        try {
             if (join == null) {
                 return leave(act);
             }
@@ -284,9 +278,6 @@ final class RejoinKeeper implements Keeper {
                         case WayIn.Open way -> waiting(repairs.perform(act, swarm -> swarm.join(way.request())));
                     };
             };
-        } catch (IOException e) {
-            return repairs.stop(new Plan.Refuse(Reason.STATE_NOT_SAVED, e.toString()), Repairs.PAUSE);
-        }
     }
 
     private @Nullable Obstacle leave(Plan.Act act) throws IOException {

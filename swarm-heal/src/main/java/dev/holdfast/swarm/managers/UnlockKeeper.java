@@ -28,7 +28,7 @@ final class UnlockKeeper implements Keeper {
     /** After the first try; twice as long after each one more. */
     private static final Duration PAUSE = Duration.ofSeconds(10);
 
-    private static final Logger LOG = LoggerFactory.getLogger(Keepers.class);
+    
 
     /**
      * How often a key was tried since the Swarm was last seen open; on disk, for an agent that is started again and again.
@@ -59,10 +59,9 @@ final class UnlockKeeper implements Keeper {
     }
 
     @Override
-    public Plan plan(Caretaker.Round round, ManagersConfig config) {
+    public Plan plan(Caretaker.Round round, ManagersConfig config) throws IOException {
         SwarmState state = round.snapshot().state();
         Secret key = config.unlockKey();
-        try {
             Tries known = tries;
             if (known == null) {
                 known = Objects.requireNonNullElse(folder.load(FILE, Tries.class), Tries.NONE);
@@ -78,9 +77,6 @@ final class UnlockKeeper implements Keeper {
             return state == SwarmState.LOCKED
                     ? decide(key == null ? null : known.of(key), round.nowNanos())
                     : new Plan.Nothing(Reason.AS_IT_SHOULD_BE, "not locked");
-        } catch (IOException e) {
-            return new Plan.Refuse(Reason.STATE_NOT_SAVED, e.toString());
-        }
     }
 
     /** @param tried how often the key was tried; null if there is none */
@@ -98,18 +94,13 @@ final class UnlockKeeper implements Keeper {
     }
 
     @Override
-    public @Nullable Obstacle act(Plan.Act act, ManagersConfig config) {
+    public @Nullable Obstacle act(Plan.Act act, ManagersConfig config) throws IOException {
         Secret key = config.unlockKey();
         if (key == null || tries == null) {
             return null;
         }
-        try {
             // Counted before it is made: a crash in between costs a try and never gives one away.
             keep(new Tries(Tries.fingerprint(key), tries.of(key) + 1));
-        } catch (IOException e) {
-            LOG.error("Swarm: not unlocked, for the try can't be counted: {}", e.toString());
-            return null;
-        }
         repairs.perform(act, swarm -> swarm.unlock(key));
         lastNanos = repairs.nanos();
         // The number of tries says when the next one is due.

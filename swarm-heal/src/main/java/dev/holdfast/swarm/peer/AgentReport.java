@@ -31,7 +31,10 @@ public record AgentReport(
         boolean everInSwarm,
         @Nullable Boolean observes) {
 
-    /** {@return whether it may heal because it holds a virtual address} */
+    /** {@return whether its manager runs and has no leader, or can't tell for a moment} */
+public boolean runsWithoutLeader() { return state == SwarmState.NO_LEADER || state == SwarmState.ELECTING || state == SwarmState.STARTING; }
+
+/** {@return whether it may heal because it holds a virtual address} */
     public boolean mayHeal() {
         return master && (observes == null || !observes);
     }
