@@ -15,7 +15,7 @@ import dev.holdfast.swarm.Reason;
 import dev.holdfast.swarm.SwarmHealer;
 import dev.holdfast.swarm.TcpManagerProbe;
 import dev.holdfast.swarm.peer.AgentReport;
-import dev.holdfast.swarm.peer.Lineage;
+import dev.holdfast.swarm.peer.StateVersion;
 import dev.holdfast.swarm.peer.PeerAnswers;
 import dev.holdfast.swarm.peer.PeerReply;
 import dev.holdfast.swarm.peer.PeerRequest;
@@ -115,8 +115,8 @@ final class AgentPeers implements AutoCloseable {
         return healer.get().map(SwarmHealer::latest);
     }
 
-    private Lineage lineage() {
-        return healer.get().map(SwarmHealer::lineage).orElse(Lineage.NONE);
+    private StateVersion lineage() {
+        return healer.get().map(SwarmHealer::lineage).orElse(StateVersion.NONE);
     }
 
     private AgentReport report() {

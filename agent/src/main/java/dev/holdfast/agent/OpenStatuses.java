@@ -9,7 +9,7 @@ import dev.holdfast.swarm.OpenStatusProbe;
 import dev.holdfast.swarm.StateFolder;
 import dev.holdfast.swarm.SwarmState;
 import dev.holdfast.swarm.peer.AgentReport;
-import dev.holdfast.swarm.peer.Lineage;
+import dev.holdfast.swarm.peer.StateVersion;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.util.ArrayList;
@@ -147,7 +147,7 @@ final class OpenStatuses implements OpenStatusProbe {
                 address,
                 swarm.path("clusterId").asText(""),
                 swarm.path("leader").asText(""),
-                new Lineage(
+                new StateVersion(
                         Math.max(0, lineage.path("epoch").asLong()),
                         Math.max(0, lineage.path("index").asLong())),
                 true,

@@ -10,7 +10,7 @@ import dev.holdfast.swarm.Manager;
 import dev.holdfast.swarm.StateFolder;
 import dev.holdfast.swarm.SwarmState;
 import dev.holdfast.swarm.peer.AgentReport;
-import dev.holdfast.swarm.peer.Lineage;
+import dev.holdfast.swarm.peer.StateVersion;
 import java.net.InetAddress;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -64,7 +64,7 @@ class OpenStatusesTest {
                         "10.1.0.2",
                         "c1",
                         "c",
-                        new Lineage(1, 7),
+                        new StateVersion(1, 7),
                         true,
                         false));
     }

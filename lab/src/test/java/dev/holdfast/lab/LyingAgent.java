@@ -10,11 +10,11 @@ import dev.holdfast.peer.PeerState;
 import dev.holdfast.swarm.Inventory;
 import dev.holdfast.swarm.SwarmState;
 import dev.holdfast.swarm.peer.AgentReport;
-import dev.holdfast.swarm.peer.LeaderWord;
-import dev.holdfast.swarm.peer.Lineage;
+import dev.holdfast.swarm.peer.TaskAssignments;
+import dev.holdfast.swarm.peer.StateVersion;
 import dev.holdfast.swarm.peer.PeerReply;
 import dev.holdfast.swarm.peer.PeerRequest;
-import dev.holdfast.swarm.peer.Standing;
+import dev.holdfast.swarm.peer.NodeStatus;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.nio.file.Path;
@@ -94,7 +94,7 @@ final class LyingAgent {
                 "10.77.0.99\n",
                 cluster,
                 "nobody",
-                new Lineage(HUGE, Long.MAX_VALUE),
+                new StateVersion(HUGE, Long.MAX_VALUE),
                 true,
                 null);
     }
@@ -103,7 +103,7 @@ final class LyingAgent {
         List<PeerRequest> lies = new ArrayList<>(List.of(
                 new PeerRequest.Report(report()),
                 new PeerRequest.Heal(),
-                new PeerRequest.Promise("liar", HUGE, HUGE - 1, "node", cluster, new Lineage(HUGE, 0), 5),
+                new PeerRequest.Promise("liar", HUGE, HUGE - 1, "node", cluster, new StateVersion(HUGE, 0), 5),
                 new PeerRequest.Release("liar", 0, HUGE)));
         managers.forEach(node -> lies.add(new PeerRequest.Tokens(cluster, node)));
         lies.add(new PeerRequest.Leaving());
@@ -117,9 +117,9 @@ final class LyingAgent {
                         case PeerRequest.Report _ -> new PeerReply.Report(report());
                         case PeerRequest.Reach _ -> new PeerReply.Reached(true);
                         case PeerRequest.Standing _ ->
-                            new PeerReply.Standing(cluster, new Standing(Standing.Kind.LIMBO, false));
+                            new PeerReply.Standing(cluster, new NodeStatus(NodeStatus.Kind.LIMBO, false));
                         case PeerRequest.Word _ ->
-                            new PeerReply.Word(new LeaderWord("down", List.of(), List.of(), Map.of(), Map.of(), 5_000));
+                            new PeerReply.Word(new TaskAssignments("down", List.of(), List.of(), Map.of(), Map.of(), 5_000));
                         case PeerRequest.Inventory _ -> new PeerReply.Inventory(cluster, new Inventory(List.of()));
                         case PeerRequest.Promise _ -> new PeerReply.NotPromised("stale-copy", "\u001b[2Jlies", HUGE);
                         default -> new PeerReply.Done("");

@@ -1,7 +1,7 @@
 package dev.holdfast.swarm;
 
 import dev.holdfast.swarm.peer.AgentReport;
-import dev.holdfast.swarm.peer.Lineage;
+import dev.holdfast.swarm.peer.StateVersion;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.time.Duration;
@@ -27,8 +27,8 @@ final class EngineWatcher {
     private final HealPorts ports;
     private final HealClock clock;
     private final StateFolder store;
-    private final SwarmPast past;
-    private final LineageKeeper lineage;
+    private final EngineHistory past;
+    private final StateVersionTracker lineage;
     private final HealListener listener;
     private final long startedNanos;
     private final Duration uptimeAtStart;
@@ -44,11 +44,11 @@ final class EngineWatcher {
     private long leaderlessSince;
     private @Nullable Long pendingSince;
 
-    EngineWatcher(HealPorts ports, StateFolder store, LineageKeeper lineage, HealListener listener) {
+    EngineWatcher(HealPorts ports, StateFolder store, StateVersionTracker lineage, HealListener listener) {
         this.ports = ports;
         this.clock = ports.clock();
         this.store = store;
-        this.past = new SwarmPast(store);
+        this.past = new EngineHistory(store);
         this.lineage = lineage;
         this.startedNanos = clock.nanos();
         this.leaderlessSince = startedNanos;
@@ -233,7 +233,7 @@ final class EngineWatcher {
     }
 
     /** {@return whether an agent's node belongs to this node's cluster} */
-    boolean isKin(AgentReport report) {
+    boolean isSameCluster(AgentReport report) {
         ClusterFacts cluster = cluster();
         String own = cluster == null ? lineage.clusterId() : cluster.id();
         return (!own.isEmpty() && own.equals(report.clusterId()))
@@ -261,7 +261,7 @@ final class EngineWatcher {
     }
 
     /** {@return how new this node's copy of the cluster was when there was a leader} */
-    Lineage lineage() {
+    StateVersion lineage() {
         return lineage.lineage();
     }
 

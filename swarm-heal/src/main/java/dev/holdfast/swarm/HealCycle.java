@@ -4,7 +4,7 @@ import java.util.UUID;
 import dev.holdfast.swarm.condition.Conditions;
 import dev.holdfast.swarm.condition.Situation;
 import dev.holdfast.swarm.peer.AgentReport;
-import dev.holdfast.swarm.promise.PromiseDesk;
+import dev.holdfast.swarm.promise.PromiseStore;
 import dev.holdfast.swarm.services.Cures;
 import dev.holdfast.swarm.services.ServiceHealth;
 import dev.holdfast.swarm.services.ServiceWatcher;
@@ -66,7 +66,7 @@ final class HealCycle {
     private final EvidenceGatherer evidence;
     private final PeerCoordinator peers;
     private final ServiceWatcher services;
-    private final Diagnostician diagnostician;
+    private final DiagnosisWatcher diagnoses;
     private final NetworkRevival revival;
     private final Journal journal;
 private final CureRunner cures;
@@ -94,7 +94,7 @@ private Outage outage;
         this.evidence = new EvidenceGatherer(ports, executor);
         this.peers = peers;
         this.services = new ServiceWatcher(ports.services(), ports.managers(), folder, clock, executor);
-        this.diagnostician = new Diagnostician(ports, engine, executor);
+        this.diagnoses = new DiagnosisWatcher(ports, engine, executor);
         this.revival = new NetworkRevival(ports, engine, journal);
 this.journal = journal;
 this.cures = new CureRunner(ports, services, journal);
@@ -139,7 +139,7 @@ this.cures = new CureRunner(ports, services, journal);
         if (seen != null) {
             recorder.finish(seen);
             services.looked(seen);
-            diagnostician.looked(seen, mine.config().vips(), recorder.attempts());
+            diagnoses.looked(seen, mine.config().vips(), recorder.attempts());
             learnAddresses(seen);
         }
     }
@@ -240,7 +240,7 @@ this.cures = new CureRunner(ports, services, journal);
                 config.heal(),
                 mine.masterSinceNanos(),
                 seen,
-                diagnostician.latest(),
+                diagnoses.latest(),
                 engine.stateSince(),
                 engine.graceUntil(config.heal().bootGrace()),
                 engine.membership(),
@@ -285,7 +285,7 @@ try {
         } catch (IOException e) {
             return new Plan.Refuse(Reason.STATE_NOT_SAVED, e.toString());
         }
-        PromiseDesk.Called lastCall = peers.called();
+        PromiseStore.Called lastCall = peers.called();
         stopped = lastLook(mine, seen.nodeId(), decide, promised);
         if (stopped != null) {
             retryNanos = clock.nanos() + RETRY.toNanos();
@@ -390,6 +390,6 @@ Plan cure() { return cures.plan(); }
     /** {@return what ails this host's part in the Swarm; null if nothing that is known does} */
     @Nullable
     Diagnosis diagnosis() {
-        return diagnostician.latest();
+        return diagnoses.latest();
     }
 }

@@ -1,7 +1,7 @@
 package dev.holdfast.swarm;
 
 import dev.holdfast.swarm.condition.Conditions;
-import dev.holdfast.swarm.peer.Lineage;
+import dev.holdfast.swarm.peer.StateVersion;
 import dev.holdfast.swarm.services.ServiceHealth;
 import java.time.Instant;
 import java.util.List;
@@ -63,7 +63,7 @@ public record HealStatus(
         HealMode configuredMode,
         @Nullable Instant modeSince,
         @Nullable LastForce lastForce,
-        Lineage lineage,
+        StateVersion lineage,
         @Nullable Outage outage,
         @Nullable ServiceHealth services,
         Plan cure,

@@ -29,9 +29,9 @@ public interface ManagerProbe {
     /**
      * {@return whether it proves within ten seconds to be a manager of that Swarm, other than one's own node}
      *
-     * @param ownNodeId see {@link SwarmAuthority#isProvenBy}
+     * @param ownNodeId see {@link SwarmCa#isProvenBy}
      */
-    default boolean isManagerOf(SwarmAuthority swarm, Endpoint manager, String ownNodeId) {
+    default boolean isManagerOf(SwarmCa swarm, Endpoint manager, String ownNodeId) {
         return answers(manager);
     }
 

@@ -1,11 +1,11 @@
 package dev.holdfast.swarm;
 
 import dev.holdfast.swarm.peer.AgentReport;
-import dev.holdfast.swarm.peer.Lineage;
+import dev.holdfast.swarm.peer.StateVersion;
 import dev.holdfast.swarm.peer.PeerReply;
 import dev.holdfast.swarm.peer.PeerRequest;
 import dev.holdfast.swarm.peer.Peers;
-import dev.holdfast.swarm.promise.PromiseDesk;
+import dev.holdfast.swarm.promise.PromiseStore;
 import dev.holdfast.swarm.promise.Proposer;
 import dev.holdfast.swarm.promise.View;
 import java.time.Duration;
@@ -35,18 +35,18 @@ final class PeerCoordinator {
 
     private final HealPorts ports;
     private final EngineWatcher engine;
-    private final LineageKeeper lineage;
-    private final PromiseDesk desk;
+    private final StateVersionTracker lineage;
+    private final PromiseStore promises;
     private final Proposer proposer;
     private final Executor executor;
     private PeerEvidence latest = PeerEvidence.NONE;
 
-    PeerCoordinator(HealPorts ports, EngineWatcher engine, LineageKeeper lineage, PromiseDesk desk, Executor executor) {
+    PeerCoordinator(HealPorts ports, EngineWatcher engine, StateVersionTracker lineage, PromiseStore promises, Executor executor) {
         this.ports = ports;
         this.engine = engine;
         this.lineage = lineage;
-        this.desk = desk;
-        this.proposer = new Proposer(ports.peers(), desk, ports.clock(), ports.random(), executor);
+        this.promises = promises;
+        this.proposer = new Proposer(ports.peers(), promises, ports.clock(), ports.random(), executor);
         this.executor = executor;
     }
 
@@ -71,7 +71,7 @@ final class PeerCoordinator {
     /** {@return whether no MASTER without a leader has a copy as new as this one's} It would heal by itself, and two must not. */
     boolean isNewerThanMasters() {
         return heardWithin(SwarmSnapshot.MAX_AGE).stream()
-                .filter(report -> report.mayHeal() && report.runsWithoutLeader() && engine.isKin(report))
+                .filter(report -> report.mayHeal() && report.runsWithoutLeader() && engine.isSameCluster(report))
                 .noneMatch(report -> report.lineage().compareTo(lineage.lineage()) >= 0);
     }
 
@@ -113,12 +113,12 @@ final class PeerCoordinator {
         // An agent that says other things over HTTP than over the channel is taken at both words.
         List<AgentReport> reports = Stream.concat(heard.stream(), open.stream())
                 .distinct()
-                .filter(engine::isKin)
+                .filter(engine::isSameCluster)
                 .toList();
         boolean leaderless = reports.stream().noneMatch(report -> report.state() == SwarmState.HAS_LEADER);
         PeerEvidence.Better better = config.mode() == HealMode.EAGER ? null : better(config, asking && leaderless);
         latest = new PeerEvidence(
-                ports.peers().configured(), better, desk.promisedTo(HEEDED), lineage.lineage(), reports, nodes);
+                ports.peers().configured(), better, promises.promisedTo(HEEDED), lineage.lineage(), reports, nodes);
     }
 
     /** {@return the agent with the newest copy, null if nobody's is newer than this node's} Of equals the MASTER's own moves first. */
@@ -127,7 +127,7 @@ final class PeerCoordinator {
         // Who has been silent for as long as hold is gone.
         long gone = Math.max(SwarmSnapshot.MAX_AGE.toNanos(), config.hold().toNanos());
         Peers.Heard best = ports.peers().heard().stream()
-                .filter(heard -> now - heard.atNanos() <= gone && engine.isKin(heard.report()))
+                .filter(heard -> now - heard.atNanos() <= gone && engine.isSameCluster(heard.report()))
                 .filter(heard -> isNewer(heard.report(), lineage.lineage()))
                 .max(Comparator.comparing((Peers.Heard heard) -> heard.report().lineage())
                         .thenComparing(heard -> heard.report().agent()))
@@ -151,7 +151,7 @@ final class PeerCoordinator {
      * A later epoch is newer whatever its engine does: there was a force, and what came of it must not be forked. A greater index
      * alone counts only where the engine runs, or else a leader whose engine is dead for good could never be replaced.
      */
-    private static boolean isNewer(AgentReport report, Lineage own) {
+    private static boolean isNewer(AgentReport report, StateVersion own) {
         return report.lineage().epoch() > own.epoch()
                 || (report.runsWithoutLeader() && report.lineage().compareTo(own) > 0);
     }
@@ -188,7 +188,7 @@ final class PeerCoordinator {
             return proposer.begin(nodeId);
         }
         // Without promises the force is counted all the same, so that its copy is known for the newer one.
-        return desk.beginUnpromised(nodeId) ? null : Reason.STATE_NOT_SAVED;
+        return promises.beginUnpromised(nodeId) ? null : Reason.STATE_NOT_SAVED;
     }
 
     /** Tells the agents what they need not keep for this one any longer. */
@@ -211,12 +211,12 @@ final class PeerCoordinator {
     }
 
     /** {@return the last call of this agent, to be taken back to if the next one is not made} */
-    PromiseDesk.Called called() {
-        return desk.called();
+    PromiseStore.Called called() {
+        return promises.called();
     }
 
     /** The engine was not called after all. */
-    void takeBack(PromiseDesk.Called before) {
-        desk.takeBack(before);
+    void takeBack(PromiseStore.Called before) {
+        promises.takeBack(before);
     }
 }

@@ -1,7 +1,7 @@
 package dev.holdfast.swarm;
 
 import dev.holdfast.swarm.peer.AgentReport;
-import dev.holdfast.swarm.peer.Lineage;
+import dev.holdfast.swarm.peer.StateVersion;
 import java.util.List;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
@@ -20,12 +20,12 @@ public record PeerEvidence(
         int configured,
         @Nullable Better better,
         String promisedTo,
-        Lineage own,
+        StateVersion own,
         List<AgentReport> reports,
         Set<String> nodes) {
 
     /** Nobody else is there. */
-    public static final PeerEvidence NONE = new PeerEvidence(0, null, "", Lineage.NONE, List.of(), Set.of());
+    public static final PeerEvidence NONE = new PeerEvidence(0, null, "", StateVersion.NONE, List.of(), Set.of());
 
     /**
      * An agent with a newer copy.

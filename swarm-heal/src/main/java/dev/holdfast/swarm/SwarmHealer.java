@@ -2,11 +2,11 @@ package dev.holdfast.swarm;
 
 import dev.holdfast.swarm.condition.Conditions;
 import dev.holdfast.swarm.condition.Situation;
-import dev.holdfast.swarm.peer.Lineage;
+import dev.holdfast.swarm.peer.StateVersion;
 import dev.holdfast.swarm.peer.PeerAnswers;
 import dev.holdfast.swarm.peer.PeerReply;
 import dev.holdfast.swarm.peer.PeerRequest;
-import dev.holdfast.swarm.promise.PromiseDesk;
+import dev.holdfast.swarm.promise.PromiseStore;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -57,10 +57,10 @@ public final class SwarmHealer implements AutoCloseable {
     public record Look(SwarmSnapshot snapshot, long stateSinceNanos, boolean everInSwarm) {}
 
     /** A stretch of being MASTER; the number tells it from another that began at the same time. */
-    private record Tenure(long number, long sinceNanos) {}
+    private record MasterTerm(long number, long sinceNanos) {}
 
     /** Another agent's word that this host should act as if it were MASTER. */
-    private record Mandate(Tenure tenure, long untilNanos) {}
+    private record Mandate(MasterTerm term, long untilNanos) {}
 
     /**
      * What to go by.
@@ -84,18 +84,18 @@ public final class SwarmHealer implements AutoCloseable {
     private final EngineWatcher engine;
     private final PeerCoordinator peers;
     private final HealCycle cycle;
-    private final LineageKeeper lineage;
-    private final PromiseDesk desk;
-    private final Caretaker caretaker;
+    private final StateVersionTracker lineage;
+    private final PromiseStore promises;
+    private final Maintenance maintenance;
     private final Semaphore wake = new Semaphore(0);
 
     private final Queue<Runnable> orders = new ConcurrentLinkedQueue<>();
 
     private volatile Settings settings;
     private volatile boolean closely;
-    private volatile @Nullable Tenure tenure;
+    private volatile @Nullable MasterTerm term;
     private volatile @Nullable Mandate mandate;
-    private long tenures;
+    private long terms;
     private volatile boolean closed;
     private volatile HealStatus status;
     private volatile @Nullable Thread thread;
@@ -104,10 +104,10 @@ public final class SwarmHealer implements AutoCloseable {
      * A healer that does nothing until {@link #start()}.
      *
      * @param stateDir for the journal and the known managers; made if it does not exist
-     * @param caretaker called after each look
+     * @param maintenance called after each look
      */
-    public SwarmHealer(SwarmConfig config, HealPorts ports, Path stateDir, HealListener listener, Caretaker caretaker) {
-        this(config, ports, StateFolder.in(stateDir), listener, caretaker, Executors.newVirtualThreadPerTaskExecutor());
+    public SwarmHealer(SwarmConfig config, HealPorts ports, Path stateDir, HealListener listener, Maintenance maintenance) {
+        this(config, ports, StateFolder.in(stateDir), listener, maintenance, Executors.newVirtualThreadPerTaskExecutor());
     }
 
     /** The same for a simulation: the state anywhere, questions asked by any thread. */
@@ -116,7 +116,7 @@ public final class SwarmHealer implements AutoCloseable {
             HealPorts ports,
             StateFolder folder,
             HealListener listener,
-            Caretaker caretaker,
+            Maintenance maintenance,
             ExecutorService probes) {
         this.settings = new Settings(config, null, null);
         this.ports = ports;
@@ -124,12 +124,12 @@ public final class SwarmHealer implements AutoCloseable {
         this.probes = probes;
         this.journal = new Journal(folder, clock);
         this.recorder = new HealRecorder(journal, clock, listener);
-        this.desk = new PromiseDesk(folder, clock);
-        this.lineage = new LineageKeeper(folder, desk, clock.nanos());
+        this.promises = new PromiseStore(folder, clock);
+        this.lineage = new StateVersionTracker(folder, promises, clock.nanos());
         this.engine = new EngineWatcher(ports, folder, lineage, listener);
-        this.peers = new PeerCoordinator(ports, engine, lineage, desk, probes);
+        this.peers = new PeerCoordinator(ports, engine, lineage, promises, probes);
         this.cycle = new HealCycle(ports, folder, journal, recorder, engine, peers, probes, () -> status = describe());
-        this.caretaker = caretaker;
+        this.maintenance = maintenance;
         this.status = describe();
     }
 
@@ -186,7 +186,7 @@ public final class SwarmHealer implements AutoCloseable {
         recorder.decided(
                 plan, seen == null ? null : seen.state(), settings.config().enabled());
         status = describe();
-        attend();
+        maintain();
         return pause(plan).toNanos();
     }
 
@@ -204,13 +204,13 @@ public final class SwarmHealer implements AutoCloseable {
         return left.isPositive() && left.compareTo(URGENT_POLL) < 0 ? left : URGENT_POLL;
     }
 
-    private void attend() {
+    private void maintain() {
         SwarmSnapshot seen = engine.snapshot();
         Look look = engine.latest();
         if (seen != null && look != null) {
-            HealRecorder.tell(() -> caretaker.attend(new Caretaker.Round(
+            HealRecorder.tell(() -> maintenance.maintain(new Maintenance.Round(
                     seen,
-                    tenure != null,
+                    term != null,
                     clock.nanos(),
                     look.everInSwarm(),
                     () -> settings.config().heal().mode() == HealMode.OBSERVE)));
@@ -221,7 +221,7 @@ public final class SwarmHealer implements AutoCloseable {
     @Override
     public void close() {
         closed = true;
-        tenure = null;
+        term = null;
         mandate = null;
         wake.release();
         Thread running = thread;
@@ -253,16 +253,16 @@ public final class SwarmHealer implements AutoCloseable {
      * @param sinceNanos since when, on {@link HealClock#nanos()}, which is {@link System#nanoTime()}
      */
     public synchronized void masterSince(long sinceNanos) {
-        if (tenure == null) {
-            tenure = new Tenure(++tenures, sinceNanos);
+        if (term == null) {
+            term = new MasterTerm(++terms, sinceNanos);
             wake.release();
         }
     }
 
     /** This host is not MASTER, or no longer. A force call that is not yet on its way is not made. */
     public synchronized void notMaster() {
-        if (tenure != null) {
-            tenure = null;
+        if (term != null) {
+            term = null;
             wake.release();
         }
     }
@@ -271,8 +271,8 @@ public final class SwarmHealer implements AutoCloseable {
     public PeerAnswers answers() {
         return (from, request) -> switch (request) {
             case PeerRequest.Promise promise ->
-                desk.answer(from, promise, peers.view(), ports.peers().configured());
-            case PeerRequest.Release release -> desk.release(from, release);
+                promises.answer(from, promise, peers.view(), ports.peers().configured());
+            case PeerRequest.Release release -> promises.release(from, release);
             case PeerRequest.Heal() -> entitle(from);
             default -> new PeerReply.Refused("unknown-request", "not about healing");
         };
@@ -296,8 +296,8 @@ public final class SwarmHealer implements AutoCloseable {
         }
         long nanos = clock.nanos();
         Mandate before = mandate;
-        Tenure running = before != null && before.untilNanos() - nanos > 0 ? before.tenure() : null;
-        Tenure given = running == null ? new Tenure(++tenures, nanos) : running;
+        MasterTerm running = before != null && before.untilNanos() - nanos > 0 ? before.term() : null;
+        MasterTerm given = running == null ? new MasterTerm(++terms, nanos) : running;
         mandate = new Mandate(given, nanos + MANDATE.toNanos());
         if (running == null) {
             LOG.info("Swarm: {} asks this node to heal, whose state is the newer one", from);
@@ -307,18 +307,18 @@ public final class SwarmHealer implements AutoCloseable {
     }
 
     /** {@return the right to act: being MASTER, or a MASTER's word as long as it is true; null without} */
-    private @Nullable Tenure entitled() {
-        Tenure mine = tenure;
+    private @Nullable MasterTerm entitled() {
+        MasterTerm mine = term;
         Mandate given = mandate;
         return mine != null || given == null || given.untilNanos() - clock.nanos() <= 0 || !peers.isNewerThanMasters()
                 ? mine
-                : given.tenure();
+                : given.term();
     }
 
     /** @param ordered whether it is an operator's, who need not be MASTER: the last word counts, and another policy takes an order back */
     private HealCycle.Authority authority(boolean ordered) {
         SwarmConfig now = settings.config();
-        Tenure mine = ordered ? tenure : entitled();
+        MasterTerm mine = ordered ? term : entitled();
         return new HealCycle.Authority(
                 now,
                 mine == null ? null : mine.sinceNanos(),
@@ -444,7 +444,7 @@ public final class SwarmHealer implements AutoCloseable {
     public HealStatus status() {
         Settings now = settings;
         return status.withLatest(
-                now.config().heal().mode(), now.configured().heal().mode(), now.since(), tenure != null);
+                now.config().heal().mode(), now.configured().heal().mode(), now.since(), term != null);
     }
 
     /** {@return the latest look at the engine, null before the first} */
@@ -453,7 +453,7 @@ public final class SwarmHealer implements AutoCloseable {
     }
 
     /** {@return how new this node's copy of the cluster is, for the others} */
-    public Lineage lineage() {
+    public StateVersion lineage() {
         return lineage.lineage();
     }
 
@@ -465,7 +465,7 @@ public final class SwarmHealer implements AutoCloseable {
         Plan plan = recorder.plan();
         Attempts attempts = recorder.attempts();
         Attempts.Call last = attempts.last();
-        boolean leaderless = tenure != null && seen != null && seen.state() == SwarmState.NO_LEADER;
+        boolean leaderless = term != null && seen != null && seen.state() == SwarmState.NO_LEADER;
         return new HealStatus(
                 seen == null ? null : seen.state(),
                 seen == null ? "" : seen.detail(),
@@ -473,7 +473,7 @@ public final class SwarmHealer implements AutoCloseable {
                 seen == null ? null : engine.stateSinceWall(),
                 seen == null ? null : clock.wall(seen.observedNanos()),
                 now.heal().mode(),
-                tenure != null,
+                term != null,
                 plan.kind(),
                 plan.reasonLabel(),
                 plan.explanation(),

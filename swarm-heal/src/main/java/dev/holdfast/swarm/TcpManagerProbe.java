@@ -57,7 +57,7 @@ public record TcpManagerProbe(Predicate<InetAddress> hosts) implements ManagerPr
     }
 
     @Override
-    public boolean isManagerOf(SwarmAuthority swarm, Endpoint manager, String ownNodeId) {
+    public boolean isManagerOf(SwarmCa swarm, Endpoint manager, String ownNodeId) {
         return swarm.isProvenBy(manager, ownNodeId, PROOF);
     }
 

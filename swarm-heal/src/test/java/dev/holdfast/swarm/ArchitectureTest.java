@@ -72,7 +72,7 @@ class ArchitectureTest {
     void whatIsPromisedIsDecidedWithoutClockFileAndNetwork() {
         classes()
                 .that()
-                .haveNameMatching(".*\\.promise\\.(PromiseBook|Ballot|View)(\\$.*)?")
+                .haveNameMatching(".*\\.promise\\.(PromiseState|Ballot|View)(\\$.*)?")
                 .should()
                 .onlyDependOnClassesThat()
                 .resideInAnyPackage(
@@ -84,7 +84,7 @@ class ArchitectureTest {
                         "java.time..")
                 .andShould()
                 .onlyAccessClassesThat()
-                .haveNameNotMatching(".*\\.(HealClock|StateFolder|PromiseDesk|Peers)")
+                .haveNameNotMatching(".*\\.(HealClock|StateFolder|PromiseStore|Peers)")
                 .check(CLASSES);
     }
 }

@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.holdfast.swarm.condition.Conditions;
 import dev.holdfast.swarm.condition.Situation;
 import dev.holdfast.swarm.peer.AgentReport;
-import dev.holdfast.swarm.peer.Lineage;
+import dev.holdfast.swarm.peer.StateVersion;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.EnumSet;
@@ -165,7 +165,7 @@ class ConditionsTest {
         List<AgentReport> reports = IntStream.rangeClosed(2, 5)
                 .mapToObj(number -> report(number, false, SwarmState.NO_LEADER, 0))
                 .toList();
-        return new PeerEvidence(agents, better, promised, Lineage.NONE, reports, nodes(reports));
+        return new PeerEvidence(agents, better, promised, StateVersion.NONE, reports, nodes(reports));
     }
 
     /** What the agent of manager m{@code number} tells. */
@@ -179,7 +179,7 @@ class ConditionsTest {
                 "10.0.0." + number,
                 "cluster1",
                 "",
-                new Lineage(0, index),
+                new StateVersion(0, index),
                 true,
                 null);
     }
@@ -188,7 +188,7 @@ class ConditionsTest {
         return s -> {
             s.managers(5);
             s.answering(2);
-            s.peers = new PeerEvidence(0, null, "", new Lineage(0, 5), List.of(reports), nodes(List.of(reports)));
+            s.peers = new PeerEvidence(0, null, "", new StateVersion(0, 5), List.of(reports), nodes(List.of(reports)));
         };
     }
 
@@ -287,7 +287,7 @@ class ConditionsTest {
                                     "",
                                     "cluster1",
                                     "",
-                                    new Lineage(0, 5),
+                                    new StateVersion(0, 5),
                                     true,
                                     null))
                             .accept(s);
@@ -297,7 +297,7 @@ class ConditionsTest {
                         "somebody says that he is the other survivor's agent, from elsewhere",
                         Reason.AGENT_NOT_ASKED,
                         agents(new AgentReport(
-                                "b", false, SwarmState.NO_LEADER, 0, "m2", "", "", "", new Lineage(0, 5), true, null))),
+                                "b", false, SwarmState.NO_LEADER, 0, "m2", "", "", "", new StateVersion(0, 5), true, null))),
                 refuse(
                         "the witness is on another network",
                         Reason.WITNESS_ELSEWHERE,

@@ -2,9 +2,9 @@ package dev.holdfast.swarm;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.holdfast.swarm.peer.Lineage;
+import dev.holdfast.swarm.peer.StateVersion;
 import dev.holdfast.swarm.peer.PeerRequest;
-import dev.holdfast.swarm.promise.PromiseDesk;
+import dev.holdfast.swarm.promise.PromiseStore;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -89,7 +89,7 @@ class PeersHealTest {
         Agents agents = agents(3, HealMode.GUARDED);
         agents.shows(2, hasLeader(3, 3, 50));
         agents.runSeconds(15);
-        assertThat(agents.rig(2).healer.lineage()).isEqualTo(new Lineage(0, 50));
+        assertThat(agents.rig(2).healer.lineage()).isEqualTo(new StateVersion(0, 50));
         lose(agents, 3);
         agents.shows(1, Swarms.noLeader(3));
         agents.shows(2, Swarms.noLeader(3));
@@ -179,8 +179,8 @@ class PeersHealTest {
         agents.runSeconds(60);
         assertThat(agents.rig(1).forced).hasSize(1);
         assertThat(agents.rig(1).healer.lineage().epoch()).isEqualTo(1);
-        assertThat(stateDir.resolve("a1").resolve(PromiseDesk.FILE)).exists();
-        assertThat(stateDir.resolve("a2").resolve(PromiseDesk.FILE)).exists();
+        assertThat(stateDir.resolve("a1").resolve(PromiseStore.FILE)).exists();
+        assertThat(stateDir.resolve("a2").resolve(PromiseStore.FILE)).exists();
     }
 
     @Test
@@ -226,7 +226,7 @@ class PeersHealTest {
     @Test
     void withPolicyQuorumABookThatCannotBeReadForbidsEveryForce() throws IOException {
         Files.createDirectories(stateDir.resolve("a1"));
-        Files.writeString(stateDir.resolve("a1").resolve(PromiseDesk.FILE), "nonsense");
+        Files.writeString(stateDir.resolve("a1").resolve(PromiseStore.FILE), "nonsense");
         Agents agents = agents(3, HealMode.QUORUM);
         lose(agents, 3);
         agents.shows(1, Swarms.noLeader(3));
@@ -249,6 +249,6 @@ class PeersHealTest {
         assertThat(agents.rig(2).healer.lineage().epoch()).isZero();
         agents.shows(2, hasLeader(2, 1, 70));
         agents.runSeconds(20);
-        assertThat(agents.rig(2).healer.lineage()).isEqualTo(new Lineage(1, 70));
+        assertThat(agents.rig(2).healer.lineage()).isEqualTo(new StateVersion(1, 70));
     }
 }

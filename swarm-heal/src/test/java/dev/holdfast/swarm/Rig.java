@@ -1,7 +1,7 @@
 package dev.holdfast.swarm;
 
 import dev.holdfast.swarm.peer.AgentReport;
-import dev.holdfast.swarm.peer.Lineage;
+import dev.holdfast.swarm.peer.StateVersion;
 import dev.holdfast.swarm.peer.NoPeers;
 import dev.holdfast.swarm.peer.PeerReply;
 import dev.holdfast.swarm.peer.PeerRequest;
@@ -50,7 +50,7 @@ final class Rig implements HealListener {
 
     /** What the agents beside living managers tell everybody: that they are no MASTER, unless a test says otherwise. */
     Function<Manager, AgentReport> told = manager -> new AgentReport(
-            manager.id(), false, SwarmState.NO_LEADER, 0, manager.id(), "at", "", "", Lineage.NONE, true, null);
+            manager.id(), false, SwarmState.NO_LEADER, 0, manager.id(), "at", "", "", StateVersion.NONE, true, null);
 
     /** Whether the node's part of the overlay networks is alive. */
     boolean networkAlive = true;

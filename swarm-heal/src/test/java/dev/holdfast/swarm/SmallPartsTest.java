@@ -4,8 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatIOException;
 import static org.assertj.core.api.Assertions.assertThatIllegalArgumentException;
 
-import dev.holdfast.swarm.peer.Lineage;
-import dev.holdfast.swarm.promise.PromiseDesk;
+import dev.holdfast.swarm.peer.StateVersion;
+import dev.holdfast.swarm.promise.PromiseStore;
 import java.io.IOException;
 import java.io.RandomAccessFile;
 import java.net.InetAddress;
@@ -322,10 +322,10 @@ class SmallPartsTest {
                                 new Manager("m1", "host1", new Endpoint("fd00::1", 2377), "", false),
                                 new Manager("m2", "", null, "", false))));
         Files.writeString(
-                directory.resolve(LineageKeeper.FILE),
+                directory.resolve(StateVersionTracker.FILE),
                 "{\"nodeId\":\"m1\",\"clusterId\":\"c\",\"epoch\":3,\"index\":70}");
-        LineageKeeper lineage = new LineageKeeper(store, new PromiseDesk(store, HealClock.system()), 0);
-        assertThat(lineage.lineage()).isEqualTo(new Lineage(3, 70));
+        StateVersionTracker lineage = new StateVersionTracker(store, new PromiseStore(store, HealClock.system()), 0);
+        assertThat(lineage.lineage()).isEqualTo(new StateVersion(3, 70));
         assertThat(lineage.nodeId() + " of " + lineage.clusterId()).isEqualTo("m1 of c");
     }
 

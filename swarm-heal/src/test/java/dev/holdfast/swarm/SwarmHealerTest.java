@@ -3,7 +3,7 @@ package dev.holdfast.swarm;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.holdfast.swarm.peer.AgentReport;
-import dev.holdfast.swarm.peer.Lineage;
+import dev.holdfast.swarm.peer.StateVersion;
 import dev.holdfast.swarm.peer.NoPeers;
 import dev.holdfast.swarm.services.FakeServices;
 import java.io.IOException;
@@ -327,7 +327,7 @@ class SwarmHealerTest {
         rig.engine = () -> Swarms.noLeader(5);
         rig.answering.add(Swarms.endpoint(2));
         AgentReport leader = new AgentReport(
-                "b", false, SwarmState.HAS_LEADER, 0, "m2", "", "cluster1", "m3", Lineage.NONE, true, null);
+                "b", false, SwarmState.HAS_LEADER, 0, "m2", "", "cluster1", "m3", StateVersion.NONE, true, null);
         rig.told = _ -> leader;
         rig.master();
         rig.runSeconds(600);
@@ -335,7 +335,7 @@ class SwarmHealerTest {
         assertThat(rig.healer.status().reason()).isEqualTo("peer-sees-leader");
         // Two of five are left, so a force would be right, were it known what the other one's agent does.
         rig.told =
-                _ -> new AgentReport("b", false, SwarmState.NO_LEADER, 0, "m2", "", "", "", Lineage.NONE, true, null);
+                _ -> new AgentReport("b", false, SwarmState.NO_LEADER, 0, "m2", "", "", "", StateVersion.NONE, true, null);
         rig.runSeconds(600);
         assertThat(rig.forced).isEmpty();
         assertThat(rig.healer.status().reason()).isEqualTo("agent-not-asked");

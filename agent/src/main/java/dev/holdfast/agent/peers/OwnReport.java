@@ -7,7 +7,7 @@ import dev.holdfast.swarm.SwarmHealer;
 import dev.holdfast.swarm.SwarmSnapshot;
 import dev.holdfast.swarm.SwarmState;
 import dev.holdfast.swarm.peer.AgentReport;
-import dev.holdfast.swarm.peer.Lineage;
+import dev.holdfast.swarm.peer.StateVersion;
 import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
@@ -29,7 +29,7 @@ public final class OwnReport {
             boolean master,
             Optional<HealStatus> status,
             Optional<SwarmHealer.Look> look,
-            Lineage lineage,
+            StateVersion lineage,
             long nowNanos) {
         if (look.isEmpty()) {
             return new AgentReport(node, master, null, 0, "", "", "", "", lineage, false, null);

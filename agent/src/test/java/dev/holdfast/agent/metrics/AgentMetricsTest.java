@@ -20,7 +20,7 @@ import dev.holdfast.swarm.Reason;
 import dev.holdfast.swarm.SwarmState;
 import dev.holdfast.swarm.managers.KeepMode;
 import dev.holdfast.swarm.managers.ManagersStatus;
-import dev.holdfast.swarm.peer.Lineage;
+import dev.holdfast.swarm.peer.StateVersion;
 import dev.holdfast.swarm.services.Check;
 import dev.holdfast.swarm.services.ServiceHealth;
 import dev.holdfast.vrrp.engine.EngineStatus;
@@ -237,7 +237,7 @@ class AgentMetricsTest {
                 HealMode.GUARDED,
                 null,
                 null,
-                Lineage.NONE,
+                StateVersion.NONE,
                 null,
                 new ServiceHealth(
                         2,

@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.holdfast.swarm.SwarmState;
 import dev.holdfast.swarm.peer.AgentReport;
-import dev.holdfast.swarm.peer.Lineage;
+import dev.holdfast.swarm.peer.StateVersion;
 import java.time.Duration;
 import java.util.Map;
 import java.util.Set;
@@ -17,7 +17,7 @@ class HeardReportsTest {
 
     private void hear(@Nullable SwarmState state, Duration forHowLong, String node) {
         heard.hear(
-                new AgentReport("b", false, state, forHowLong.toMillis(), node, "", "", "", Lineage.NONE, true, null));
+                new AgentReport("b", false, state, forHowLong.toMillis(), node, "", "", "", StateVersion.NONE, true, null));
     }
 
     private Map<String, String> expectedBack() {
@@ -58,7 +58,7 @@ class HeardReportsTest {
     @Test
     void whoeverMakesUpNamesKeepsNobodyOut() {
         for (int i = 0; i < 300; i++) {
-            heard.hear(new AgentReport("liar" + i, false, null, 0, "", "", "", "", Lineage.NONE, true, null));
+            heard.hear(new AgentReport("liar" + i, false, null, 0, "", "", "", "", StateVersion.NONE, true, null));
         }
         heard.makeRoom(Set.of("b"));
         hear(SwarmState.HAS_LEADER, Duration.ZERO, "n2");

@@ -11,11 +11,11 @@ import dev.holdfast.swarm.Inventory;
 import dev.holdfast.swarm.Secret;
 import dev.holdfast.swarm.SwarmState;
 import dev.holdfast.swarm.peer.AgentReport;
-import dev.holdfast.swarm.peer.LeaderWord;
-import dev.holdfast.swarm.peer.Lineage;
+import dev.holdfast.swarm.peer.TaskAssignments;
+import dev.holdfast.swarm.peer.StateVersion;
 import dev.holdfast.swarm.peer.PeerReply;
 import dev.holdfast.swarm.peer.PeerRequest;
-import dev.holdfast.swarm.peer.Standing;
+import dev.holdfast.swarm.peer.NodeStatus;
 import java.lang.reflect.RecordComponent;
 import java.util.Arrays;
 import java.util.Collection;
@@ -39,16 +39,16 @@ class PeerCodecTest {
             "10.0.0.1",
             "cluster",
             "leader ✓",
-            new Lineage(2, 34_567),
+            new StateVersion(2, 34_567),
             true,
             null);
 
     static Stream<PeerRequest> requests() {
         return Stream.of(
                 new PeerRequest.Report(REPORT),
-                new PeerRequest.Report(new AgentReport("b", false, null, 0, "", "", "", "", Lineage.NONE, false, null)),
+                new PeerRequest.Report(new AgentReport("b", false, null, 0, "", "", "", "", StateVersion.NONE, false, null)),
                 new PeerRequest.Reach(new Endpoint("fd00::1", 2377)),
-                new PeerRequest.Promise("book", 8, 6, "node", "", new Lineage(3, 99), 5),
+                new PeerRequest.Promise("book", 8, 6, "node", "", new StateVersion(3, 99), 5),
                 new PeerRequest.Release("book", 6, 8),
                 new PeerRequest.Heal(),
                 new PeerRequest.Standing("node"),
@@ -65,11 +65,11 @@ class PeerCodecTest {
                 new PeerReply.Promised(8, "node", true),
                 new PeerReply.NotPromised("stale-copy", "", 9),
                 new PeerReply.Done("no leader"),
-                new PeerReply.Standing("cluster", new Standing(Standing.Kind.LIMBO, false)),
+                new PeerReply.Standing("cluster", new NodeStatus(NodeStatus.Kind.LIMBO, false)),
                 new PeerReply.Tokens(new Secret("S"), true, List.of(new Endpoint("10.0.0.1", 2377))),
                 new PeerReply.Inventory("cluster", new Inventory(List.of())),
                 new PeerReply.Yielded("nonce"),
-                new PeerReply.Word(new LeaderWord(
+                new PeerReply.Word(new TaskAssignments(
                         "ready", List.of("t1"), List.of(), Map.of("t2", 60_000L), Map.of("db", "db"), 5_000)),
                 new PeerReply.Inventory(
                         "cluster", new Inventory(List.of(new Inventory.Item("service", "id", "web", "f", "")))),

@@ -6,7 +6,7 @@ import dev.holdfast.swarm.Reason;
 import org.jspecify.annotations.Nullable;
 
 /** Policy {@code quorum} needs other agents that can promise something. The promises themselves are asked for after all conditions. */
-final class AgentsCanPromise implements PatientCondition {
+final class AgentsCanPromise implements OverridableCondition {
 
     @Override
     public String sentence() {

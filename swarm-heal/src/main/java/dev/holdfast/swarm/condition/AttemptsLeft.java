@@ -8,7 +8,7 @@ import dev.holdfast.swarm.Reason;
 import org.jspecify.annotations.Nullable;
 
 /** A pause after a force that failed, and a long one after {@code max-attempts}, also of such that succeeded. */
-final class AttemptsLeft implements PatientCondition {
+final class AttemptsLeft implements OverridableCondition {
 
     @Override
     public String sentence() {

@@ -6,7 +6,7 @@ import dev.holdfast.swarm.Reason;
 import org.jspecify.annotations.Nullable;
 
 /** A force makes this copy the only one: what came after an old backup would be lost, though it may be whole on another manager's disk. */
-final class CopyIsCurrent implements PatientCondition {
+final class CopyIsCurrent implements OverridableCondition {
 
     @Override
     public String sentence() {

@@ -6,7 +6,7 @@ import dev.holdfast.swarm.Reason;
 import dev.holdfast.swarm.SwarmSnapshot;
 import dev.holdfast.swarm.SwarmState;
 import dev.holdfast.swarm.peer.AgentReport;
-import dev.holdfast.swarm.peer.Lineage;
+import dev.holdfast.swarm.peer.StateVersion;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -14,7 +14,7 @@ import org.jspecify.annotations.Nullable;
  * leaders that never become one again. All agents know the rule: the newest copy of the Swarm goes first, and of equal ones the smallest node
  * id. A manager that answers, but whose agent can't be asked, may be about to force; nobody knows, so nobody goes.
  */
-final class FirstOfTheMasters implements PatientCondition {
+final class FirstOfTheMasters implements OverridableCondition {
 
     @Override
     public String sentence() {
@@ -44,7 +44,7 @@ final class FirstOfTheMasters implements PatientCondition {
 
     
 
-    private static boolean goesFirst(AgentReport other, Lineage own, String nodeId) {
+    private static boolean goesFirst(AgentReport other, StateVersion own, String nodeId) {
         int newer = other.lineage().compareTo(own);
         return newer > 0 || (newer == 0 && other.nodeId().compareTo(nodeId) < 0);
     }

@@ -5,7 +5,7 @@ import dev.holdfast.swarm.Reason;
 import org.jspecify.annotations.Nullable;
 
 /** Only a host that holds a virtual address heals, or one that such a host has asked to. */
-final class HostIsMaster implements PatientCondition {
+final class HostIsMaster implements OverridableCondition {
 
     @Override
     public String sentence() {

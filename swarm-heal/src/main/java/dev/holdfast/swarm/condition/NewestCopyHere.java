@@ -7,7 +7,7 @@ import dev.holdfast.swarm.SwarmHealer;
 import org.jspecify.annotations.Nullable;
 
 /** Of several survivors the one with the newest state is forced, and none to which somebody else was preferred by a promise. */
-final class NewestCopyHere implements PatientCondition {
+final class NewestCopyHere implements OverridableCondition {
 
     @Override
     public String sentence() {

@@ -12,7 +12,7 @@ import org.jspecify.annotations.Nullable;
  * A manager whose host answers, and whose port drops packets, is no dead one: a firewall, perhaps this host's own, hides it, and the others may have a
  * leader. An engine that does not run refuses connections.
  */
-final class NoManagerHidden implements PatientCondition {
+final class NoManagerHidden implements OverridableCondition {
 
     @Override
     public String sentence() {

@@ -6,7 +6,7 @@ import dev.holdfast.swarm.Reason;
 import org.jspecify.annotations.Nullable;
 
 /** Managers that come or go while this node has no leader: of their own accord they do so where somebody else has healed. */
-final class NobodyComesOrGoes implements PatientCondition {
+final class NobodyComesOrGoes implements OverridableCondition {
 
     @Override
     public String sentence() {

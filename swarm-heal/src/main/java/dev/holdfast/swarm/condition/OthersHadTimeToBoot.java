@@ -5,7 +5,7 @@ import dev.holdfast.swarm.Reason;
 import org.jspecify.annotations.Nullable;
 
 /** {@code boot-grace}: where this host or its engine has just started, the others may be starting too. */
-final class OthersHadTimeToBoot implements PatientCondition {
+final class OthersHadTimeToBoot implements OverridableCondition {
 
     @Override
     public String sentence() {

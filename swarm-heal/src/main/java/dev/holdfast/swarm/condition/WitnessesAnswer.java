@@ -9,7 +9,7 @@ import dev.holdfast.swarm.WitnessProbe;
 import org.jspecify.annotations.Nullable;
 
 /** Somebody on the Swarm's network answers, so it is not this host that is cut off. */
-final class WitnessesAnswer implements PatientCondition {
+final class WitnessesAnswer implements OverridableCondition {
 
     @Override
     public String sentence() {

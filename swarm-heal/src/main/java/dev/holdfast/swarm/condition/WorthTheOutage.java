@@ -13,7 +13,7 @@ import org.jspecify.annotations.Nullable;
  * left on purpose may come back, that is no good bargain: the others get {@code patience}. Where no service runs at all, there is nothing to
  * interrupt.
  */
-final class WorthTheOutage implements PatientCondition {
+final class WorthTheOutage implements OverridableCondition {
 
     @Override
     public String sentence() {

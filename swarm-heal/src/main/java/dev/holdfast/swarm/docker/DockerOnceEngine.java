@@ -8,7 +8,7 @@ import com.fasterxml.jackson.databind.JsonNode;
 import dev.holdfast.swarm.ApiReply;
 import dev.holdfast.swarm.Endpoint;
 import dev.holdfast.swarm.once.OnceEngine;
-import dev.holdfast.swarm.peer.LeaderWord;
+import dev.holdfast.swarm.peer.TaskAssignments;
 import dev.holdfast.swarm.services.TaskContainer;
 import java.net.URI;
 import java.time.Duration;
@@ -53,7 +53,7 @@ public final class DockerOnceEngine implements OnceEngine {
     }
 
     @Override
-    public @Nullable LeaderWord ask(String nodeId) {
+    public @Nullable TaskAssignments ask(String nodeId) {
         Map<String, String> services = value(api.get(
                 "/services" + filter("label", LABEL + "=true"),
                 list -> items(list, service -> service).stream()
@@ -74,7 +74,7 @@ public final class DockerOnceEngine implements OnceEngine {
         ApiReply<Node> node = api.get(
                 "/nodes/" + nodeId, found -> new Node(text(found.path("Status"), "State"), time(found, "UpdatedAt")));
         if (node instanceof ApiReply.Refused<Node>(int status, String _) && status == NO_SUCH_NODE) {
-            return new LeaderWord("", List.of(), List.of(), Map.of(), services, period);
+            return new TaskAssignments("", List.of(), List.of(), Map.of(), services, period);
         }
         Node known = value(node);
         List<Task> tasks = tasksOf("node", nodeId);
@@ -104,7 +104,7 @@ public final class DockerOnceEngine implements OnceEngine {
                         }
                     });
         }
-        return new LeaderWord(
+        return new TaskAssignments(
                 known.state(),
                 tasks.stream().filter(Task::isWanted).map(Task::id).toList(),
                 replaced,

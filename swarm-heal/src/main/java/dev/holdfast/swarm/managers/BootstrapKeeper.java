@@ -3,7 +3,7 @@ package dev.holdfast.swarm.managers;
 import dev.holdfast.swarm.Action;
 import dev.holdfast.swarm.AdvertiseAddress;
 import dev.holdfast.swarm.ApiReply;
-import dev.holdfast.swarm.Caretaker;
+import dev.holdfast.swarm.Maintenance;
 import dev.holdfast.swarm.Endpoint;
 import dev.holdfast.swarm.Plan;
 import dev.holdfast.swarm.Reason;
@@ -71,7 +71,7 @@ final class BootstrapKeeper implements Keeper {
     }
 
     @Override
-    public Plan plan(Caretaker.Round round, ManagersConfig now) throws IOException {
+    public Plan plan(Maintenance.Round round, ManagersConfig now) throws IOException {
         SwarmSnapshot seen = round.snapshot();
         try {
             load();
@@ -199,7 +199,7 @@ final class BootstrapKeeper implements Keeper {
             return notYet(Reason.OTHER_AGENTS, "heard: " + request.agents());
         }
         for (String other : others) {
-            PeerReply reply = ports.peers().ask(other, request, SurvivorSearch.PATIENCE);
+            PeerReply reply = ports.peers().ask(other, request, LeaderSearch.PATIENCE);
             if (!(reply instanceof PeerReply.Yielded(String nonce)) || !nonce.equals(own.nonce())) {
                 return notYet(Reason.NOT_PROMISED, other + ": " + reply.objection());
             }
@@ -225,7 +225,7 @@ final class BootstrapKeeper implements Keeper {
     }
 
     private Obstacle notYet(Reason reason, String detail) {
-        return repairs.stop(new Plan.Refuse(reason, detail), WayIn.SHORT_PAUSE);
+        return repairs.stop(new Plan.Refuse(reason, detail), JoinAccess.SHORT_PAUSE);
     }
 
     /** A proxy before the engine may answer 502 or 504 while the engine goes on. */
@@ -245,9 +245,9 @@ final class BootstrapKeeper implements Keeper {
             fresh = false;
         }
         List<AgentReport> members = BootstrapPolicy.inSwarm(ports.heard());
-        return switch (WayIn.find(ports, members, "", address, Endpoint.SWARM_PORT, null)) {
-            case WayIn.Closed(Plan plan) -> repairs.stop(plan, WayIn.SHORT_PAUSE);
-            case WayIn.Open way -> {
+        return switch (JoinAccess.find(ports, members, "", address, Endpoint.SWARM_PORT, null)) {
+            case JoinAccess.Closed(Plan plan) -> repairs.stop(plan, JoinAccess.SHORT_PAUSE);
+            case JoinAccess.Open way -> {
                 String detail = act.detail() + ", as " + (way.manager() ? "manager" : "worker");
                 yield repairs.perform(
                         new Plan.Act(act.action(), act.subject(), act.reason(), detail, false),

@@ -1,7 +1,7 @@
 package dev.holdfast.swarm.managers;
 
 import java.io.IOException;
-import dev.holdfast.swarm.Caretaker;
+import dev.holdfast.swarm.Maintenance;
 import dev.holdfast.swarm.Plan;
 import org.jspecify.annotations.Nullable;
 
@@ -12,7 +12,7 @@ interface Keeper {
     record Obstacle(Plan plan, long untilNanos) {}
 
     /** Makes the plan for this moment; changes nothing in the Swarm. */
-    Plan plan(Caretaker.Round round, ManagersConfig config) throws IOException;
+    Plan plan(Maintenance.Round round, ManagersConfig config) throws IOException;
 
     /** Does what the plan of this very round says; {@return what stopped it, or null} */
     @Nullable

@@ -16,7 +16,7 @@ import dev.holdfast.swarm.peer.PeerAnswers;
 import dev.holdfast.swarm.peer.PeerReply;
 import dev.holdfast.swarm.peer.PeerRequest;
 import dev.holdfast.swarm.peer.Peers;
-import dev.holdfast.swarm.peer.Standing;
+import dev.holdfast.swarm.peer.NodeStatus;
 import java.time.Duration;
 import java.util.Comparator;
 import java.util.List;
@@ -89,25 +89,25 @@ final class KeeperAnswers implements PeerAnswers {
         };
     }
 
-    private Standing standing(String nodeId, SwarmSnapshot seen) {
-        Standing.Kind kind = kind(seen.node(nodeId).orElse(null));
-        return new Standing(
-                kind == Standing.Kind.WORKER && roles.returns(nodeId) ? Standing.Kind.LIMBO : kind,
+    private NodeStatus standing(String nodeId, SwarmSnapshot seen) {
+        NodeStatus.Kind kind = kind(seen.node(nodeId).orElse(null));
+        return new NodeStatus(
+                kind == NodeStatus.Kind.WORKER && roles.returns(nodeId) ? NodeStatus.Kind.LIMBO : kind,
                 roles.roleOf(nodeId).equals("worker"));
     }
 
-    private static Standing.Kind kind(@Nullable SwarmNode node) {
+    private static NodeStatus.Kind kind(@Nullable SwarmNode node) {
         if (node == null) {
-            return Standing.Kind.ABSENT;
+            return NodeStatus.Kind.ABSENT;
         }
         if (!node.isManagerByRole()) {
-            return Standing.Kind.WORKER;
+            return NodeStatus.Kind.WORKER;
         }
         Manager raft = node.manager();
         if (raft == null) {
-            return Standing.Kind.LIMBO;
+            return NodeStatus.Kind.LIMBO;
         }
-        return raft.isReached() ? Standing.Kind.REACHABLE : Standing.Kind.UNREACHABLE;
+        return raft.isReached() ? NodeStatus.Kind.REACHABLE : NodeStatus.Kind.UNREACHABLE;
     }
 
     /** A manager that fell out, or one that was made a worker meanwhile. */

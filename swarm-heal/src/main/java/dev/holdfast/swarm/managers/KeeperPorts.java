@@ -6,7 +6,7 @@ import dev.holdfast.swarm.ManagerProbe;
 import dev.holdfast.swarm.SwarmAdministration;
 import dev.holdfast.swarm.SwarmSnapshot;
 import dev.holdfast.swarm.peer.AgentReport;
-import dev.holdfast.swarm.peer.Lineage;
+import dev.holdfast.swarm.peer.StateVersion;
 import dev.holdfast.swarm.peer.Peers;
 import java.util.List;
 import java.util.function.Supplier;
@@ -24,7 +24,7 @@ import java.util.function.Supplier;
 public record KeeperPorts(
         SwarmAdministration administration,
         Peers peers,
-        Supplier<Lineage> lineage,
+        Supplier<StateVersion> lineage,
         ManagerProbe managers,
         LocalAddresses addresses,
         HealClock clock) {

@@ -4,7 +4,7 @@ import java.io.IOException;
 import org.jspecify.annotations.Nullable;
 import dev.holdfast.swarm.Action;
 import dev.holdfast.swarm.AdvertiseAddress;
-import dev.holdfast.swarm.Caretaker;
+import dev.holdfast.swarm.Maintenance;
 import dev.holdfast.swarm.Journal;
 import dev.holdfast.swarm.LocalAddresses;
 import dev.holdfast.swarm.Plan;
@@ -26,7 +26,7 @@ import org.slf4j.LoggerFactory;
  * Looks after the managers of a Swarm: asks each {@link Keeper} in turn, says what has changed, and lets at most one of them act in a
  * round, so that the next one decides on what is then seen.
  */
-public final class Keepers implements Caretaker, PeerAnswers, AutoCloseable {
+public final class Keepers implements Maintenance, PeerAnswers, AutoCloseable {
 
     
 
@@ -106,7 +106,7 @@ public final class Keepers implements Caretaker, PeerAnswers, AutoCloseable {
     }
 
     @Override
-    public void attend(Round round) {
+    public void maintain(Round round) {
         ManagersConfig now = config;
         repairs.follow(round.observing());
 answers.looked(round.snapshot(), now);

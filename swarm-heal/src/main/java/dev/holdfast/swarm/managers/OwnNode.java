@@ -1,7 +1,7 @@
 package dev.holdfast.swarm.managers;
 
 import dev.holdfast.swarm.Endpoint;
-import dev.holdfast.swarm.SwarmAuthority;
+import dev.holdfast.swarm.SwarmCa;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
@@ -15,7 +15,7 @@ import org.jspecify.annotations.Nullable;
  * @param address the address the Swarm knew it by, empty if none
  * @param port where it spoke raft, 1 to 65535
  * @param manager whether it was a manager, by the latest word of a leader
- * @param epoch how new the copy was that it took part in, see {@link dev.holdfast.swarm.peer.Lineage#epoch()}
+ * @param epoch how new the copy was that it took part in, see {@link dev.holdfast.swarm.peer.StateVersion#epoch()}
  * @param trustRoot the certificate of the cluster's CA, PEM; null if it is not known, as in a file that an older agent wrote
  */
 record OwnNode(
@@ -42,8 +42,8 @@ record OwnNode(
 
     /** {@return by what the cluster can be told from others, null if that is not known} */
     @Nullable
-    SwarmAuthority authority() {
-        return trustRoot == null ? null : new SwarmAuthority(clusterId, trustRoot);
+    SwarmCa authority() {
+        return trustRoot == null ? null : new SwarmCa(clusterId, trustRoot);
     }
 
     /** {@return the same node, told by a leader that it is a worker by role} */

@@ -1,7 +1,7 @@
 package dev.holdfast.swarm.managers;
 
 import dev.holdfast.swarm.ApiReply;
-import dev.holdfast.swarm.Caretaker;
+import dev.holdfast.swarm.Maintenance;
 import dev.holdfast.swarm.Plan;
 import dev.holdfast.swarm.Reason;
 import dev.holdfast.swarm.SwarmAdministration;
@@ -35,7 +35,7 @@ final class RebalanceKeeper implements Keeper {
     }
 
     @Override
-    public Plan plan(Caretaker.Round round, ManagersConfig config) {
+    public Plan plan(Maintenance.Round round, ManagersConfig config) {
         history = history.after(round.snapshot());
         placed.values().removeIf(at -> round.nowNanos() - at >= AGAIN.toNanos());
         RedundancyPolicy.Inputs in = new RedundancyPolicy.Inputs(

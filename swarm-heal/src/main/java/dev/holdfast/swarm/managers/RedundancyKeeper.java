@@ -1,7 +1,7 @@
 package dev.holdfast.swarm.managers;
 
 import dev.holdfast.swarm.Action;
-import dev.holdfast.swarm.Caretaker;
+import dev.holdfast.swarm.Maintenance;
 import dev.holdfast.swarm.Plan;
 import dev.holdfast.swarm.Reason;
 import dev.holdfast.swarm.peer.Peers;
@@ -32,7 +32,7 @@ final class RedundancyKeeper implements Keeper {
     }
 
     @Override
-    public Plan plan(Caretaker.Round round, ManagersConfig config) {
+    public Plan plan(Maintenance.Round round, ManagersConfig config) {
         long now = round.nowNanos();
         // Also while not MASTER, so that a new MASTER knows for how long a manager has been gone.
         history = history.after(round.snapshot());

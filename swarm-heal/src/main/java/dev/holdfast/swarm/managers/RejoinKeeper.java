@@ -4,7 +4,7 @@ import com.fasterxml.jackson.databind.DeserializationFeature;
 import dev.holdfast.swarm.Action;
 import dev.holdfast.swarm.AdvertiseAddress;
 import dev.holdfast.swarm.ApiReply;
-import dev.holdfast.swarm.Caretaker;
+import dev.holdfast.swarm.Maintenance;
 import dev.holdfast.swarm.Endpoint;
 import dev.holdfast.swarm.Inventory;
 import dev.holdfast.swarm.Manager;
@@ -19,7 +19,7 @@ import dev.holdfast.swarm.SwarmState;
 import dev.holdfast.swarm.peer.AgentReport;
 import dev.holdfast.swarm.peer.PeerReply;
 import dev.holdfast.swarm.peer.PeerRequest;
-import dev.holdfast.swarm.peer.Standing;
+import dev.holdfast.swarm.peer.NodeStatus;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.time.Duration;
@@ -48,7 +48,7 @@ final class RejoinKeeper implements Keeper {
     private final StateFolder folder;
     private final Repairs repairs;
     private final Function<String, AdvertiseAddress> addresses;
-    private final SurvivorSearch survivors;
+    private final LeaderSearch survivors;
 
     private OwnNode own = OwnNode.FRESH;
     private @Nullable PendingJoin pending;
@@ -69,11 +69,11 @@ final class RejoinKeeper implements Keeper {
         this.folder = folder;
         this.repairs = repairs;
         this.addresses = addresses;
-        this.survivors = new SurvivorSearch(ports);
+        this.survivors = new LeaderSearch(ports);
     }
 
     @Override
-    public Plan plan(Caretaker.Round round, ManagersConfig config) throws IOException {
+    public Plan plan(Maintenance.Round round, ManagersConfig config) throws IOException {
             load(round.nowNanos());
             // One that is on its way back must not forget what it was.
             if (pending == null || round.snapshot().state() == SwarmState.HAS_LEADER) {
@@ -131,7 +131,7 @@ final class RejoinKeeper implements Keeper {
     }
 
     /** The node has left, or was about to. */
-    private Plan joining(PendingJoin join, Caretaker.Round round, ManagersConfig config) throws IOException {
+    private Plan joining(PendingJoin join, Maintenance.Round round, ManagersConfig config) throws IOException {
         SwarmSnapshot seen = round.snapshot();
         boolean known = !seen.nodeId().isEmpty();
         boolean still = seen.nodeId().equals(join.formerNodeId());
@@ -168,12 +168,12 @@ final class RejoinKeeper implements Keeper {
         return new Plan.Act(Action.JOIN, "", Reason.REJOINING, "", false);
     }
 
-    private Plan deciding(Caretaker.Round round, ManagersConfig config) throws IOException {
+    private Plan deciding(Maintenance.Round round, ManagersConfig config) throws IOException {
         OwnNode node = own;
         RejoinPolicy.Survivor survivor = decisive(survivors.find(round, node), round, config);
-        Standing told = survivor == null ? null : survivor.standing();
+        NodeStatus told = survivor == null ? null : survivor.standing();
         if (told != null
-                && told.kind() == Standing.Kind.WORKER
+                && told.kind() == NodeStatus.Kind.WORKER
                 && round.snapshot().state() == SwarmState.WORKER) {
             keep(node.asWorker());
         }
@@ -204,7 +204,7 @@ final class RejoinKeeper implements Keeper {
 
     /** A node that can't know itself leaves only if all of them have a reason for it. Of copies, the newest counts. */
     private RejoinPolicy.@Nullable Survivor decisive(
-            List<RejoinPolicy.Survivor> all, Caretaker.Round round, ManagersConfig config) throws IOException {
+            List<RejoinPolicy.Survivor> all, Maintenance.Round round, ManagersConfig config) throws IOException {
         SwarmState state = round.snapshot().state();
         if (state == SwarmState.WORKER || state == SwarmState.BROKEN) {
             for (RejoinPolicy.Survivor one : all) {
@@ -217,7 +217,7 @@ final class RejoinKeeper implements Keeper {
     }
 
     private RejoinPolicy.Inputs inputs(
-            Caretaker.Round round,
+            Maintenance.Round round,
             ManagersConfig config,
             RejoinPolicy.@Nullable Survivor survivor,
             @Nullable List<Inventory.Item> lost)
@@ -238,7 +238,7 @@ final class RejoinKeeper implements Keeper {
                 round.nowNanos());
     }
 
-    private boolean hasMoved(Caretaker.Round round, OwnNode node) {
+    private boolean hasMoved(Maintenance.Round round, OwnNode node) {
         Endpoint known = Endpoint.parse(node.address(), node.port());
         InetAddress address = known == null ? null : known.address();
         return round.snapshot().state() == SwarmState.NO_LEADER
@@ -252,7 +252,7 @@ final class RejoinKeeper implements Keeper {
                                         .ask(
                                                 survivor.report().agent(),
                                                 new PeerRequest.Inventory(),
-                                                SurvivorSearch.PATIENCE)
+                                                LeaderSearch.PATIENCE)
                                 instanceof PeerReply.Inventory(String cluster, Inventory there)
                         && cluster.equals(own.clusterId())
                 ? here.missingFrom(there)
@@ -274,8 +274,8 @@ final class RejoinKeeper implements Keeper {
                 }
                 default ->
                     switch (wayBack(join)) {
-                        case WayIn.Closed(Plan plan) -> repairs.stop(plan, Repairs.PAUSE);
-                        case WayIn.Open way -> waiting(repairs.perform(act, swarm -> swarm.join(way.request())));
+                        case JoinAccess.Closed(Plan plan) -> repairs.stop(plan, Repairs.PAUSE);
+                        case JoinAccess.Open way -> waiting(repairs.perform(act, swarm -> swarm.join(way.request())));
                     };
             };
     }
@@ -290,10 +290,10 @@ final class RejoinKeeper implements Keeper {
                 .orElse(0);
         PendingJoin next = new PendingJoin(own.clusterId(), own.nodeId(), own.address(), own.port(), newest);
         switch (wayBack(next)) {
-            case WayIn.Closed(Plan plan) -> {
+            case JoinAccess.Closed(Plan plan) -> {
                 return repairs.stop(plan, Repairs.PAUSE);
             }
-            case WayIn.Open way -> {
+            case JoinAccess.Open way -> {
                 if (!isTokenOfOwnCopy(way.request().token())) {
                     return repairs.stop(new Plan.Refuse(Reason.ANOTHER_TOKEN, ""), Repairs.PAUSE);
                 }
@@ -318,14 +318,14 @@ final class RejoinKeeper implements Keeper {
                 || token.equals(mine.worker());
     }
 
-    private WayIn wayBack(PendingJoin join) {
+    private JoinAccess wayBack(PendingJoin join) {
         if (!(addresses.apply(join.address()) instanceof AdvertiseAddress.Usable(var address))) {
-            return new WayIn.Closed(new Plan.Refuse(Reason.ADVERTISE_ADDRESS_UNKNOWN, join.address()));
+            return new JoinAccess.Closed(new Plan.Refuse(Reason.ADVERTISE_ADDRESS_UNKNOWN, join.address()));
         }
         List<AgentReport> newEnough = survivors.members(join.clusterId()).stream()
                 .filter(report -> report.lineage().epoch() >= join.epoch())
                 .toList();
-        return WayIn.find(ports, newEnough, join.formerNodeId(), address, join.port(), own.authority());
+        return JoinAccess.find(ports, newEnough, join.formerNodeId(), address, join.port(), own.authority());
     }
 
     /**

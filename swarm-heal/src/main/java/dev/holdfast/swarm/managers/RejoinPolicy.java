@@ -10,8 +10,8 @@ import dev.holdfast.swarm.Reason;
 import dev.holdfast.swarm.SwarmSnapshot;
 import dev.holdfast.swarm.SwarmState;
 import dev.holdfast.swarm.peer.AgentReport;
-import dev.holdfast.swarm.peer.Lineage;
-import dev.holdfast.swarm.peer.Standing;
+import dev.holdfast.swarm.peer.StateVersion;
+import dev.holdfast.swarm.peer.NodeStatus;
 import java.time.Duration;
 import java.util.List;
 import java.util.stream.Collectors;
@@ -31,7 +31,7 @@ import org.jspecify.annotations.Nullable;
  * makes greater, and gives way only if nothing is lost: it has one manager, and the other swarm has everything that it holds. A fork
  * of several managers is a living quorum, and without a leader a copy can't be asked what it holds: both are kept.
  *
- * <p><b>What others say may be a lie.</b> So before a node leaves, {@link WayIn} has proof that it comes back to the same cluster.
+ * <p><b>What others say may be a lie.</b> So before a node leaves, {@link JoinAccess} has proof that it comes back to the same cluster.
  */
 final class RejoinPolicy {
 
@@ -68,7 +68,7 @@ final class RejoinPolicy {
             boolean channel,
             SwarmSnapshot snapshot,
             OwnNode own,
-            Lineage lineage,
+            StateVersion lineage,
             @Nullable Survivor survivor,
             @Nullable Long caseSinceNanos,
             boolean moved,
@@ -82,7 +82,7 @@ final class RejoinPolicy {
      *
      * @param standing null if it did not answer
      */
-    record Survivor(AgentReport report, @Nullable Standing standing) {}
+    record Survivor(AgentReport report, @Nullable NodeStatus standing) {}
 
     /** {@return the case that this node is, null if it is none} */
     static @Nullable Reason caseOf(Inputs in) {
@@ -123,7 +123,7 @@ final class RejoinPolicy {
         if (!in.channel()) {
             return new Plan.Refuse(Reason.PEER_CHANNEL_MISSING, in.snapshot().detail());
         }
-        Standing standing = standing(in);
+        NodeStatus standing = standing(in);
         if (standing == null) {
             return new Plan.Refuse(Reason.NO_SURVIVOR, in.snapshot().detail());
         }
@@ -151,7 +151,7 @@ final class RejoinPolicy {
     private static Plan copy(Inputs in) {
         SwarmSnapshot seen = in.snapshot();
         Survivor survivor = in.survivor();
-        Standing standing = standing(in);
+        NodeStatus standing = standing(in);
         boolean leads = seen.state() == SwarmState.HAS_LEADER;
         if (survivor == null || standing == null) {
             return new Plan.Nothing(
@@ -159,7 +159,7 @@ final class RejoinPolicy {
                     seen.state().name());
         }
         String ownLeader = seen.leader().map(Manager::id).orElse("");
-        if (standing.kind() == Standing.Kind.REACHABLE
+        if (standing.kind() == NodeStatus.Kind.REACHABLE
                 || (leads && ownLeader.equals(survivor.report().leaderId()))) {
             return Plan.allWell();
         }
@@ -224,7 +224,7 @@ final class RejoinPolicy {
                         in.lost().stream().map(Inventory.Item::displayName).collect(Collectors.joining(", ")));
     }
 
-    private static @Nullable Standing standing(Inputs in) {
+    private static @Nullable NodeStatus standing(Inputs in) {
         return in.survivor() == null ? null : in.survivor().standing();
     }
 

@@ -1,7 +1,7 @@
 package dev.holdfast.swarm.managers;
 
 import dev.holdfast.swarm.Action;
-import dev.holdfast.swarm.Caretaker;
+import dev.holdfast.swarm.Maintenance;
 import dev.holdfast.swarm.Plan;
 import dev.holdfast.swarm.Reason;
 import dev.holdfast.swarm.Secret;
@@ -59,7 +59,7 @@ final class UnlockKeeper implements Keeper {
     }
 
     @Override
-    public Plan plan(Caretaker.Round round, ManagersConfig config) throws IOException {
+    public Plan plan(Maintenance.Round round, ManagersConfig config) throws IOException {
         SwarmState state = round.snapshot().state();
         Secret key = config.unlockKey();
             Tries known = tries;

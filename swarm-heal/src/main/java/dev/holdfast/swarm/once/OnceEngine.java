@@ -1,7 +1,7 @@
 package dev.holdfast.swarm.once;
 
 import dev.holdfast.swarm.Endpoint;
-import dev.holdfast.swarm.peer.LeaderWord;
+import dev.holdfast.swarm.peer.TaskAssignments;
 import dev.holdfast.swarm.services.TaskContainer;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -18,7 +18,7 @@ public interface OnceEngine extends AutoCloseable {
 
     /** {@return what the leader says of a node; null if it was not reached, or if this engine is no manager} */
     @Nullable
-    LeaderWord ask(String nodeId);
+    TaskAssignments ask(String nodeId);
 
     /** {@return where managers are, if this engine is in a Swarm and none itself, so that it can't ask the leader; else nobody} */
     List<Endpoint> managers();

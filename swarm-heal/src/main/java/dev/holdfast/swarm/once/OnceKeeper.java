@@ -8,7 +8,7 @@ import dev.holdfast.swarm.StateFolder;
 import dev.holdfast.swarm.SwarmState;
 import dev.holdfast.swarm.managers.KeepTask;
 import dev.holdfast.swarm.managers.ManagersStatus;
-import dev.holdfast.swarm.peer.LeaderWord;
+import dev.holdfast.swarm.peer.TaskAssignments;
 import dev.holdfast.swarm.peer.PeerAnswers;
 import dev.holdfast.swarm.peer.PeerReply;
 import dev.holdfast.swarm.peer.PeerRequest;
@@ -157,7 +157,7 @@ public final class OnceKeeper implements PeerAnswers, AutoCloseable {
         }
         long asked = clock.sinceBoot().toMillis();
         String node = running.getFirst().nodeId();
-        LeaderWord word = engine.ask(node);
+        TaskAssignments word = engine.ask(node);
         if (word == null) {
             word = askOthers(node, engine.managers());
         }
@@ -224,7 +224,7 @@ public final class OnceKeeper implements PeerAnswers, AutoCloseable {
      * A worker's engine can't ask the leader, but the agents beside managers can. Nobody else is asked: a lie would stop a task without need, or let
      * two of them run.
      */
-    private @Nullable LeaderWord askOthers(String node, List<Endpoint> managers) {
+    private @Nullable TaskAssignments askOthers(String node, List<Endpoint> managers) {
         long now = System.nanoTime();
         Set<String> left = peers.left().keySet();
         Set<String> beside = managers.stream().map(peers::beside).collect(Collectors.toSet());
@@ -235,9 +235,9 @@ public final class OnceKeeper implements PeerAnswers, AutoCloseable {
                 .filter(agent -> beside.contains(agent) && !left.contains(agent))
                 .limit(MOST_PEERS)
                 .toList();
-        LeaderWord other = null;
+        TaskAssignments other = null;
         for (String agent : agents) {
-            if (peers.ask(agent, new PeerRequest.Word(node), PEER_LIMIT) instanceof PeerReply.Word(LeaderWord word)) {
+            if (peers.ask(agent, new PeerRequest.Word(node), PEER_LIMIT) instanceof PeerReply.Word(TaskAssignments word)) {
                 helpers.add(agent);
                 // Of two copies of a Swarm one does not hear this node, and its word is not for it.
                 if (word.isReady()) {
@@ -258,7 +258,7 @@ public final class OnceKeeper implements PeerAnswers, AutoCloseable {
 
     @Override
     public PeerReply answer(String from, PeerRequest request) {
-        LeaderWord word = request instanceof PeerRequest.Word(String nodeId) ? engine.ask(nodeId) : null;
+        TaskAssignments word = request instanceof PeerRequest.Word(String nodeId) ? engine.ask(nodeId) : null;
         return word == null
                 ? new PeerReply.Refused(Reason.NO_LEADER.label(), Reason.NO_LEADER.text())
                 : new PeerReply.Word(word);

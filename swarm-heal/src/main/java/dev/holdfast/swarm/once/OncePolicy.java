@@ -1,6 +1,6 @@
 package dev.holdfast.swarm.once;
 
-import dev.holdfast.swarm.peer.LeaderWord;
+import dev.holdfast.swarm.peer.TaskAssignments;
 import dev.holdfast.swarm.services.TaskContainer;
 import java.util.HashMap;
 import java.util.List;
@@ -83,7 +83,7 @@ final class OncePolicy {
      * @param running all tasks of this host
      * @param frozen whether one stands still, and nobody paused it
      */
-    Step next(long asked, @Nullable LeaderWord word, List<TaskContainer> running, Predicate<TaskContainer> frozen) {
+    Step next(long asked, @Nullable TaskAssignments word, List<TaskContainer> running, Predicate<TaskContainer> frozen) {
         ready = word != null && word.isReady() ? ready + 1 : 0;
         if (word != null) {
             services = word.services().keySet();
@@ -128,13 +128,13 @@ final class OncePolicy {
     }
 
     /** Its service was removed, and there is another one of that name, as after a stack was taken down and deployed again. */
-    private static boolean isRemade(TaskContainer task, LeaderWord word) {
+    private static boolean isRemade(TaskContainer task, TaskAssignments word) {
         return !word.services().containsKey(task.serviceId())
                 && word.services().containsValue(task.service())
                 && !isWanted(task, word);
     }
 
-    private static boolean isWanted(TaskContainer task, @Nullable LeaderWord word) {
+    private static boolean isWanted(TaskContainer task, @Nullable TaskAssignments word) {
         return word != null && word.wanted().contains(task.taskId());
     }
 

@@ -27,7 +27,7 @@ public record AgentReport(
         String nodeAddress,
         String clusterId,
         String leaderId,
-        Lineage lineage,
+        StateVersion lineage,
         boolean everInSwarm,
         @Nullable Boolean observes) {
 

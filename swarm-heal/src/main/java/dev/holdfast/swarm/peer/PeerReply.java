@@ -30,10 +30,10 @@ public sealed interface PeerReply {
     record Reached(boolean answers) implements PeerReply {}
 
     /** What the leader says of a node. */
-    record Standing(String clusterId, dev.holdfast.swarm.peer.Standing standing) implements PeerReply {}
+    record Standing(String clusterId, NodeStatus standing) implements PeerReply {}
 
     /** What the leader says of a node and its tasks. */
-    record Word(LeaderWord word) implements PeerReply {}
+    record Word(TaskAssignments word) implements PeerReply {}
 
     /**
      * The way into the Swarm.

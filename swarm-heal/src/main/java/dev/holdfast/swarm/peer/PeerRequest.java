@@ -73,7 +73,7 @@ public sealed interface PeerRequest {
      * @param agents how many agents its configuration names, itself included
      */
     record Promise(
-            String identity, long epoch, long called, String nodeId, String clusterId, Lineage lineage, int agents)
+            String identity, long epoch, long called, String nodeId, String clusterId, StateVersion lineage, int agents)
             implements PeerRequest {
 
         /** Far more than anybody will ever need, and small enough that the next one is always a number. */

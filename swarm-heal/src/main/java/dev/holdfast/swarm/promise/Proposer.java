@@ -42,7 +42,7 @@ public final class Proposer {
     private static final Duration PAUSE_MAX = Duration.ofSeconds(10);
 
     private final Peers peers;
-    private final PromiseDesk desk;
+    private final PromiseStore promises;
     private final HealClock clock;
     private final RandomGenerator random;
     private final Executor executor;
@@ -60,9 +60,9 @@ public final class Proposer {
      *
      * @param executor runs one task an agent at once; each blocks
      */
-    public Proposer(Peers peers, PromiseDesk desk, HealClock clock, RandomGenerator random, Executor executor) {
+    public Proposer(Peers peers, PromiseStore promises, HealClock clock, RandomGenerator random, Executor executor) {
         this.peers = peers;
-        this.desk = desk;
+        this.promises = promises;
         this.clock = clock;
         this.random = random;
         this.executor = executor;
@@ -100,7 +100,7 @@ public final class Proposer {
             return new Plan.Refuse(agents == 0 ? Reason.PEER_CHANNEL_MISSING : Reason.PEERS_TOO_FEW, "");
         }
         askedNanos = clock.nanos();
-        PromiseDesk.Proposal mine = desk.propose(own, agents);
+        PromiseStore.Proposal mine = promises.propose(own, agents);
         PeerRequest.Promise request = mine.request();
         if (request == null) {
             Reason why = mine.refusal() == null ? Reason.EPOCH_PASSED : mine.refusal();
@@ -109,7 +109,7 @@ public final class Proposer {
         Map<String, PeerReply> replies = send(request, others());
         replies.values().forEach(reply -> {
             if (reply instanceof PeerReply.NotPromised(String _, String _, long highest)) {
-                desk.heardOf(highest);
+                promises.heardOf(highest);
             }
         });
         Plan.Refuse refusal = new Ballot(request, members).count(replies, peers::counts);
@@ -127,7 +127,7 @@ public final class Proposer {
             return Reason.NO_MAJORITY;
         }
         return clock.nanos() - askedNanos < VALID.toNanos()
-                ? desk.begin(promised.epoch(), nodeId)
+                ? promises.begin(promised.epoch(), nodeId)
                 : Reason.MAJORITY_EXPIRED;
     }
 
@@ -137,7 +137,7 @@ public final class Proposer {
      * behind. Asks nobody where there is nothing to tell. After a call it gives up nothing of that call.
      */
     public void release() {
-        PeerRequest.Release undone = desk.abandon();
+        PeerRequest.Release undone = promises.abandon();
         if (undone == null) {
             return;
         }

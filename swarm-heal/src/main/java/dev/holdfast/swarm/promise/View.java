@@ -1,7 +1,7 @@
 package dev.holdfast.swarm.promise;
 
 import dev.holdfast.swarm.SwarmState;
-import dev.holdfast.swarm.peer.Lineage;
+import dev.holdfast.swarm.peer.StateVersion;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -12,4 +12,4 @@ import org.jspecify.annotations.Nullable;
  * @param clusterId of its own copy, empty if not known
  * @param lineage how new its own copy is
  */
-public record View(@Nullable SwarmState state, String nodeId, String clusterId, Lineage lineage) {}
+public record View(@Nullable SwarmState state, String nodeId, String clusterId, StateVersion lineage) {}

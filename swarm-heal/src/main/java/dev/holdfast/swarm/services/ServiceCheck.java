@@ -93,7 +93,7 @@ public final class ServiceCheck {
                     : check.kind();
             checks.add(new Check(kind, check.subject(), check.target(), good, text));
         });
-        checks.addAll(InsideCheck.run(gateway, services, tasks));
+        checks.addAll(InContainerCheck.run(gateway, services, tasks));
         return checks;
     }
 

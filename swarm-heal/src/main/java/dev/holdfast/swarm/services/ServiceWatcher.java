@@ -64,7 +64,7 @@ public final class ServiceWatcher {
     private final HealClock clock;
     private final Executor executor;
     private final Map<String, Long> answered = new HashMap<>();
-    private final FaultBook book;
+    private final FaultTracker tracker;
     private Set<String> ready = Set.of();
     private Map<String, String> told = Map.of();
     private Set<String> missing = Set.of();
@@ -89,7 +89,7 @@ public final class ServiceWatcher {
         this.folder = folder;
         this.clock = clock;
         this.executor = executor;
-        this.book = new FaultBook(folder);
+        this.tracker = new FaultTracker(folder);
         this.map = folder.recall(FILE, TaskMap.class);
     }
 
@@ -118,10 +118,10 @@ public final class ServiceWatcher {
             checks.add(Check.of(Check.Kind.NETWORK, seen.nodeId(), up, up ? "" : NETWORK_DEAD));
         }
         checks.addAll(ServiceCheck.nodes(seen));
-        book.enter(SWARMS_OWN, checks, services, now);
+        tracker.enter(SWARMS_OWN, checks, services, now);
         tellMissing(now);
         Set<String> before = missing;
-        missing = book.faults().stream()
+        missing = tracker.faults().stream()
                 .map(ServiceHealth.Fault::check)
                 .filter(check -> check.kind() == Check.Kind.TASKS)
                 .map(Check::subject)
@@ -133,7 +133,7 @@ public final class ServiceWatcher {
         }
         tryAll(seen, services, now);
         health = new ServiceHealth(
-                (int) services.stream().filter(SwarmService::wantsTasks).count(), book.faults());
+                (int) services.stream().filter(SwarmService::wantsTasks).count(), tracker.faults());
     }
 
     /** After a leader was found, and after a node came or went: until all is whole again, ever more rarely. Otherwise as a matter of routine. */
@@ -142,32 +142,32 @@ public final class ServiceWatcher {
         if (!nodes.equals(ready)) {
             ready = nodes;
             tryAfterEvent(now);
-            book.beginAnew(now);
+            tracker.beginAnew(now);
         }
         if (nextNanos - now > 0 || (!trying && now - nextNanos < ROUTINE.toNanos())) {
             return;
         }
         boolean wasTrying = trying;
         List<Check> checks = ServiceCheck.run(gateway, seen, probe, executor, clock.now());
-        book.enter(Set.of(Check.Kind.values()), checks, services, clock.nanos());
+        tracker.enter(Set.of(Check.Kind.values()), checks, services, clock.nanos());
         Duration since = Duration.ofNanos(clock.nanos() - eventNanos);
-        trying = book.faults().stream()
+        trying = tracker.faults().stream()
                 .map(fault -> fault.check().kind())
                 .anyMatch(kind -> kind == Check.Kind.NETWORK || !SWARMS_OWN.contains(kind));
         nextNanos = clock.nanos() + Math.clamp(since.toNanos() / 4, SETTLE.toNanos(), LONGEST_PAUSE.toNanos());
         if (wasTrying && !trying) {
             LOG.info(
                     "Swarm: {}, {} s after the last change of the nodes",
-                    book.faults().isEmpty()
+                    tracker.faults().isEmpty()
                             ? "the services are whole"
-                            : "what runs is reached; " + new ServiceHealth(0, book.faults()).text(),
+                            : "what runs is reached; " + new ServiceHealth(0, tracker.faults()).text(),
                     since.toSeconds());
         }
     }
 
     /** Says what stays missing, and when it is there again. */
     private void tellMissing(long now) {
-        Map<String, String> lasting = book.faults().stream()
+        Map<String, String> lasting = tracker.faults().stream()
                 .filter(fault -> fault.check().kind() == Check.Kind.TASKS)
                 .filter(fault -> now - fault.sinceNanos() >= STAYS.toNanos()
                         || told.containsKey(fault.check().subject()))
@@ -211,7 +211,7 @@ public final class ServiceWatcher {
      * @param subject {@link Check#subject}
      */
     public void cured(String subject) {
-        book.cured(subject);
+        tracker.cured(subject);
         tryAfterEvent(clock.nanos());
     }
 

@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.sun.net.httpserver.HttpServer;
 import dev.holdfast.swarm.Endpoint;
-import dev.holdfast.swarm.peer.LeaderWord;
+import dev.holdfast.swarm.peer.TaskAssignments;
 import dev.holdfast.swarm.services.TaskContainer;
 import java.io.IOException;
 import java.net.InetAddress;
@@ -92,7 +92,7 @@ class DockerOnceEngineTest {
     @Test
     void onlyATaskWhosePlaceIsTakenIsReplaced() {
         assertThat(engine.ask("n1"))
-                .isEqualTo(new LeaderWord(
+                .isEqualTo(new TaskAssignments(
                         "ready",
                         List.of("new"),
                         List.of("old"),
@@ -112,7 +112,7 @@ class DockerOnceEngineTest {
     @Test
     void aNodeThatWasRemovedIsLost() {
         answers.put("/nodes/n1", "");
-        assertThat(engine.ask("n1")).isNotNull().returns(true, LeaderWord::isLost);
+        assertThat(engine.ask("n1")).isNotNull().returns(true, TaskAssignments::isLost);
     }
 
     @Test

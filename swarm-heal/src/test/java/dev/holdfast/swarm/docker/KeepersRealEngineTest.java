@@ -29,7 +29,7 @@ import dev.holdfast.swarm.managers.ManagersConfig;
 import dev.holdfast.swarm.managers.ManagersStatus;
 import dev.holdfast.swarm.managers.RejoinMode;
 import dev.holdfast.swarm.peer.AgentReport;
-import dev.holdfast.swarm.peer.Lineage;
+import dev.holdfast.swarm.peer.StateVersion;
 import dev.holdfast.swarm.peer.NoPeers;
 import dev.holdfast.swarm.peer.PeerReply;
 import dev.holdfast.swarm.peer.PeerRequest;
@@ -105,10 +105,10 @@ class KeepersRealEngineTest {
     private HealClock clock = HealClock.system();
 
     private Agent agent(Engine engine, int number, ManagersConfig managers, Peers peers) {
-        return agent(engine, number, managers, peers, Lineage.NONE);
+        return agent(engine, number, managers, peers, StateVersion.NONE);
     }
 
-    private Agent agent(Engine engine, int number, ManagersConfig managers, Peers peers, Lineage lineage) {
+    private Agent agent(Engine engine, int number, ManagersConfig managers, Peers peers, StateVersion lineage) {
         Path stateDir = directory.resolve("state" + number);
         SwarmConfig config = new SwarmConfig(true, engine.uri(), null, HealConfig.defaults(), Set.of());
         LocalAddresses addresses = () -> Set.of(InetAddress.ofLiteral(Cluster.address(number)));
@@ -264,7 +264,7 @@ class KeepersRealEngineTest {
     }
 
     /** One of the two agents of a test in one process, as the other one hears and asks it. */
-    private Peers peer(String name, Supplier<Agent> other, Lineage lineage) {
+    private Peers peer(String name, Supplier<Agent> other, StateVersion lineage) {
         return new Peers() {
             @Override
             public int configured() {
@@ -307,7 +307,7 @@ class KeepersRealEngineTest {
         }
     }
 
-    private Pair pair(Cluster cluster, Lineage ofOne, Lineage ofTwo) {
+    private Pair pair(Cluster cluster, StateVersion ofOne, StateVersion ofTwo) {
         AtomicReference<Agent> first = new AtomicReference<>();
         AtomicReference<Agent> second = new AtomicReference<>();
         first.set(agent(cluster.engine(1), 1, MANAGERS, peer("two", second::get, ofTwo), ofOne));
@@ -315,7 +315,7 @@ class KeepersRealEngineTest {
         return new Pair(first.get(), second.get());
     }
 
-    private static AgentReport report(String name, SwarmSnapshot seen, Lineage lineage) {
+    private static AgentReport report(String name, SwarmSnapshot seen, StateVersion lineage) {
         return new AgentReport(
                 name,
                 true,
@@ -410,7 +410,7 @@ class KeepersRealEngineTest {
             // No demotion first: after a force the engine refuses to demote what raft does not have.
             cluster.engine(1).docker("node", "rm", "--force", former);
             cluster.mend(2);
-            try (Pair agents = pair(cluster, new Lineage(1, 0), Lineage.NONE)) {
+            try (Pair agents = pair(cluster, new StateVersion(1, 0), StateVersion.NONE)) {
                 Agent two = agents.two();
                 awaitTask(two, task -> task.reason().equals("inventory-unknown"));
                 assertThat(two.keepers().status().repairs()).containsEntry(Action.LEAVE, ManagersStatus.Count.NONE);
@@ -442,7 +442,7 @@ class KeepersRealEngineTest {
             String kept = cluster.engine(1).docker("network", "create", "--driver", "overlay", "kept");
             cluster.closeSwarmPort(2);
             cluster.mend(2);
-            try (Pair agents = pair(cluster, new Lineage(1, 0), Lineage.NONE)) {
+            try (Pair agents = pair(cluster, new StateVersion(1, 0), StateVersion.NONE)) {
                 Agent two = agents.two();
                 awaitTask(
                         two,
@@ -475,7 +475,7 @@ class KeepersRealEngineTest {
             force(cluster, 1);
             String extra = cluster.engine(2).docker("network", "create", "--driver", "overlay", "extra");
             cluster.mend(2);
-            try (Pair agents = pair(cluster, new Lineage(2, 0), new Lineage(1, 0))) {
+            try (Pair agents = pair(cluster, new StateVersion(2, 0), new StateVersion(1, 0))) {
                 Agent two = agents.two();
                 awaitTask(
                         two,

@@ -9,7 +9,7 @@ import dev.holdfast.swarm.SwarmNode;
 import dev.holdfast.swarm.SwarmSnapshot;
 import dev.holdfast.swarm.SwarmState;
 import dev.holdfast.swarm.peer.AgentReport;
-import dev.holdfast.swarm.peer.Lineage;
+import dev.holdfast.swarm.peer.StateVersion;
 import dev.holdfast.swarm.peer.PeerReply;
 import dev.holdfast.swarm.peer.PeerRequest;
 import dev.holdfast.swarm.peer.Peers;
@@ -50,7 +50,7 @@ class BootstrapPolicyTest {
     }
 
     private static AgentReport report(String agent, SwarmState state, String node, String cluster, boolean ever) {
-        return new AgentReport(agent, false, state, 0, node, "", cluster, "n1", Lineage.NONE, ever, null);
+        return new AgentReport(agent, false, state, 0, node, "", cluster, "n1", StateVersion.NONE, ever, null);
     }
 
     private Plan plan() {

@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.holdfast.swarm.Action;
 import dev.holdfast.swarm.ApiReply;
-import dev.holdfast.swarm.Caretaker;
+import dev.holdfast.swarm.Maintenance;
 import dev.holdfast.swarm.ClusterFacts;
 import dev.holdfast.swarm.Endpoint;
 import dev.holdfast.swarm.FakeClock;
@@ -15,7 +15,7 @@ import dev.holdfast.swarm.SwarmNode;
 import dev.holdfast.swarm.SwarmSnapshot;
 import dev.holdfast.swarm.SwarmState;
 import dev.holdfast.swarm.peer.AgentReport;
-import dev.holdfast.swarm.peer.Lineage;
+import dev.holdfast.swarm.peer.StateVersion;
 import dev.holdfast.swarm.peer.PeerReply;
 import dev.holdfast.swarm.peer.PeerRequest;
 import dev.holdfast.swarm.peer.Peers;
@@ -84,7 +84,7 @@ class BootstrapTest {
                     new KeeperPorts(
                             engine,
                             this,
-                            () -> Lineage.NONE,
+                            () -> StateVersion.NONE,
                             endpoint -> true,
                             () -> Set.of(InetAddress.ofLiteral("10.0.0." + number)),
                             clock),
@@ -148,13 +148,13 @@ class BootstrapTest {
                     seen.nodeAddress(),
                     seen.cluster() == null ? "" : "c1",
                     seen.leader().map(Manager::id).orElse(""),
-                    Lineage.NONE,
+                    StateVersion.NONE,
                     ever,
                     null);
         }
 
         String round() {
-            keepers.attend(new Caretaker.Round(look(), master, clock.nanos(), ever, () -> false));
+            keepers.maintain(new Maintenance.Round(look(), master, clock.nanos(), ever, () -> false));
             return reason();
         }
 

@@ -9,7 +9,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.holdfast.swarm.Action;
 import dev.holdfast.swarm.ApiReply;
-import dev.holdfast.swarm.Caretaker;
+import dev.holdfast.swarm.Maintenance;
 import dev.holdfast.swarm.FakeClock;
 import dev.holdfast.swarm.StateFolder;
 import dev.holdfast.swarm.SwarmNode;
@@ -66,7 +66,7 @@ class KeepersTest {
         for (int i = 0; i < 60; i++) {
             clock.advance(Duration.ofSeconds(2));
             SwarmSnapshot seen = look(clock.nanos(), manager(1), manager(2), gone(3), worker(4));
-            keepers.attend(new Caretaker.Round(seen, true, clock.nanos(), true, () -> true));
+            keepers.maintain(new Maintenance.Round(seen, true, clock.nanos(), true, () -> true));
         }
         assertThat(administration.calls).isEmpty();
         assertThat(task(keepers).plan()).isEqualTo("would-demote");
@@ -75,7 +75,7 @@ class KeepersTest {
     private void lookFor(Keepers keepers, Duration howLong, boolean master, SwarmNode... nodes) {
         for (long seconds = 0; seconds <= howLong.toSeconds(); seconds += 2) {
             clock.advance(Duration.ofSeconds(2));
-            keepers.attend(Looks.round(look(clock.nanos(), nodes), master));
+            keepers.maintain(Looks.round(look(clock.nanos(), nodes), master));
         }
     }
 

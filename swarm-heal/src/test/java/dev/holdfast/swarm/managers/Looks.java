@@ -1,6 +1,6 @@
 package dev.holdfast.swarm.managers;
 
-import dev.holdfast.swarm.Caretaker;
+import dev.holdfast.swarm.Maintenance;
 import dev.holdfast.swarm.ClusterFacts;
 import dev.holdfast.swarm.Endpoint;
 import dev.holdfast.swarm.HealClock;
@@ -13,7 +13,7 @@ import dev.holdfast.swarm.SwarmConfig;
 import dev.holdfast.swarm.SwarmNode;
 import dev.holdfast.swarm.SwarmSnapshot;
 import dev.holdfast.swarm.SwarmState;
-import dev.holdfast.swarm.peer.Lineage;
+import dev.holdfast.swarm.peer.StateVersion;
 import dev.holdfast.swarm.peer.Peers;
 import dev.holdfast.swarm.services.PlacedService;
 import dev.holdfast.swarm.services.SwarmService;
@@ -51,7 +51,7 @@ final class Looks {
         return new KeeperPorts(
                 administration,
                 peers,
-                () -> Lineage.NONE,
+                () -> StateVersion.NONE,
                 endpoint -> true,
                 () -> Set.of(InetAddress.ofLiteral("10.0.0.1")),
                 clock);
@@ -114,8 +114,8 @@ final class Looks {
                 state, "said so", null, none ? "" : "n1", none ? "" : "10.0.0.1", List.of(), List.of(), null, nanos);
     }
 
-    static Caretaker.Round round(SwarmSnapshot look, boolean master) {
-        return new Caretaker.Round(look, master, look.observedNanos(), true, () -> false);
+    static Maintenance.Round round(SwarmSnapshot look, boolean master) {
+        return new Maintenance.Round(look, master, look.observedNanos(), true, () -> false);
     }
 
     /** A replicated service, where its tasks run, and where some have ended. */

@@ -11,16 +11,16 @@ import dev.holdfast.swarm.ManagerProbe;
 import dev.holdfast.swarm.Secret;
 import dev.holdfast.swarm.StateFolder;
 import dev.holdfast.swarm.SwarmAdministration;
-import dev.holdfast.swarm.SwarmAuthority;
+import dev.holdfast.swarm.SwarmCa;
 import dev.holdfast.swarm.SwarmNode;
 import dev.holdfast.swarm.SwarmSnapshot;
 import dev.holdfast.swarm.SwarmState;
 import dev.holdfast.swarm.peer.AgentReport;
-import dev.holdfast.swarm.peer.Lineage;
+import dev.holdfast.swarm.peer.StateVersion;
 import dev.holdfast.swarm.peer.PeerReply;
 import dev.holdfast.swarm.peer.PeerRequest;
 import dev.holdfast.swarm.peer.Peers;
-import dev.holdfast.swarm.peer.Standing;
+import dev.holdfast.swarm.peer.NodeStatus;
 import java.net.InetAddress;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -45,7 +45,7 @@ class LyingAgentTest {
     private final List<AgentReport> others = new ArrayList<>();
     private SwarmAdministration.JoinTokens handedOut = Looks.tokens(FOREIGN);
     private String provenCa = FOREIGN;
-    private Standing.Kind honestWord = Standing.Kind.UNREACHABLE;
+    private NodeStatus.Kind honestWord = NodeStatus.Kind.UNREACHABLE;
     private RejoinMode mode = RejoinMode.AUTO;
 
     private final Peers peers = new Peers() {
@@ -71,7 +71,7 @@ class LyingAgentTest {
             boolean lies = agent.equals("liar");
             return switch (request) {
                 case PeerRequest.Standing _ ->
-                    new PeerReply.Standing("c1", new Standing(lies ? Standing.Kind.LIMBO : honestWord, false));
+                    new PeerReply.Standing("c1", new NodeStatus(lies ? NodeStatus.Kind.LIMBO : honestWord, false));
                 case PeerRequest.Inventory _ ->
                     engine.inventory instanceof ApiReply.Ok<Inventory>(Inventory own)
                             ? new PeerReply.Inventory("c1", own)
@@ -90,7 +90,7 @@ class LyingAgentTest {
                 new KeeperPorts(
                         engine,
                         peers,
-                        () -> Lineage.NONE,
+                        () -> StateVersion.NONE,
                         new ManagerProbe() {
                             @Override
                             public boolean answers(Endpoint manager) {
@@ -98,8 +98,8 @@ class LyingAgentTest {
                             }
 
                             @Override
-                            public boolean isManagerOf(SwarmAuthority swarm, Endpoint manager, String ownNodeId) {
-                                return swarm.equals(new SwarmAuthority("c1", provenCa));
+                            public boolean isManagerOf(SwarmCa swarm, Endpoint manager, String ownNodeId) {
+                                return swarm.equals(new SwarmCa("c1", provenCa));
                             }
                         },
                         (LocalAddresses) () -> Set.of(InetAddress.ofLiteral("10.0.0.1")),
@@ -121,7 +121,7 @@ class LyingAgentTest {
                 "10.0.0.9",
                 "c1",
                 leader,
-                new Lineage(epoch, 0),
+                new StateVersion(epoch, 0),
                 true,
                 null));
     }
@@ -134,7 +134,7 @@ class LyingAgentTest {
     }
 
     private void round(Keepers keepers, SwarmSnapshot look) {
-        keepers.attend(Looks.round(look, false));
+        keepers.maintain(Looks.round(look, false));
         clock.advance(Duration.ofSeconds(2));
     }
 
@@ -203,7 +203,7 @@ class LyingAgentTest {
             round(keepers, Looks.look(SwarmState.WORKER, clock.nanos()));
         }
         assertThat(engine.calls).isEmpty();
-        honestWord = Standing.Kind.LIMBO;
+        honestWord = NodeStatus.Kind.LIMBO;
         for (int round = 0; round < 70; round++) {
             round(keepers, Looks.look(SwarmState.WORKER, clock.nanos()));
         }

@@ -10,8 +10,8 @@ import dev.holdfast.swarm.Reason;
 import dev.holdfast.swarm.SwarmSnapshot;
 import dev.holdfast.swarm.SwarmState;
 import dev.holdfast.swarm.peer.AgentReport;
-import dev.holdfast.swarm.peer.Lineage;
-import dev.holdfast.swarm.peer.Standing;
+import dev.holdfast.swarm.peer.StateVersion;
+import dev.holdfast.swarm.peer.NodeStatus;
 import java.net.InetAddress;
 import java.time.Duration;
 import java.util.List;
@@ -38,11 +38,11 @@ class RejoinPolicyTest {
         boolean channel = true;
         SwarmSnapshot look;
         OwnNode own = MANAGER;
-        Lineage mine = Lineage.NONE;
+        StateVersion mine = StateVersion.NONE;
         long theirEpoch;
 
         @Nullable
-        Standing standing;
+        NodeStatus standing;
 
         Duration since = RejoinPolicy.GRACE;
         boolean moved;
@@ -53,9 +53,9 @@ class RejoinPolicyTest {
         AdvertiseAddress advertise = USABLE;
         int repairs;
 
-        Given(SwarmState state, Standing.@Nullable Kind kind) {
+        Given(SwarmState state, NodeStatus.@Nullable Kind kind) {
             look = state == SwarmState.HAS_LEADER ? Looks.look(NOW, Looks.manager(1)) : Looks.look(state, NOW);
-            standing = kind == null ? null : new Standing(kind, false);
+            standing = kind == null ? null : new NodeStatus(kind, false);
         }
 
         String plan() {
@@ -68,7 +68,7 @@ class RejoinPolicyTest {
                     "10.0.0.2",
                     "c1",
                     "n2",
-                    new Lineage(theirEpoch, 0),
+                    new StateVersion(theirEpoch, 0),
                     true,
                     null);
             Plan plan = RejoinPolicy.decide(new RejoinPolicy.Inputs(
@@ -90,44 +90,44 @@ class RejoinPolicyTest {
 
     static Stream<Arguments> standings() {
         return Stream.of(
-                arguments(SwarmState.WORKER, Standing.Kind.LIMBO, "leave limbo"),
-                arguments(SwarmState.WORKER, Standing.Kind.ABSENT, "nothing-to-do on-purpose"),
+                arguments(SwarmState.WORKER, NodeStatus.Kind.LIMBO, "leave limbo"),
+                arguments(SwarmState.WORKER, NodeStatus.Kind.ABSENT, "nothing-to-do on-purpose"),
                 // Only the API makes a worker of a manager.
-                arguments(SwarmState.WORKER, Standing.Kind.WORKER, "nothing-to-do on-purpose"),
-                arguments(SwarmState.WORKER, Standing.Kind.REACHABLE, "nothing-to-do leader-reaches-it"),
+                arguments(SwarmState.WORKER, NodeStatus.Kind.WORKER, "nothing-to-do on-purpose"),
+                arguments(SwarmState.WORKER, NodeStatus.Kind.REACHABLE, "nothing-to-do leader-reaches-it"),
                 // Raft counts it, and it may be about to come back.
-                arguments(SwarmState.WORKER, Standing.Kind.UNREACHABLE, "wait grace"),
+                arguments(SwarmState.WORKER, NodeStatus.Kind.UNREACHABLE, "wait grace"),
                 // The measured one: "can't initialize raft node", for ever.
-                arguments(SwarmState.BROKEN, Standing.Kind.UNREACHABLE, "leave error"),
-                arguments(SwarmState.BROKEN, Standing.Kind.LIMBO, "leave error"),
-                arguments(SwarmState.BROKEN, Standing.Kind.ABSENT, "nothing-to-do on-purpose"),
+                arguments(SwarmState.BROKEN, NodeStatus.Kind.UNREACHABLE, "leave error"),
+                arguments(SwarmState.BROKEN, NodeStatus.Kind.LIMBO, "leave error"),
+                arguments(SwarmState.BROKEN, NodeStatus.Kind.ABSENT, "nothing-to-do on-purpose"),
                 // An error alone is no ground.
-                arguments(SwarmState.BROKEN, Standing.Kind.REACHABLE, "nothing-to-do leader-reaches-it"),
-                arguments(SwarmState.BROKEN, Standing.Kind.WORKER, "nothing-to-do on-purpose"),
+                arguments(SwarmState.BROKEN, NodeStatus.Kind.REACHABLE, "nothing-to-do leader-reaches-it"),
+                arguments(SwarmState.BROKEN, NodeStatus.Kind.WORKER, "nothing-to-do on-purpose"),
                 arguments(SwarmState.BROKEN, null, "refuse no-survivor"),
                 arguments(SwarmState.WORKER, null, "refuse no-survivor"),
-                arguments(SwarmState.NO_LEADER, Standing.Kind.ABSENT, "nothing-to-do engine-not-ready"),
-                arguments(SwarmState.NO_LEADER, Standing.Kind.LIMBO, "nothing-to-do engine-not-ready"),
-                arguments(SwarmState.NO_LEADER, Standing.Kind.UNREACHABLE, "nothing-to-do engine-not-ready"),
+                arguments(SwarmState.NO_LEADER, NodeStatus.Kind.ABSENT, "nothing-to-do engine-not-ready"),
+                arguments(SwarmState.NO_LEADER, NodeStatus.Kind.LIMBO, "nothing-to-do engine-not-ready"),
+                arguments(SwarmState.NO_LEADER, NodeStatus.Kind.UNREACHABLE, "nothing-to-do engine-not-ready"),
                 arguments(SwarmState.NO_LEADER, null, "nothing-to-do engine-not-ready"),
                 arguments(SwarmState.HAS_LEADER, null, "nothing-to-do as-it-should-be"),
                 // Two leaders, and nobody knows which copy is the newer.
-                arguments(SwarmState.HAS_LEADER, Standing.Kind.UNREACHABLE, "refuse forks-of-equal-age"),
-                arguments(SwarmState.INACTIVE, Standing.Kind.ABSENT, "nothing-to-do on-purpose"),
-                arguments(SwarmState.LOCKED, Standing.Kind.ABSENT, "nothing-to-do engine-not-ready"),
-                arguments(SwarmState.DOCKER_DOWN, Standing.Kind.ABSENT, "nothing-to-do engine-not-ready"),
-                arguments(SwarmState.STARTING, Standing.Kind.ABSENT, "nothing-to-do engine-not-ready"));
+                arguments(SwarmState.HAS_LEADER, NodeStatus.Kind.UNREACHABLE, "refuse forks-of-equal-age"),
+                arguments(SwarmState.INACTIVE, NodeStatus.Kind.ABSENT, "nothing-to-do on-purpose"),
+                arguments(SwarmState.LOCKED, NodeStatus.Kind.ABSENT, "nothing-to-do engine-not-ready"),
+                arguments(SwarmState.DOCKER_DOWN, NodeStatus.Kind.ABSENT, "nothing-to-do engine-not-ready"),
+                arguments(SwarmState.STARTING, NodeStatus.Kind.ABSENT, "nothing-to-do engine-not-ready"));
     }
 
     @ParameterizedTest
     @MethodSource("standings")
-    void afterTwoMinutes(SwarmState state, Standing.@Nullable Kind kind, String plan) {
+    void afterTwoMinutes(SwarmState state, NodeStatus.@Nullable Kind kind, String plan) {
         assertThat(new Given(state, kind).plan()).isEqualTo(plan);
     }
 
     @ParameterizedTest
     @MethodSource("standings")
-    void beforeThatNobodyLeaves(SwarmState state, Standing.@Nullable Kind kind, String plan) {
+    void beforeThatNobodyLeaves(SwarmState state, NodeStatus.@Nullable Kind kind, String plan) {
         Given given = new Given(state, kind);
         given.since = RejoinPolicy.GRACE.minusNanos(1);
         assertThat(given.plan()).isEqualTo(plan.startsWith("leave") ? "wait grace" : plan);
@@ -136,7 +136,7 @@ class RejoinPolicyTest {
     @ParameterizedTest
     @EnumSource(SwarmState.class)
     void aWorkerNeverLeaves(SwarmState state) {
-        for (Standing.Kind kind : Standing.Kind.values()) {
+        for (NodeStatus.Kind kind : NodeStatus.Kind.values()) {
             Given given = new Given(state, kind);
             given.own = WORKER;
             assertThat(given.plan()).doesNotStartWith("leave");
@@ -146,8 +146,8 @@ class RejoinPolicyTest {
     @Test
     void whoeverWasDemotedAndRemovedOnPurposeStaysOut() {
         for (SwarmState state : List.of(SwarmState.WORKER, SwarmState.BROKEN, SwarmState.NO_LEADER)) {
-            Given given = new Given(state, Standing.Kind.ABSENT);
-            given.standing = new Standing(Standing.Kind.ABSENT, true);
+            Given given = new Given(state, NodeStatus.Kind.ABSENT);
+            given.standing = new NodeStatus(NodeStatus.Kind.ABSENT, true);
             assertThat(given.plan()).startsWith("nothing-to-do");
         }
     }
@@ -168,7 +168,7 @@ class RejoinPolicyTest {
         "WORKER, nothing-to-do on-purpose",
         ", refuse zombie"
     })
-    void anEngineInErrorWithoutAnIdComesBackWhereAnotherManagerLeads(Standing.@Nullable Kind kind, String plan) {
+    void anEngineInErrorWithoutAnIdComesBackWhereAnotherManagerLeads(NodeStatus.@Nullable Kind kind, String plan) {
         Given given = new Given(SwarmState.BROKEN, kind);
         given.look = new SwarmSnapshot(SwarmState.BROKEN, "", null, "", "", List.of(), List.of(), null, NOW);
         assertThat(given.plan()).isEqualTo(plan);
@@ -183,11 +183,11 @@ class RejoinPolicyTest {
         "1, 0, UNREACHABLE, nothing-to-do engine-not-ready",
         "0, 1, UNREACHABLE, leave stale-fork"
     })
-    void aHostWithANewAddressComesBackWithIt(long mine, long theirs, Standing.Kind kind, String plan) {
+    void aHostWithANewAddressComesBackWithIt(long mine, long theirs, NodeStatus.Kind kind, String plan) {
         Given given = new Given(SwarmState.NO_LEADER, kind);
         given.moved = true;
         given.since = RejoinPolicy.ADDRESS_GRACE;
-        given.mine = new Lineage(mine, 0);
+        given.mine = new StateVersion(mine, 0);
         given.theirEpoch = theirs;
         assertThat(given.plan()).isEqualTo(plan);
     }
@@ -203,16 +203,16 @@ class RejoinPolicyTest {
         "ELECTING, 0, 1, ABSENT, leave stale-fork",
         "NO_LEADER, 2, 1, UNREACHABLE, nothing-to-do engine-not-ready"
     })
-    void forks(SwarmState state, long mine, long theirs, Standing.Kind kind, String plan) {
+    void forks(SwarmState state, long mine, long theirs, NodeStatus.Kind kind, String plan) {
         Given given = new Given(state, kind);
-        given.mine = new Lineage(mine, 0);
+        given.mine = new StateVersion(mine, 0);
         given.theirEpoch = theirs;
         assertThat(given.plan()).isEqualTo(plan);
     }
 
     @Test
     void aForkThatHoldsSomethingIsKeptUnlessToldOtherwise() {
-        Given given = new Given(SwarmState.HAS_LEADER, Standing.Kind.UNREACHABLE);
+        Given given = new Given(SwarmState.HAS_LEADER, NodeStatus.Kind.UNREACHABLE);
         given.theirEpoch = 1;
         given.lost = List.of(new Inventory.Item("service", "s1", "web", "", ""));
         assertThat(given.plan()).isEqualTo("refuse would-be-lost");
@@ -224,7 +224,7 @@ class RejoinPolicyTest {
 
     @Test
     void aForkWithMoreManagersIsKept() {
-        Given given = new Given(SwarmState.HAS_LEADER, Standing.Kind.UNREACHABLE);
+        Given given = new Given(SwarmState.HAS_LEADER, NodeStatus.Kind.UNREACHABLE);
         given.theirEpoch = 1;
         given.look = Looks.look(NOW, Looks.manager(1), Looks.manager(3), Looks.manager(4));
         assertThat(given.plan()).isEqualTo("refuse fork-is-a-quorum");
@@ -232,13 +232,13 @@ class RejoinPolicyTest {
 
     @Test
     void whatStopsARepairIsNamed() {
-        Given off = new Given(SwarmState.WORKER, Standing.Kind.LIMBO);
+        Given off = new Given(SwarmState.WORKER, NodeStatus.Kind.LIMBO);
         off.mode = RejoinMode.OFF;
         assertThat(off.plan()).isEqualTo("refuse rejoin-off");
-        Given often = new Given(SwarmState.WORKER, Standing.Kind.LIMBO);
+        Given often = new Given(SwarmState.WORKER, NodeStatus.Kind.LIMBO);
         often.repairs = RejoinPolicy.MAX_REPAIRS;
         assertThat(often.plan()).isEqualTo("refuse too-many-repairs");
-        Given vip = new Given(SwarmState.WORKER, Standing.Kind.LIMBO);
+        Given vip = new Given(SwarmState.WORKER, NodeStatus.Kind.LIMBO);
         vip.advertise = new AdvertiseAddress.Unusable(Reason.ADVERTISE_ADDRESS_IS_VIP, "10.0.0.70");
         assertThat(vip.plan()).isEqualTo("refuse advertise-address-unknown");
     }

@@ -11,7 +11,7 @@ import dev.holdfast.swarm.SwarmNode;
 import dev.holdfast.swarm.SwarmSnapshot;
 import dev.holdfast.swarm.SwarmState;
 import dev.holdfast.swarm.peer.AgentReport;
-import dev.holdfast.swarm.peer.Lineage;
+import dev.holdfast.swarm.peer.StateVersion;
 import dev.holdfast.swarm.peer.PeerReply;
 import dev.holdfast.swarm.peer.PeerRequest;
 import dev.holdfast.swarm.peer.Peers;
@@ -42,7 +42,7 @@ class RejoinTest {
     private boolean hearing = true;
     private boolean tokenAsked;
 private String asking = "a";
-    private Lineage leadersLineage = Lineage.NONE;
+    private StateVersion leadersLineage = StateVersion.NONE;
     private Keepers leader;
     private Keepers keepers;
 
@@ -119,8 +119,8 @@ return hearing ? leader.answer(asking, request) : new PeerReply.NoAnswer("silent
 
     /** The leader lists the nodes, and the fallen one sees what it sees. */
     private String round(SwarmSnapshot seen, SwarmNode... listed) {
-        leader.attend(Looks.round(Looks.lookOf(2, clock.nanos(), listed), true));
-        keepers.attend(Looks.round(seen, false));
+        leader.maintain(Looks.round(Looks.lookOf(2, clock.nanos(), listed), true));
+        keepers.maintain(Looks.round(seen, false));
         clock.advance(Duration.ofSeconds(2));
         return keepers.status().tasks().stream()
                 .filter(task -> task.task() == KeepTask.REJOIN)
@@ -159,7 +159,7 @@ return hearing ? leader.answer(asking, request) : new PeerReply.NoAnswer("silent
 @Test
 void observeStopsALeaveThatIsBeingPrepared() {
  rounds(Duration.ofMinutes(2), SwarmState.WORKER, limbo());
- keepers.attend(new Caretaker.Round(Looks.look(SwarmState.WORKER, clock.nanos()), false, clock.nanos(), true, () -> tokenAsked));
+ keepers.maintain(new Maintenance.Round(Looks.look(SwarmState.WORKER, clock.nanos()), false, clock.nanos(), true, () -> tokenAsked));
  assertThat(tokenAsked).isTrue();
  assertThat(fallen.calls).isEmpty();
 }
@@ -264,7 +264,7 @@ void observeStopsALeaveThatIsBeingPrepared() {
 
     @Test
     void oneThatTheLeaderHasLostByAForceIsEvictedAndReturns() {
-        leadersLineage = new Lineage(1, 0);
+        leadersLineage = new StateVersion(1, 0);
         rounds(Duration.ofSeconds(122), SwarmState.WORKER, Looks.manager(2, "reachable", true));
         assertThat(fallen.calls).containsExactly("leave");
     }

@@ -56,7 +56,7 @@ class UnlockTest {
     }
 
     private ManagersStatus.Task look(SwarmState state) {
-        keepers.attend(Looks.round(Looks.look(state, clock.nanos()), true));
+        keepers.maintain(Looks.round(Looks.look(state, clock.nanos()), true));
         clock.advance(Duration.ofSeconds(2));
         return keepers.status().tasks().getFirst();
     }

@@ -7,8 +7,8 @@ import dev.holdfast.swarm.MemoryFiles;
 import dev.holdfast.swarm.StateFolder;
 import dev.holdfast.swarm.SwarmState;
 import dev.holdfast.swarm.peer.AgentReport;
-import dev.holdfast.swarm.peer.LeaderWord;
-import dev.holdfast.swarm.peer.Lineage;
+import dev.holdfast.swarm.peer.TaskAssignments;
+import dev.holdfast.swarm.peer.StateVersion;
 import dev.holdfast.swarm.peer.PeerReply;
 import dev.holdfast.swarm.peer.PeerRequest;
 import dev.holdfast.swarm.peer.Peers;
@@ -32,7 +32,7 @@ class OnceKeeperTest {
     private Map<String, Long> followed = Map.of();
     private Map<String, String> services = Map.of("db", "db");
     private List<String> wanted = List.of("task");
-    private @Nullable LeaderWord lie;
+    private @Nullable TaskAssignments lie;
     private List<String> guarded = List.of();
     private long until;
     private long now = START;
@@ -121,7 +121,7 @@ class OnceKeeperTest {
 
     @Test
     void oneThatOnlySaysItIsBesideAManagerStopsNoTask() {
-        lie = new LeaderWord("down", List.of(), List.of("task"), Map.of("task", 0L), services, 5_000);
+        lie = new TaskAssignments("down", List.of(), List.of("task"), Map.of("task", 0L), services, 5_000);
         lookAfter(0);
         lookAfter(1_000);
         assertThat(ended).isEmpty();
@@ -131,7 +131,7 @@ class OnceKeeperTest {
     @Test
     void oneThatOnlySaysItIsBesideAManagerLetsNoTaskRunTwice() {
         lookAfter(0);
-        lie = new LeaderWord("ready", wanted, List.of(), Map.of(), Map.of(), 5_000);
+        lie = new TaskAssignments("ready", wanted, List.of(), Map.of(), Map.of(), 5_000);
         managers.clear();
         lookAfter(1_000);
         assertThat(guarded).containsExactly("db");
@@ -145,7 +145,7 @@ class OnceKeeperTest {
         }
 
         @Override
-        public @Nullable LeaderWord ask(String nodeId) {
+        public @Nullable TaskAssignments ask(String nodeId) {
             return null;
         }
 
@@ -172,7 +172,7 @@ class OnceKeeperTest {
         private static Heard heard(String name, String node) {
             return new Heard(
                     new AgentReport(
-                            name, false, SwarmState.HAS_LEADER, 0, node, "", "", "m1", Lineage.NONE, true, null),
+                            name, false, SwarmState.HAS_LEADER, 0, node, "", "", "m1", StateVersion.NONE, true, null),
                     0);
         }
 
@@ -192,7 +192,7 @@ class OnceKeeperTest {
                 return new PeerReply.Word(lie);
             }
             return managers.contains(agent)
-                    ? new PeerReply.Word(new LeaderWord("ready", wanted, List.of(), followed, services, 5_000))
+                    ? new PeerReply.Word(new TaskAssignments("ready", wanted, List.of(), followed, services, 5_000))
                     : new PeerReply.NoAnswer("");
         }
     }

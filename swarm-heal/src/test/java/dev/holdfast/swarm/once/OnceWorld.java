@@ -3,7 +3,7 @@ package dev.holdfast.swarm.once;
 import dev.holdfast.swarm.Endpoint;
 import dev.holdfast.swarm.MemoryFiles;
 import dev.holdfast.swarm.StateFolder;
-import dev.holdfast.swarm.peer.LeaderWord;
+import dev.holdfast.swarm.peer.TaskAssignments;
 import dev.holdfast.swarm.peer.NoPeers;
 import dev.holdfast.swarm.services.TaskContainer;
 import java.time.Duration;
@@ -203,7 +203,7 @@ final class OnceWorld {
         long oldLeaderUntil;
 
         @Nullable
-        LeaderWord oldWord;
+        TaskAssignments oldWord;
 
         long clock = now;
         long looksAt = now;
@@ -340,21 +340,21 @@ final class OnceWorld {
         }
 
         @Override
-        public @Nullable LeaderWord ask(String nodeId) {
+        public @Nullable TaskAssignments ask(String nodeId) {
             boolean deposed = has(Fault.WITH_OLD_LEADER) && now < oldLeaderUntil;
             if (!deposed && !reachesLeader()) {
                 pass(3_000);
                 return null;
             }
             pass(random.nextInt(300));
-            LeaderWord word = deposed ? oldWord : word();
+            TaskAssignments word = deposed ? oldWord : word();
             pass(random.nextInt(300));
             return deposed || reachesLeader() ? word : null;
         }
 
-        private LeaderWord word() {
+        private TaskAssignments word() {
             boolean replaced = tasks.stream().anyMatch(task -> task.wanted && !task.ended);
-            return new LeaderWord(
+            return new TaskAssignments(
                     node.name().toLowerCase(Locale.ROOT),
                     ids(task -> task.wanted),
                     ids(task -> !task.wanted && replaced),

@@ -3,7 +3,7 @@ package dev.holdfast.swarm.promise;
 import dev.holdfast.swarm.Membership;
 import dev.holdfast.swarm.Reason;
 import dev.holdfast.swarm.SwarmState;
-import dev.holdfast.swarm.peer.Lineage;
+import dev.holdfast.swarm.peer.StateVersion;
 import dev.holdfast.swarm.peer.PeerReply;
 import dev.holdfast.swarm.peer.PeerRequest;
 import java.util.ArrayDeque;
@@ -77,9 +77,9 @@ final class PromiseModel {
      * @param calling a call that was begun and may still take effect
      */
     private record Agent(
-            PromiseBook book, PromiseBook disk, @Nullable Vote vote, long label, int engine, boolean calling) {
+            PromiseState book, PromiseState disk, @Nullable Vote vote, long label, int engine, boolean calling) {
 
-        Agent with(PromiseBook next, boolean saved) {
+        Agent with(PromiseState next, boolean saved) {
             return new Agent(next, saved ? next : disk, vote, label, engine, calling);
         }
 
@@ -113,7 +113,7 @@ final class PromiseModel {
     private final Bounds bounds;
     private final Map<World, Step> reached = new HashMap<>();
     private final ArrayDeque<World> open = new ArrayDeque<>();
-    private final Map<PromiseBook, PromiseBook> books = new HashMap<>();
+    private final Map<PromiseState, PromiseState> books = new HashMap<>();
     private @Nullable Violation violation;
     private int forcesSeen;
 
@@ -127,7 +127,7 @@ final class PromiseModel {
     Violation search() {
         List<Agent> agents = new ArrayList<>();
         for (int i = 0; i < bounds.agents(); i++) {
-            PromiseBook book = PromiseBook.fresh("book" + i);
+            PromiseState book = PromiseState.fresh("book" + i);
             agents.add(new Agent(book, book, null, 0, OLD_LEADER, false));
         }
         // The first ones have lost the leader that the last one may still see.
@@ -187,7 +187,7 @@ final class PromiseModel {
         long highest =
                 world.agents().stream().mapToLong(a -> a.book().highest()).max().orElse(0);
         for (long heard : highest > agent.book().highest() ? new long[] {0, highest} : new long[] {0}) {
-            PromiseBook book = agent.book().heardOf(heard);
+            PromiseState book = agent.book().heardOf(heard);
             boolean again = mutant == Mutant.EPOCHS_REUSED && book.lastOwn() > book.lastCalled();
             PeerRequest.Promise request = new PeerRequest.Promise(
                     book.identity(),
@@ -195,9 +195,9 @@ final class PromiseModel {
                     book.lastCalled(),
                     "node" + i,
                     "c",
-                    new Lineage(agent.label(), 0),
+                    new StateVersion(agent.label(), 0),
                     bounds.agents());
-            PromiseBook.Answer answer = answer(book, i, request, agent);
+            PromiseState.Answer answer = answer(book, i, request, agent);
             if (answer.refusal() == null) {
                 Agent next =
                         agent.with(book(answer.book()), true).with(new Vote(request, 0, withoutLeader(world.agents())));
@@ -216,7 +216,7 @@ final class PromiseModel {
 
     private void giveUp(World world, int i) {
         Agent agent = world.agents().get(i);
-        PromiseBook book = agent.book();
+        PromiseState book = agent.book();
         long after = mutant == Mutant.RELEASE_AFTER_CALL ? 0 : book.lastCalled();
         if (book.lastOwn() <= after) {
             return;
@@ -321,9 +321,9 @@ final class PromiseModel {
 
     private void forget(World world, int i) {
         Agent agent = world.agents().get(i);
-        for (PromiseBook.Grant grant : agent.book().grants()) {
+        for (PromiseState.Grant grant : agent.book().grants()) {
             if (!grant.identity().equals(agent.book().identity())) {
-                PromiseBook less = agent.book().released(grant.identity(), grant.epoch() - 1, grant.epoch());
+                PromiseState less = agent.book().released(grant.identity(), grant.epoch() - 1, grant.epoch());
                 reach(with(world, i, agent.with(book(less), true), world.network()), world, i + " forgets " + grant);
             }
         }
@@ -343,7 +343,7 @@ final class PromiseModel {
                 }
             }
             case PeerRequest.Promise request -> {
-                PromiseBook.Answer answer = answer(agent.book(), message.from(), request, agent);
+                PromiseState.Answer answer = answer(agent.book(), message.from(), request, agent);
                 Vote asked = world.agents().get(message.from()).vote();
                 boolean waits = asked != null && asked.request().equals(request);
                 Set<Message> network = answer.refusal() == null && waits
@@ -357,7 +357,7 @@ final class PromiseModel {
                                 + (answer.refusal() == null ? "promised" : answer.refusal()));
             }
             case PeerRequest.Release release -> {
-                PromiseBook less = agent.book().released(release.identity(), release.after(), release.through());
+                PromiseState less = agent.book().released(release.identity(), release.after(), release.through());
                 reach(
                         with(world, i, agent.with(book(less), true), world.network()),
                         world,
@@ -367,13 +367,13 @@ final class PromiseModel {
         }
     }
 
-    private PromiseBook.Answer answer(PromiseBook book, int from, PeerRequest.Promise request, Agent agent) {
+    private PromiseState.Answer answer(PromiseState book, int from, PeerRequest.Promise request, Agent agent) {
         SwarmState seen = agent.engine() == DOWN
                 ? SwarmState.DOCKER_DOWN
                 : agent.seesLeader() && mutant != Mutant.PROMISE_DESPITE_LEADER
                         ? SwarmState.HAS_LEADER
                         : SwarmState.NO_LEADER;
-        View view = new View(seen, "", "c", new Lineage(agent.label(), 0));
+        View view = new View(seen, "", "c", new StateVersion(agent.label(), 0));
         PeerRequest.Promise told = mutant == Mutant.LINEAGE_IGNORED
                 ? new PeerRequest.Promise(
                         request.identity(),
@@ -381,11 +381,11 @@ final class PromiseModel {
                         request.called(),
                         request.nodeId(),
                         request.clusterId(),
-                        new Lineage(book.highest(), 0),
+                        new StateVersion(book.highest(), 0),
                         request.agents())
                 : request;
         if (mutant == Mutant.EPOCHS_REUSED) {
-            PromiseBook unchecked = new PromiseBook(
+            PromiseState unchecked = new PromiseState(
                     book.identity(),
                     Math.max(book.lastOwn(), maxEpoch(book)),
                     book.lastOwn(),
@@ -393,14 +393,14 @@ final class PromiseModel {
                     book.calledNode(),
                     book.grants(),
                     book.forces());
-            PromiseBook.Answer answer = unchecked.answer("agent" + from, told, view);
+            PromiseState.Answer answer = unchecked.answer("agent" + from, told, view);
             if (answer.refusal() == Reason.EPOCH_PASSED) {
-                List<PromiseBook.Grant> all = new ArrayList<>(answer.book().grants());
-                all.add(new PromiseBook.Grant(
+                List<PromiseState.Grant> all = new ArrayList<>(answer.book().grants());
+                all.add(new PromiseState.Grant(
                         told.epoch(), told.identity(), "agent" + from, told.nodeId(), told.clusterId()));
-                PromiseBook b = answer.book();
-                return new PromiseBook.Answer(
-                        new PromiseBook(
+                PromiseState b = answer.book();
+                return new PromiseState.Answer(
+                        new PromiseState(
                                 b.identity(),
                                 b.highest(),
                                 b.lastOwn(),
@@ -416,11 +416,11 @@ final class PromiseModel {
         return book.answer("agent" + from, told, view);
     }
 
-    private static long maxEpoch(PromiseBook book) {
+    private static long maxEpoch(PromiseState book) {
         long forced = book.forces().values().stream().mapToLong(e -> e).max().orElse(0);
         return Math.max(
                 forced,
-                book.grants().stream().mapToLong(PromiseBook.Grant::epoch).max().orElse(0));
+                book.grants().stream().mapToLong(PromiseState.Grant::epoch).max().orElse(0));
     }
 
     // ---- what the engines do, and what agents learn from them
@@ -496,7 +496,7 @@ final class PromiseModel {
         violation = new Violation(what, history);
     }
 
-    private PromiseBook book(PromiseBook book) {
+    private PromiseState book(PromiseState book) {
         return books.computeIfAbsent(book, b -> b);
     }
 

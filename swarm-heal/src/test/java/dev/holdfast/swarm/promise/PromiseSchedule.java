@@ -4,7 +4,7 @@ import dev.holdfast.swarm.HealClock;
 import dev.holdfast.swarm.Membership;
 import dev.holdfast.swarm.Reason;
 import dev.holdfast.swarm.SwarmState;
-import dev.holdfast.swarm.peer.Lineage;
+import dev.holdfast.swarm.peer.StateVersion;
 import dev.holdfast.swarm.peer.PeerReply;
 import dev.holdfast.swarm.peer.PeerRequest;
 import java.util.ArrayList;
@@ -25,7 +25,7 @@ final class PromiseSchedule {
     private static final class Agent {
         final int number;
         final MemoryStore store;
-        PromiseDesk desk;
+        PromiseStore desk;
 
         @Nullable
         Ballot ballot;
@@ -39,7 +39,7 @@ final class PromiseSchedule {
         Agent(int number, boolean forgetful) {
             this.number = number;
             this.store = forgetful ? MemoryStore.forgetful() : new MemoryStore();
-            this.desk = new PromiseDesk(store, HealClock.system());
+            this.desk = new PromiseStore(store, HealClock.system());
         }
 
         boolean seesLeader() {
@@ -50,7 +50,7 @@ final class PromiseSchedule {
             SwarmState state = engine == DOWN
                     ? SwarmState.DOCKER_DOWN
                     : seesLeader() ? SwarmState.HAS_LEADER : SwarmState.NO_LEADER;
-            return new View(state, "node" + number, "c", new Lineage(label, 0));
+            return new View(state, "node" + number, "c", new StateVersion(label, 0));
         }
     }
 
@@ -120,7 +120,7 @@ final class PromiseSchedule {
         if (agent.engine != NO_LEADER || agent.ballot != null) {
             return;
         }
-        PromiseDesk.Proposal mine = survive(agent, () -> agent.desk.propose(agent.view(), agents.size()));
+        PromiseStore.Proposal mine = survive(agent, () -> agent.desk.propose(agent.view(), agents.size()));
         PeerRequest.Promise request = mine == null ? null : mine.request();
         if (request != null) {
             agent.ballot = new Ballot(request, Membership.UNKNOWN);
@@ -240,13 +240,13 @@ final class PromiseSchedule {
         crashes++;
         agent.ballot = null;
         agent.replies.clear();
-        agent.desk = new PromiseDesk(agent.store, HealClock.system());
+        agent.desk = new PromiseStore(agent.store, HealClock.system());
     }
 
     // ---- what the engines do, and what agents learn from them
 
     private void look(Agent agent) {
-        PromiseDesk.Called called = agent.desk.called();
+        PromiseStore.Called called = agent.desk.called();
         if (agent.engine == agent.number && called.nodeId().equals("node" + agent.number) && !agent.calling) {
             agent.label = called.epoch();
         } else if (agent.engine >= 0 && agent.engine != agent.number) {

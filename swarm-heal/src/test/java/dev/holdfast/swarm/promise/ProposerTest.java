@@ -10,7 +10,7 @@ import dev.holdfast.swarm.Plan;
 import dev.holdfast.swarm.Reason;
 import dev.holdfast.swarm.SwarmState;
 import dev.holdfast.swarm.peer.AgentReport;
-import dev.holdfast.swarm.peer.Lineage;
+import dev.holdfast.swarm.peer.StateVersion;
 import dev.holdfast.swarm.peer.PeerReply;
 import dev.holdfast.swarm.peer.PeerRequest;
 import dev.holdfast.swarm.peer.Peers;
@@ -54,7 +54,7 @@ class ProposerTest {
         final String name;
         final Map<String, Agent> all;
         final Clock clock;
-        final PromiseDesk desk;
+        final PromiseStore desk;
         final Proposer proposer;
         final Set<String> silent = new HashSet<>();
         final List<PeerRequest> received = new ArrayList<>();
@@ -69,13 +69,13 @@ class ProposerTest {
             this.node = "node-" + name;
             this.all = all;
             this.clock = clock;
-            desk = new PromiseDesk(new MemoryStore(), clock);
+            desk = new PromiseStore(new MemoryStore(), clock);
             proposer = new Proposer(this, desk, clock, new Random(1), Runnable::run);
             all.put(name, this);
         }
 
         View view() {
-            return new View(state, node, "c", Lineage.NONE);
+            return new View(state, node, "c", StateVersion.NONE);
         }
 
         Plan.@Nullable Refuse ask() {
@@ -98,7 +98,7 @@ class ProposerTest {
                     .filter(n -> !n.equals(name))
                     .map(n -> new Heard(
                             new AgentReport(
-                                    n, false, SwarmState.NO_LEADER, 0, "", "", "c", "", Lineage.NONE, true, null),
+                                    n, false, SwarmState.NO_LEADER, 0, "", "", "c", "", StateVersion.NONE, true, null),
                             clock.nanos()
                                     - (n.startsWith("gone")
                                             ? Duration.ofMinutes(1).toNanos()
@@ -155,7 +155,7 @@ class ProposerTest {
         majority(a.ask());
         assertThat(a.proposer.begin("node-b")).as("for another node").isEqualTo(Reason.NO_MAJORITY);
         assertThat(a.proposer.begin("node-a")).isNull();
-        assertThat(a.desk.called()).isEqualTo(new PromiseDesk.Called(1, "node-a"));
+        assertThat(a.desk.called()).isEqualTo(new PromiseStore.Called(1, "node-a"));
         assertThat(a.proposer.begin("node-a")).as("once").isEqualTo(Reason.EPOCH_PASSED);
         // After the call nothing is given up, and the other side gets nothing.
         a.proposer.release();

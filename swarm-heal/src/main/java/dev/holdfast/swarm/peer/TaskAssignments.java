@@ -13,7 +13,7 @@ import java.util.Map;
  * @param services names of the services whose tasks must not run twice, on whatever node, by id
  * @param heartbeatMillis how often a node tells the leader that it lives
  */
-public record LeaderWord(
+public record TaskAssignments(
         String node,
         List<String> wanted,
         List<String> replaced,
@@ -22,7 +22,7 @@ public record LeaderWord(
         long heartbeatMillis) {
 
     /** Copies the lists. */
-    public LeaderWord {
+    public TaskAssignments {
         wanted = List.copyOf(wanted);
         replaced = List.copyOf(replaced);
         followed = Map.copyOf(followed);

@@ -7,7 +7,7 @@ import java.util.function.BooleanSupplier;
  * end in a force, so that no two changes of the Swarm by this agent ever overlap; may block for the engine's time-outs.
  */
 @FunctionalInterface
-public interface Caretaker {
+public interface Maintenance {
 
     /**
      * One look.
@@ -21,5 +21,5 @@ public interface Caretaker {
     record Round(SwarmSnapshot snapshot, boolean master, long nowNanos, boolean everInSwarm, BooleanSupplier observing) {}
 
     /** Does what is due. What it throws is logged, and the next round comes. */
-    void attend(Round round);
+    void maintain(Round round);
 }

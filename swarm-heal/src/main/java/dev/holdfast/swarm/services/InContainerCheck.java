@@ -19,7 +19,7 @@ import org.jspecify.annotations.Nullable;
  * Looks services up by name, and tries their tasks' addresses, from inside of containers on this host: only there names and overlay networks mean
  * anything. One container is asked for each network, with what its own image has: a shell, {@code nslookup} or {@code getent}, and {@code ping}.
  */
-final class InsideCheck {
+final class InContainerCheck {
 
     /**
      * Words with a dot are addresses to try, others are names to look up. It runs within the limits of the container, and under a first process that may reap
@@ -79,7 +79,7 @@ final class InsideCheck {
         }
     }
 
-    private InsideCheck() {}
+    private InContainerCheck() {}
 
     static List<Check> run(ServiceGateway gateway, List<SwarmService> services, List<SwarmTask> tasks) {
         if (!(gateway.containers() instanceof ApiReply.Ok<List<TaskContainer>>(List<TaskContainer> running))) {

@@ -27,7 +27,7 @@ import org.jspecify.annotations.Nullable;
  * @param grants those not known to have come to nothing, in the order they were given
  * @param forces the greatest epoch of a force that is known to have happened, by cluster: older copies are promised nothing
  */
-public record PromiseBook(
+public record PromiseState(
         String identity,
         long highest,
         long lastOwn,
@@ -46,7 +46,7 @@ public record PromiseBook(
     private static final int MOST_GRANTS = 1_000;
 
     /** Copies the collections and checks the ranges. */
-    public PromiseBook {
+    public PromiseState {
         grants = List.copyOf(grants);
         forces = Collections.unmodifiableSortedMap(new TreeMap<>(forces));
         if (identity.isEmpty()) {
@@ -71,8 +71,8 @@ public record PromiseBook(
     }
 
     /** {@return the book of an agent that never promised anything} */
-    public static PromiseBook fresh(String identity) {
-        return new PromiseBook(identity, 0, 0, 0, "", List.of(), new TreeMap<>());
+    public static PromiseState fresh(String identity) {
+        return new PromiseState(identity, 0, 0, 0, "", List.of(), new TreeMap<>());
     }
 
     /**
@@ -82,7 +82,7 @@ public record PromiseBook(
      * @param refusal null if it is promised
      * @param detail why it is refused, in words and numbers
      */
-    public record Answer(PromiseBook book, @Nullable Reason refusal, String detail) {}
+    public record Answer(PromiseState book, @Nullable Reason refusal, String detail) {}
 
     /**
      * Promises or refuses. The same request again gets the same promise, since the first answer may have been lost.
@@ -98,7 +98,7 @@ public record PromiseBook(
         }
         // That holds whatever becomes of the request. What the copy is said to come from is no fact, for whoever asks
         // may lie.
-        PromiseBook known = released(ask.identity(), ask.called(), ask.epoch() - 1);
+        PromiseState known = released(ask.identity(), ask.called(), ask.epoch() - 1);
         boolean related = isSame(own.clusterId(), ask.clusterId());
         if (related) {
             Answer bySight = known.bySight(ask, own);
@@ -188,7 +188,7 @@ public record PromiseBook(
     }
 
     /** Of what the same holder has called for the same node, the latest says it all: so the book stays short. */
-    private PromiseBook with(Grant wanted, long called) {
+    private PromiseState with(Grant wanted, long called) {
         Predicate<Grant> done = g -> g.identity().equals(wanted.identity())
                 && g.node().equals(wanted.node())
                 && g.cluster().equals(wanted.cluster())
@@ -198,41 +198,41 @@ public record PromiseBook(
         all.removeIf(done.and(g -> g.epoch() < last));
         all.add(wanted);
         boolean mine = wanted.identity().equals(identity);
-        return new PromiseBook(
+        return new PromiseState(
                 identity, wanted.epoch(), mine ? wanted.epoch() : lastOwn, lastCalled, calledNode, all, forces);
     }
 
     /** {@return the book after the holder's word that none of its epochs in {@code (after, through]} was or will be called} */
-    public PromiseBook released(String holderIdentity, long after, long through) {
+    public PromiseState released(String holderIdentity, long after, long through) {
         List<Grant> kept = grants.stream()
                 .filter(g -> !(g.identity().equals(holderIdentity) && g.epoch() > after && g.epoch() <= through))
                 .toList();
         // Its requests for those epochs may still be on their way.
         long heard = Math.max(highest, Math.min(through, highest + MOST_AHEAD));
-        return new PromiseBook(identity, heard, lastOwn, lastCalled, calledNode, kept, forces);
+        return new PromiseState(identity, heard, lastOwn, lastCalled, calledNode, kept, forces);
     }
 
     /** {@return the book after this agent gave up every epoch that it has not called} */
-    public PromiseBook abandoned() {
+    public PromiseState abandoned() {
         return released(identity, lastCalled, lastOwn);
     }
 
     /** {@return the book of an agent that is about to call the engine, with {@code epoch} greater than any it called before} */
-    public PromiseBook called(long epoch, String nodeId) {
+    public PromiseState called(long epoch, String nodeId) {
         if (epoch <= lastCalled) {
             throw new IllegalArgumentException("epoch " + epoch + " does not follow " + lastCalled);
         }
-        return new PromiseBook(
+        return new PromiseState(
                 identity, Math.max(highest, epoch), Math.max(lastOwn, epoch), epoch, nodeId, grants, forces);
     }
 
     /** {@return the book of an agent that was about to call the engine and did not: its call before that is again the last} */
-    public PromiseBook takenBack(long epoch, String nodeId) {
-        return new PromiseBook(identity, highest, lastOwn, epoch, nodeId, grants, forces);
+    public PromiseState takenBack(long epoch, String nodeId) {
+        return new PromiseState(identity, highest, lastOwn, epoch, nodeId, grants, forces);
     }
 
     /** {@return the book of an agent that knows of a force that has happened; its grants up to there need no more watching} */
-    public PromiseBook learned(String cluster, long epoch) {
+    public PromiseState learned(String cluster, long epoch) {
         if (epoch == 0 || cluster.isEmpty() || epoch <= forces.getOrDefault(cluster, 0L)) {
             return this;
         }
@@ -241,14 +241,14 @@ public record PromiseBook(
         List<Grant> kept = grants.stream()
                 .filter(g -> !(g.cluster().equals(cluster) && g.epoch() <= epoch))
                 .toList();
-        return new PromiseBook(identity, Math.max(highest, epoch), lastOwn, lastCalled, calledNode, kept, all);
+        return new PromiseState(identity, Math.max(highest, epoch), lastOwn, lastCalled, calledNode, kept, all);
     }
 
     /** {@return the book of an agent that heard of an epoch, whatever came of it} */
-    public PromiseBook heardOf(long epoch) {
+    public PromiseState heardOf(long epoch) {
         return epoch <= highest
                 ? this
-                : new PromiseBook(identity, epoch, lastOwn, lastCalled, calledNode, grants, forces);
+                : new PromiseState(identity, epoch, lastOwn, lastCalled, calledNode, grants, forces);
     }
 
     /** {@return whether that identity is another agent's: nobody can give up for it what it was promised} */

@@ -6,7 +6,7 @@ package dev.holdfast.swarm.peer;
  * @param kind what the leader's list says
  * @param demoted whether the node was last seen there as a worker by role, which only a person or a keeper of managers brings about
  */
-public record Standing(Kind kind, boolean demoted) {
+public record NodeStatus(Kind kind, boolean demoted) {
 
     /** {@return whether the leader has this node as what it is, so that it must not leave} */
     public boolean belongs() {

@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatIllegalArgumentException
 
 import dev.holdfast.swarm.Reason;
 import dev.holdfast.swarm.SwarmState;
-import dev.holdfast.swarm.peer.Lineage;
+import dev.holdfast.swarm.peer.StateVersion;
 import dev.holdfast.swarm.peer.PeerRequest;
 import java.util.List;
 import java.util.TreeMap;
@@ -18,22 +18,22 @@ import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.NullSource;
 
 /** Who is promised what. */
-class PromiseBookTest {
+class PromiseStateTest {
 
-    private static final View ALONE = new View(SwarmState.NO_LEADER, "", "c", Lineage.NONE);
+    private static final View ALONE = new View(SwarmState.NO_LEADER, "", "c", StateVersion.NONE);
 
-    private PromiseBook book = PromiseBook.fresh("me");
+    private PromiseState book = PromiseState.fresh("me");
 
     private static PeerRequest.Promise ask(String who, long epoch) {
-        return ask(who, epoch, 0, "c", Lineage.NONE);
+        return ask(who, epoch, 0, "c", StateVersion.NONE);
     }
 
-    private static PeerRequest.Promise ask(String who, long epoch, long called, String cluster, Lineage lineage) {
+    private static PeerRequest.Promise ask(String who, long epoch, long called, String cluster, StateVersion lineage) {
         return new PeerRequest.Promise(who, epoch, called, who + "-node", cluster, lineage, 3);
     }
 
     private @Nullable Reason answer(PeerRequest.Promise ask, View view) {
-        PromiseBook.Answer answer = book.answer(ask.identity(), ask, view);
+        PromiseState.Answer answer = book.answer(ask.identity(), ask, view);
         book = answer.book();
         return answer.refusal();
     }
@@ -43,7 +43,7 @@ class PromiseBookTest {
     }
 
     private List<Long> epochs() {
-        return book.grants().stream().map(PromiseBook.Grant::epoch).toList();
+        return book.grants().stream().map(PromiseState.Grant::epoch).toList();
     }
 
     @ParameterizedTest
@@ -59,7 +59,7 @@ class PromiseBookTest {
         "BROKEN, "
     })
     void whoeverMayHaveALeaderDoesNotPromise(SwarmState state, @Nullable Reason refusal) {
-        assertThat(answer(ask("a", 1), new View(state, "", "c", Lineage.NONE))).isEqualTo(refusal);
+        assertThat(answer(ask("a", 1), new View(state, "", "c", StateVersion.NONE))).isEqualTo(refusal);
         assertThat(book.grants()).hasSize(refusal == null ? 1 : 0);
     }
 
@@ -67,8 +67,8 @@ class PromiseBookTest {
     @NullSource
     @EnumSource(names = {"HAS_LEADER", "ELECTING"})
     void whatItDidNotLookAtLatelyItIsNotSureOf(@Nullable SwarmState state) {
-        View elsewhere = new View(state, "", "other", new Lineage(0, 9));
-        View unknown = new View(state, "", "", Lineage.NONE);
+        View elsewhere = new View(state, "", "other", new StateVersion(0, 9));
+        View unknown = new View(state, "", "", StateVersion.NONE);
         assertThat(answer(ask("a", 1), unknown)).isNotNull();
         // The leader of another cluster has nothing to do with it.
         assertThat(answer(ask("a", 1), elsewhere)).isNull();
@@ -87,15 +87,15 @@ class PromiseBookTest {
     })
     void anOlderCopyThanItsOwnIsNotPromised(
             SwarmState state, long epoch, long index, long askedEpoch, long askedIndex, boolean stale) {
-        View own = new View(state, "", "c", new Lineage(epoch, index));
-        PeerRequest.Promise ask = ask("a", 9, 0, "c", new Lineage(askedEpoch, askedIndex));
+        View own = new View(state, "", "c", new StateVersion(epoch, index));
+        PeerRequest.Promise ask = ask("a", 9, 0, "c", new StateVersion(askedEpoch, askedIndex));
         assertThat(answer(ask, own)).isEqualTo(stale ? Reason.STALE_COPY : null);
     }
 
     @Test
     void aSecondHolderWaitsForTheFirst() {
         assertThat(answer(ask("a", 1))).isNull();
-        PromiseBook.Answer second = book.answer("b", ask("b", 2), ALONE);
+        PromiseState.Answer second = book.answer("b", ask("b", 2), ALONE);
         assertThat(second.refusal()).isEqualTo(Reason.PROMISE_OUTSTANDING);
         assertThat(second.detail()).contains("epoch 1").contains("a");
 
@@ -106,19 +106,19 @@ class PromiseBookTest {
     @Test
     void aCopyThatComesFromThatForceNeedNotWait() {
         answer(ask("a", 3));
-        assertThat(answer(ask("b", 4, 0, "c", new Lineage(2, 9)))).isEqualTo(Reason.PROMISE_OUTSTANDING);
-        assertThat(answer(ask("b", 5, 0, "c", new Lineage(3, 0)))).isNull();
+        assertThat(answer(ask("b", 4, 0, "c", new StateVersion(2, 9)))).isEqualTo(Reason.PROMISE_OUTSTANDING);
+        assertThat(answer(ask("b", 5, 0, "c", new StateVersion(3, 0)))).isNull();
         // Whoever asks may lie, so that it is no fact yet that the force has happened.
-        assertThat(answer(ask("d", 6, 0, "c", new Lineage(2, 9)))).isEqualTo(Reason.PROMISE_OUTSTANDING);
+        assertThat(answer(ask("d", 6, 0, "c", new StateVersion(2, 9)))).isEqualTo(Reason.PROMISE_OUTSTANDING);
     }
 
     @Test
     void theSameRequestIsAnsweredTheSameAgainAndAnotherOfItsEpochIsNot() {
         assertThat(answer(ask("a", 2))).isNull();
-        PromiseBook once = book;
+        PromiseState once = book;
         assertThat(answer(ask("a", 2))).isNull();
         assertThat(book).isEqualTo(once);
-        assertThat(answer(ask("b", 2, 0, "other", Lineage.NONE))).isEqualTo(Reason.EPOCH_PASSED);
+        assertThat(answer(ask("b", 2, 0, "other", StateVersion.NONE))).isEqualTo(Reason.EPOCH_PASSED);
     }
 
     @Test
@@ -126,7 +126,7 @@ class PromiseBookTest {
         answer(ask("a", 2));
         book = book.released("a", 0, 2);
         assertThat(answer(ask("a", 2))).isEqualTo(Reason.EPOCH_PASSED);
-        assertThat(PromiseBook.fresh("x")
+        assertThat(PromiseState.fresh("x")
                         .released("a", 0, 2)
                         .answer("a", ask("a", 2), ALONE)
                         .refusal())
@@ -139,9 +139,9 @@ class PromiseBookTest {
         answer(ask("a", 1));
         answer(ask("a", 2));
         assertThat(epochs()).containsExactly(2L);
-        answer(ask("a", 3, 2, "c", Lineage.NONE));
+        answer(ask("a", 3, 2, "c", StateVersion.NONE));
         assertThat(epochs()).as("2 was called").containsExactly(2L, 3L);
-        answer(ask("a", 4, 3, "c", Lineage.NONE));
+        answer(ask("a", 4, 3, "c", StateVersion.NONE));
         assertThat(epochs()).as("of what was called the last says it all").containsExactly(3L, 4L);
         book = book.released("a", 3, 4);
         assertThat(answer(ask("b", 5))).isEqualTo(Reason.PROMISE_OUTSTANDING);
@@ -149,8 +149,8 @@ class PromiseBookTest {
 
     @Test
     void aHolderThatLostItsBookCannotReleaseWhatItForgot() {
-        answer(new PeerRequest.Promise("a-before", 5, 0, "a-node", "c", Lineage.NONE, 3));
-        PeerRequest.Promise again = new PeerRequest.Promise("a-after", 6, 0, "a-node", "c", Lineage.NONE, 3);
+        answer(new PeerRequest.Promise("a-before", 5, 0, "a-node", "c", StateVersion.NONE, 3));
+        PeerRequest.Promise again = new PeerRequest.Promise("a-after", 6, 0, "a-node", "c", StateVersion.NONE, 3);
         assertThat(answer(again)).as("the very node that may have been forced").isNull();
         book = book.released("a-after", 0, 6);
         assertThat(epochs()).containsExactly(5L);
@@ -159,11 +159,11 @@ class PromiseBookTest {
     @Test
     void clustersDoNotConcernEachOtherUnlessOneIsNotKnown() {
         book = book.learned("old", 7);
-        answer(ask("a", 8, 0, "old", new Lineage(7, 0)));
+        answer(ask("a", 8, 0, "old", new StateVersion(7, 0)));
         assertThat(answer(ask("b", 9))).isNull();
-        assertThat(answer(ask("d", 10, 0, "", Lineage.NONE), new View(SwarmState.NO_LEADER, "", "", Lineage.NONE)))
+        assertThat(answer(ask("d", 10, 0, "", StateVersion.NONE), new View(SwarmState.NO_LEADER, "", "", StateVersion.NONE)))
                 .isEqualTo(Reason.STALE_COPY);
-        assertThat(answer(ask("d", 11, 0, "", new Lineage(7, 0)))).isEqualTo(Reason.PROMISE_OUTSTANDING);
+        assertThat(answer(ask("d", 11, 0, "", new StateVersion(7, 0)))).isEqualTo(Reason.PROMISE_OUTSTANDING);
     }
 
     @Test
@@ -183,11 +183,11 @@ class PromiseBookTest {
 
     @Test
     void nobodyFillsABook() {
-        List<PromiseBook.Grant> grants = LongStream.rangeClosed(1, 1_000)
-                .mapToObj(epoch -> new PromiseBook.Grant(epoch, "id" + epoch, "liar", "a-node", "c"))
+        List<PromiseState.Grant> grants = LongStream.rangeClosed(1, 1_000)
+                .mapToObj(epoch -> new PromiseState.Grant(epoch, "id" + epoch, "liar", "a-node", "c"))
                 .toList();
-        book = new PromiseBook("me", 1_000, 0, 0, "", grants, new TreeMap<>());
-        PromiseBook.Answer full = book.answer("a", ask("a", 1_001), ALONE);
+        book = new PromiseState("me", 1_000, 0, 0, "", grants, new TreeMap<>());
+        PromiseState.Answer full = book.answer("a", ask("a", 1_001), ALONE);
         assertThat(full.refusal()).isEqualTo(Reason.PROMISE_OUTSTANDING);
         assertThat(full.detail()).contains("liar");
     }
@@ -196,12 +196,12 @@ class PromiseBookTest {
     void aBookOutOfOrderIsNone() {
         for (long[] n : new long[][] {{0, 1, 0}, {1, 0, 1}, {-1, 0, 0}, {1, 1, -1}}) {
             assertThatIllegalArgumentException()
-                    .isThrownBy(() -> new PromiseBook("x", n[0], n[1], n[2], "", List.of(), new TreeMap<>()))
+                    .isThrownBy(() -> new PromiseState("x", n[0], n[1], n[2], "", List.of(), new TreeMap<>()))
                     .withMessageContaining("out of order");
         }
         assertThatIllegalArgumentException()
-                .isThrownBy(() -> new PromiseBook(
-                        "x", 1, 0, 0, "", List.of(new PromiseBook.Grant(2, "a", "a", "n", "c")), new TreeMap<>()))
+                .isThrownBy(() -> new PromiseState(
+                        "x", 1, 0, 0, "", List.of(new PromiseState.Grant(2, "a", "a", "n", "c")), new TreeMap<>()))
                 .withMessageContaining("epoch 2");
     }
 
@@ -209,9 +209,9 @@ class PromiseBookTest {
     void requestsOutOfRangeAreNone() {
         assertThatIllegalArgumentException().isThrownBy(() -> ask("a", 0));
         assertThatIllegalArgumentException().isThrownBy(() -> ask("a", PeerRequest.Promise.MAX_EPOCH + 1));
-        assertThatIllegalArgumentException().isThrownBy(() -> ask("a", 3, 3, "c", Lineage.NONE));
+        assertThatIllegalArgumentException().isThrownBy(() -> ask("a", 3, 3, "c", StateVersion.NONE));
         assertThatIllegalArgumentException().isThrownBy(() -> ask("", 1));
-        assertThatIllegalArgumentException().isThrownBy(() -> ask("a", 1, 0, "c".repeat(400), Lineage.NONE));
+        assertThatIllegalArgumentException().isThrownBy(() -> ask("a", 1, 0, "c".repeat(400), StateVersion.NONE));
         assertThatIllegalArgumentException().isThrownBy(() -> new PeerRequest.Release("a", 2, 1));
     }
 }

@@ -7,7 +7,7 @@ import dev.holdfast.swarm.SwarmState;
 import org.jspecify.annotations.Nullable;
 
 /** What only a hand can mend, a force would make worse: the most treacherous is a host with a new address, see {@link Diagnosis}. */
-final class NothingByHand implements Condition {
+final class NoManualRepairNeeded implements Condition {
 
     @Override
     public String sentence() {

@@ -14,7 +14,7 @@ import java.util.stream.Collectors;
  * Since when something is not as it should be, and whether it ever was, which is kept in {@value #FILE}: what has never worked is a matter of the
  * set-up, and no cure helps.
  */
-final class FaultBook {
+final class FaultTracker {
 
     static final String FILE = "services-worked.json";
     private final StateFolder folder;
@@ -25,7 +25,7 @@ final class FaultBook {
     /** What is on disk: {@link Check#key} of each check that was ever right. */
     private record Worked(Set<String> checks) {}
 
-    FaultBook(StateFolder folder) {
+    FaultTracker(StateFolder folder) {
         this.folder = folder;
         Worked read = folder.recall(FILE, Worked.class);
         worked = new HashSet<>(read == null ? Set.of() : read.checks());

@@ -27,7 +27,7 @@ import javax.net.ssl.TrustManagerFactory;
  * @param clusterId the Swarm's id, which is in every certificate
  * @param trustRoot the CA's certificate, PEM, as the engine tells it
  */
-public record SwarmAuthority(String clusterId, String trustRoot) {
+public record SwarmCa(String clusterId, String trustRoot) {
 
     /** {@code SWMTKN-1-DIGEST-SECRET}; with FIPS {@code SWMTKN-2-1-DIGEST-SECRET}. */
     private static final Pattern TOKEN = Pattern.compile("SWMTKN-(?:1|2-[01])-([0-9a-z]{50})-.+");

@@ -23,7 +23,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** A node knows its own Swarm. */
-class SwarmAuthorityTest {
+class SwarmCaTest {
     private static final String PASSWORD = "changeit";
     private static final Duration LONG = Duration.ofSeconds(60);
 
@@ -45,7 +45,7 @@ class SwarmAuthorityTest {
     static Path folder;
 
     private static KeyStore keys;
-    private static SwarmAuthority own;
+    private static SwarmCa own;
 
     @BeforeAll
     static void certificates() throws Exception {
@@ -63,10 +63,10 @@ class SwarmAuthorityTest {
         own = authority("c1");
     }
 
-    private static SwarmAuthority authority(String cluster) throws Exception {
+    private static SwarmCa authority(String cluster) throws Exception {
         String body = Base64.getMimeEncoder(64, new byte[] {'\n'})
                 .encodeToString(keys.getCertificate("ca").getEncoded());
-        return new SwarmAuthority(cluster, "-----BEGIN CERTIFICATE-----\n" + body + "\n-----END CERTIFICATE-----\n");
+        return new SwarmCa(cluster, "-----BEGIN CERTIFICATE-----\n" + body + "\n-----END CERTIFICATE-----\n");
     }
 
     private static void keytool(String alias, String name, String... more) throws Exception {
@@ -93,7 +93,7 @@ class SwarmAuthorityTest {
     }
 
     /** Whether a manager with that certificate is taken for one of the Swarm. */
-    private static boolean proves(SwarmAuthority swarm, String alias, String ownNodeId) throws Exception {
+    private static boolean proves(SwarmCa swarm, String alias, String ownNodeId) throws Exception {
         KeyStore one = KeyStore.getInstance("PKCS12");
         one.load(null, null);
         char[] password = PASSWORD.toCharArray();
@@ -135,7 +135,7 @@ class SwarmAuthorityTest {
 
     @Test
     void aTokenNamesTheCa() {
-        SwarmAuthority real = new SwarmAuthority("c1", REAL);
+        SwarmCa real = new SwarmCa("c1", REAL);
         String digest = "5pdoh6n9qcf1f28y69pb69kgge86t904fahr9ffv3f36wyxk52";
         assertThat(real.isNamedBy(new Secret("SWMTKN-1-" + digest + "-x"))).isTrue();
         assertThat(real.isNamedBy(new Secret("SWMTKN-2-1-" + digest + "-x"))).isTrue();

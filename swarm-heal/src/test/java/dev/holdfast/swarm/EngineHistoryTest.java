@@ -9,7 +9,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** A host that was once in a Swarm must never be taken for a fresh one. */
-class SwarmPastTest {
+class EngineHistoryTest {
     @TempDir
     Path folder;
 
@@ -19,7 +19,7 @@ class SwarmPastTest {
 
     @Test
     void aFreshHostWasNeverInASwarm() {
-        SwarmPast past = new SwarmPast(StateFolder.in(folder));
+        EngineHistory past = new EngineHistory(StateFolder.in(folder));
         past.note(seen(SwarmState.DOCKER_DOWN, ""), "");
         past.note(seen(SwarmState.INACTIVE, ""), "");
         assertThat(past.ever()).isFalse();
@@ -28,38 +28,38 @@ class SwarmPastTest {
 
     @Test
     void whoeverWasStaysSoAfterARestart() {
-        SwarmPast past = new SwarmPast(StateFolder.in(folder));
+        EngineHistory past = new EngineHistory(StateFolder.in(folder));
         past.note(seen(SwarmState.WORKER, "w1"), "");
         past.note(seen(SwarmState.INACTIVE, ""), "");
         assertThat(past.ever()).isTrue();
-        assertThat(new SwarmPast(StateFolder.in(folder)).ever()).isTrue();
+        assertThat(new EngineHistory(StateFolder.in(folder)).ever()).isTrue();
     }
 
     @Test
     void theFolderOfTheEngineIsKnownWhileItIsDown() {
-        SwarmPast past = new SwarmPast(StateFolder.in(folder));
+        EngineHistory past = new EngineHistory(StateFolder.in(folder));
         assertThat(past.dataFolder()).isEqualTo("/var/lib/docker");
         past.note(seen(SwarmState.HAS_LEADER, "m1"), "/data/docker");
         past.note(seen(SwarmState.DOCKER_DOWN, ""), "");
-        assertThat(new SwarmPast(StateFolder.in(folder)).dataFolder()).isEqualTo("/data/docker");
+        assertThat(new EngineHistory(StateFolder.in(folder)).dataFolder()).isEqualTo("/data/docker");
     }
 
     @Test
     void aLockedEngineHasNoNodeIdButASwarm() {
-        SwarmPast past = new SwarmPast(StateFolder.in(folder));
+        EngineHistory past = new EngineHistory(StateFolder.in(folder));
         past.note(seen(SwarmState.LOCKED, ""), "");
-        assertThat(new SwarmPast(StateFolder.in(folder)).ever()).isTrue();
+        assertThat(new EngineHistory(StateFolder.in(folder)).ever()).isTrue();
     }
 
     @Test
     void managersKnownToAnOlderAgentAreProofToo() throws Exception {
         Files.writeString(folder.resolve(KnownManagers.FILE), "{}");
-        assertThat(new SwarmPast(StateFolder.in(folder)).ever()).isTrue();
+        assertThat(new EngineHistory(StateFolder.in(folder)).ever()).isTrue();
     }
 
     @Test
     void aStateDirThatCantBeWrittenIsNoReasonToForget() throws Exception {
-        SwarmPast past = new SwarmPast(StateFolder.in(Files.writeString(folder.resolve("no-folder"), "")));
+        EngineHistory past = new EngineHistory(StateFolder.in(Files.writeString(folder.resolve("no-folder"), "")));
         past.note(seen(SwarmState.HAS_LEADER, "m1"), "");
         assertThat(past.ever()).isTrue();
     }

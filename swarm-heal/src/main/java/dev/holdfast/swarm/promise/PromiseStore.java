@@ -14,15 +14,15 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Keeps this agent's {@link PromiseBook}: every change is on disk before anybody hears of it. May be used by several threads;
+ * Keeps this agent's {@link PromiseState}: every change is on disk before anybody hears of it. May be used by several threads;
  * whatever happens between two of its methods, the book decides.
  */
-public final class PromiseDesk {
+public final class PromiseStore {
 
     /** The file in the state folder. */
     public static final String FILE = "promises";
 
-    private static final Logger LOG = LoggerFactory.getLogger(PromiseDesk.class);
+    private static final Logger LOG = LoggerFactory.getLogger(PromiseStore.class);
 
     /**
      * An own epoch, or why there is none.
@@ -43,7 +43,7 @@ public final class PromiseDesk {
 
     private final StateFolder folder;
     private final HealClock clock;
-    private @Nullable PromiseBook book;
+    private @Nullable PromiseState book;
     private String unreadable = "";
     /** Who named the greatest epoch that is known; empty if that was this agent, or before it was started. */
     private String highestOf = "";
@@ -51,13 +51,13 @@ public final class PromiseDesk {
     private long givenNanos;
 
     /** Reads what was promised. A promise of an earlier run counts as given now: it may be as young as that. */
-    public PromiseDesk(StateFolder folder, HealClock clock) {
+    public PromiseStore(StateFolder folder, HealClock clock) {
         this.folder = folder;
         this.clock = clock;
         this.givenNanos = clock.nanos();
         try {
             byte[] content = folder.read(FILE);
-            book = content == null ? PromiseBook.fresh(UUID.randomUUID().toString()) : BookFormat.read(content);
+            book = content == null ? PromiseState.fresh(UUID.randomUUID().toString()) : PromiseFormat.read(content);
         } catch (IOException e) {
             unreadable = e.getMessage() == null ? e.toString() : e.getMessage();
             LOG.error("Swarm: cannot read what was promised, so nothing will be promised: {}", unreadable);
@@ -66,7 +66,7 @@ public final class PromiseDesk {
 
     /** {@return the last call of this agent, also before a restart} */
     public synchronized Called called() {
-        PromiseBook now = book;
+        PromiseState now = book;
         return now == null ? new Called(0, "") : new Called(now.lastCalled(), now.calledNode());
     }
 
@@ -78,7 +78,7 @@ public final class PromiseDesk {
      * @param agents how many agents are configured here
      */
     public synchronized PeerReply answer(String from, PeerRequest.Promise request, View own, int agents) {
-        PromiseBook now = book;
+        PromiseState now = book;
         if (now == null) {
             return refused(Reason.PROMISES_UNREADABLE, unreadable, 0);
         }
@@ -94,7 +94,7 @@ public final class PromiseDesk {
                     "%d agents are configured there and %d here".formatted(request.agents(), agents),
                     now.highest());
         }
-        PromiseBook.Answer answer = now.answer(from, request, own);
+        PromiseState.Answer answer = now.answer(from, request, own);
         if (!save(answer.book(), from)) {
             return refused(Reason.STATE_NOT_SAVED, FILE, now.highest());
         }
@@ -116,7 +116,7 @@ public final class PromiseDesk {
 
     /** Hears from an agent that its epochs came to nothing. */
     public synchronized PeerReply release(String from, PeerRequest.Release request) {
-        PromiseBook now = book;
+        PromiseState now = book;
         if (now == null) {
             return PeerReply.refused(Reason.PROMISES_UNREADABLE, unreadable);
         }
@@ -130,7 +130,7 @@ public final class PromiseDesk {
 
     /** Takes the next epoch for this agent itself, under the same rules as for others. */
     synchronized Proposal propose(View own, int agents) {
-        PromiseBook now = book;
+        PromiseState now = book;
         if (now == null) {
             return new Proposal(null, Reason.PROMISES_UNREADABLE, unreadable);
         }
@@ -145,7 +145,7 @@ public final class PromiseDesk {
                 own.clusterId(),
                 own.lineage(),
                 agents);
-        PromiseBook.Answer answer = now.answer("this agent", request, own);
+        PromiseState.Answer answer = now.answer("this agent", request, own);
         if (!save(answer.book())) {
             return new Proposal(null, Reason.STATE_NOT_SAVED, FILE);
         }
@@ -154,7 +154,7 @@ public final class PromiseDesk {
 
     /** Gives up every own epoch that was not called; {@return what to tell the others, null if there is nothing} */
     synchronized PeerRequest.@Nullable Release abandon() {
-        PromiseBook now = book;
+        PromiseState now = book;
         if (now == null || now.lastOwn() <= now.lastCalled() || !save(now.abandoned())) {
             return null;
         }
@@ -163,7 +163,7 @@ public final class PromiseDesk {
 
     /** Records that the engine is about to be called; {@return why it must not be, or null if it may} */
     synchronized @Nullable Reason begin(long epoch, String nodeId) {
-        PromiseBook now = book;
+        PromiseState now = book;
         if (now == null) {
             return Reason.PROMISES_UNREADABLE;
         }
@@ -175,7 +175,7 @@ public final class PromiseDesk {
 
     /** The same without anybody's promise, where the policy needs none; {@return false if it could not be recorded} */
     public synchronized boolean beginUnpromised(String nodeId) {
-        PromiseBook now = book;
+        PromiseState now = book;
         // Without a readable book no promise is broken knowingly, and here an epoch is but a label.
         return now == null
                 || now.highest() == PeerRequest.Promise.MAX_EPOCH
@@ -184,7 +184,7 @@ public final class PromiseDesk {
 
     /** The engine was not called after all, and never will be for that epoch. */
     public synchronized void takeBack(Called before) {
-        PromiseBook now = book;
+        PromiseState now = book;
         if (now != null) {
             save(now.takenBack(before.epoch(), before.nodeId()));
         }
@@ -192,7 +192,7 @@ public final class PromiseDesk {
 
     /** Takes note that a copy of the cluster was seen which comes from a force. */
     public synchronized void learned(String clusterId, long epoch) {
-        PromiseBook now = book;
+        PromiseState now = book;
         if (now != null) {
             save(now.learned(clusterId, epoch));
         }
@@ -200,31 +200,31 @@ public final class PromiseDesk {
 
     /** Takes note of an epoch, so that the next proposal is greater. */
     synchronized void heardOf(long epoch) {
-        PromiseBook now = book;
+        PromiseState now = book;
         if (now != null && epoch <= PeerRequest.Promise.MAX_EPOCH) {
             // In memory alone: no promise depends on it. The others must not find the next one too far ahead.
-            book = now.heardOf(Math.min(epoch, now.highest() + PromiseBook.MOST_AHEAD / 2));
+            book = now.heardOf(Math.min(epoch, now.highest() + PromiseState.MOST_AHEAD / 2));
         }
     }
 
     /** {@return the agent that was promised something within that time, or empty} For policies that heed it without needing any. */
     public synchronized String promisedTo(Duration within) {
-        PromiseBook.Grant last = book == null ? null : book.lastToAnother();
+        PromiseState.Grant last = book == null ? null : book.lastToAnother();
         return last != null && clock.nanos() - givenNanos < within.toNanos() ? last.holder() : "";
     }
 
-    private boolean save(PromiseBook changed) {
+    private boolean save(PromiseState changed) {
         return save(changed, "");
     }
 
     /** @param from the agent by whose word it changes, empty if that is this one */
-    private boolean save(PromiseBook changed, String from) {
-        PromiseBook before = book;
+    private boolean save(PromiseState changed, String from) {
+        PromiseState before = book;
         if (changed.equals(before)) {
             return true;
         }
         try {
-            folder.replace(FILE, BookFormat.write(changed));
+            folder.replace(FILE, PromiseFormat.write(changed));
             book = changed;
             highestOf = before != null && before.highest() < changed.highest() ? from : highestOf;
             return true;

@@ -1,10 +1,10 @@
 package dev.holdfast.swarm;
 
 import com.fasterxml.jackson.annotation.JsonUnwrapped;
-import dev.holdfast.swarm.peer.Lineage;
+import dev.holdfast.swarm.peer.StateVersion;
 import dev.holdfast.swarm.peer.PeerRequest;
 import dev.holdfast.swarm.peer.Peers;
-import dev.holdfast.swarm.promise.PromiseDesk;
+import dev.holdfast.swarm.promise.PromiseStore;
 import java.time.Duration;
 import java.util.Objects;
 
@@ -15,7 +15,7 @@ import java.util.Objects;
  * the list of a leader whose agent, reached at that leader's address, had said before that its copy comes from that force. A label that lags
  * behind makes a later force refuse; one that runs ahead would let two sides force.
  */
-final class LineageKeeper {
+final class StateVersionTracker {
 
     static final String FILE = "lineage.json";
 
@@ -23,26 +23,26 @@ final class LineageKeeper {
 
     /** What is on disk. */
     private record Copy(
-            String nodeId, String clusterId, @JsonUnwrapped Lineage lineage) {
-        static final Copy NONE = new Copy("", "", Lineage.NONE);
+            String nodeId, String clusterId, @JsonUnwrapped StateVersion lineage) {
+        static final Copy NONE = new Copy("", "", StateVersion.NONE);
     }
 
     private final StateFolder store;
-    private final PromiseDesk desk;
+    private final PromiseStore promises;
     private volatile Copy copy;
     private Copy saved;
     private long savedNanos;
 
-    LineageKeeper(StateFolder store, PromiseDesk desk, long nowNanos) {
+    StateVersionTracker(StateFolder store, PromiseStore promises, long nowNanos) {
         this.store = store;
-        this.desk = desk;
+        this.promises = promises;
         this.savedNanos = nowNanos;
         // One that cannot be read counts as old.
         this.copy = Objects.requireNonNullElse(store.recall(FILE, Copy.class), Copy.NONE);
         this.saved = copy;
     }
 
-    Lineage lineage() {
+    StateVersion lineage() {
         return copy.lineage();
     }
 
@@ -64,17 +64,17 @@ final class LineageKeeper {
         Copy before = copy;
         Copy now = switch (seen.state()) {
             // The raft data of such a node is gone, or will be.
-            case WORKER -> new Copy(seen.nodeId(), before.clusterId(), Lineage.NONE);
+            case WORKER -> new Copy(seen.nodeId(), before.clusterId(), StateVersion.NONE);
             case INACTIVE -> Copy.NONE;
             case HAS_LEADER -> withLeader(seen, startedNanos, peers);
             default ->
                 seen.nodeId().isEmpty() || seen.nodeId().equals(before.nodeId())
                         ? before
-                        : new Copy(seen.nodeId(), "", Lineage.NONE);
+                        : new Copy(seen.nodeId(), "", StateVersion.NONE);
         };
         copy = now;
         if (now.lineage().epoch() > 0) {
-            desk.learned(now.clusterId(), now.lineage().epoch());
+            promises.learned(now.clusterId(), now.lineage().epoch());
         }
         boolean urgent = now.lineage().epoch() != saved.lineage().epoch()
                 || !now.nodeId().equals(saved.nodeId())
@@ -91,17 +91,17 @@ final class LineageKeeper {
                 seen.cluster() == null ? copy.clusterId() : seen.cluster().id();
         boolean same =
                 seen.nodeId().equals(copy.nodeId()) && (copy.clusterId().isEmpty() || cluster.equals(copy.clusterId()));
-        Lineage known = same ? copy.lineage() : Lineage.NONE;
+        StateVersion known = same ? copy.lineage() : StateVersion.NONE;
         long epoch = Math.max(known.epoch(), epoch(seen, cluster, startedNanos, peers));
         return new Copy(
                 seen.nodeId(),
                 cluster,
-                new Lineage(epoch, epoch > known.epoch() ? seen.index() : Math.max(known.index(), seen.index())));
+                new StateVersion(epoch, epoch > known.epoch() ? seen.index() : Math.max(known.index(), seen.index())));
     }
 
     private long epoch(SwarmSnapshot seen, String cluster, long startedNanos, Peers peers) {
         if (seen.selfIsLeader()) {
-            PromiseDesk.Called called = desk.called();
+            PromiseStore.Called called = promises.called();
             return called.nodeId().equals(seen.nodeId()) ? called.epoch() : 0;
         }
         Manager leader = seen.leader().orElse(null);

@@ -16,7 +16,7 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
 /** web has two tasks and db one, all on network n; a container of web runs here. */
-class InsideCheckTest {
+class InContainerCheckTest {
 
     private static final String NSLOOKUP =
             "Server:    127.0.0.11\nAddress:   127.0.0.11:53\n\nNon-authoritative answer:\n";
@@ -57,7 +57,7 @@ private List<Check> checks = List.of();
                 return new ApiReply.Ok<>(silentIn.getOrDefault(containerId, "") + String.join("\n", lines).replace("\n", "\r\n") + "\r\n");
             }
         };
-        checks = InsideCheck.run(gateway, services, tasks);
+        checks = InContainerCheck.run(gateway, services, tasks);
         return checks.stream().filter(check -> !check.good()).toList();
     }
 
@@ -86,7 +86,7 @@ private List<Check> checks = List.of();
         assertThat(faults(found("web", "10.0.1.9"), "asked")).isNotEmpty();
         withoutShell.add("c4");
         assertThat(faults("asked")).isEmpty();
-        assertThat(checks).extracting(Check::text).containsExactly(InsideCheck.NOT_TRIED);
+        assertThat(checks).extracting(Check::text).containsExactly(InContainerCheck.NOT_TRIED);
     }
 
     @Test
@@ -179,6 +179,6 @@ void noTaskIsBlamedWhereNobodyReachesAnybody() { assertThat(blamed("4 7", "3 4")
     /** It runs under the first process of somebody else's image, which may reap nobody. */
     @Test
     void theScriptLeavesNoProcessBehind() {
-        assertThat(InsideCheck.SCRIPT).doesNotContain("timeout", " | ", " &\n", "$(command", "`");
+        assertThat(InContainerCheck.SCRIPT).doesNotContain("timeout", " | ", " &\n", "$(command", "`");
     }
 }

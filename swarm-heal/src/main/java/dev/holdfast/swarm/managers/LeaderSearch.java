@@ -1,13 +1,13 @@
 package dev.holdfast.swarm.managers;
 
-import dev.holdfast.swarm.Caretaker;
+import dev.holdfast.swarm.Maintenance;
 import dev.holdfast.swarm.Manager;
 import dev.holdfast.swarm.SwarmSnapshot;
 import dev.holdfast.swarm.SwarmState;
 import dev.holdfast.swarm.peer.AgentReport;
 import dev.holdfast.swarm.peer.PeerReply;
 import dev.holdfast.swarm.peer.PeerRequest;
-import dev.holdfast.swarm.peer.Standing;
+import dev.holdfast.swarm.peer.NodeStatus;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -19,7 +19,7 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /** Finds the agents whose engines have a leader of this node's cluster, and asks them. */
-final class SurvivorSearch {
+final class LeaderSearch {
 
     /** For one answer. The healer's thread waits for it. */
     static final Duration PATIENCE = Duration.ofSeconds(2);
@@ -32,7 +32,7 @@ final class SurvivorSearch {
     private List<String> lastAsked = List.of();
     private long lastNanos;
 
-    SurvivorSearch(KeeperPorts ports) {
+    LeaderSearch(KeeperPorts ports) {
         this.ports = ports;
     }
 
@@ -40,7 +40,7 @@ final class SurvivorSearch {
      * {@return what they say, the newest copy first; none where nobody need be asked, or nobody can} If to any of them this node is what it should
      * be, that one alone.
      */
-    List<RejoinPolicy.Survivor> find(Caretaker.Round round, OwnNode own) {
+    List<RejoinPolicy.Survivor> find(Maintenance.Round round, OwnNode own) {
         SwarmSnapshot seen = round.snapshot();
         boolean fallen = own.manager() && (seen.state() == SwarmState.WORKER || seen.state() == SwarmState.BROKEN);
         boolean maybeFork = switch (seen.state()) {
@@ -87,7 +87,7 @@ final class SurvivorSearch {
     private List<RejoinPolicy.Survivor> ask(List<AgentReport> leading, OwnNode own) {
         List<RejoinPolicy.Survivor> all = new ArrayList<>();
         for (AgentReport report : leading) {
-            Standing standing = standing(report, own);
+            NodeStatus standing = standing(report, own);
             if (standing != null && standing.belongs()) {
                 return List.of(new RejoinPolicy.Survivor(report, standing));
             }
@@ -96,9 +96,9 @@ final class SurvivorSearch {
         return List.copyOf(all);
     }
 
-    private @Nullable Standing standing(AgentReport report, OwnNode own) {
+    private @Nullable NodeStatus standing(AgentReport report, OwnNode own) {
         return ports.peers().ask(report.agent(), new PeerRequest.Standing(own.nodeId()), PATIENCE)
-                                instanceof PeerReply.Standing(String cluster, Standing standing)
+                                instanceof PeerReply.Standing(String cluster, NodeStatus standing)
                         && cluster.equals(own.clusterId())
                 ? standing
                 : null;

@@ -9,7 +9,7 @@ import org.slf4j.LoggerFactory;
  * Whether this host's engine was ever seen in a Swarm, and where it keeps its data, also before a restart: the last node id and that folder are kept in
  * {@code ever-in-swarm}.
  */
-final class SwarmPast {
+final class EngineHistory {
     /** The file in the state directory. */
     static final String FILE = "ever-in-swarm";
 
@@ -20,7 +20,7 @@ final class SwarmPast {
     private String saved = "";
     private boolean failed;
 
-    SwarmPast(StateFolder store) {
+    EngineHistory(StateFolder store) {
         this.store = store;
         try {
             byte[] content = store.read(FILE);

@@ -5,7 +5,7 @@ import dev.holdfast.swarm.Plan;
 import dev.holdfast.swarm.Reason;
 import dev.holdfast.swarm.Secret;
 import dev.holdfast.swarm.SwarmAdministration.JoinRequest;
-import dev.holdfast.swarm.SwarmAuthority;
+import dev.holdfast.swarm.SwarmCa;
 import dev.holdfast.swarm.peer.AgentReport;
 import dev.holdfast.swarm.peer.PeerReply;
 import dev.holdfast.swarm.peer.PeerRequest;
@@ -18,7 +18,7 @@ import java.util.stream.Gatherers;
 import org.jspecify.annotations.Nullable;
 
 /** The way of this host into a Swarm. */
-sealed interface WayIn {
+sealed interface JoinAccess {
 
     /** More managers than that are not tried. */
     int MOST_MANAGERS = 9;
@@ -27,10 +27,10 @@ sealed interface WayIn {
     Duration SHORT_PAUSE = Duration.ofSeconds(3);
 
     /** An agent has given the token, and managers answer. */
-    record Open(JoinRequest request, boolean manager) implements WayIn {}
+    record Open(JoinRequest request, boolean manager) implements JoinAccess {}
 
     /** There is none now. */
-    record Closed(Plan plan) implements WayIn {}
+    record Closed(Plan plan) implements JoinAccess {}
 
     /**
      * Asks one agent after the other.
@@ -41,17 +41,17 @@ sealed interface WayIn {
      * @param port where this host shall speak raft
      * @param own by what the Swarm is known that this host must come back to; null if any will do
      */
-    static WayIn find(
+    static JoinAccess find(
             KeeperPorts ports,
             List<AgentReport> members,
             String formerNodeId,
             InetAddress advertise,
             int port,
-            @Nullable SwarmAuthority own) {
+            @Nullable SwarmCa own) {
         Plan closed = new Plan.Refuse(Reason.NO_TOKEN, "no other agent sees a leader of this cluster");
         for (AgentReport member : members) {
             PeerRequest request = new PeerRequest.Tokens(member.clusterId(), formerNodeId);
-            PeerReply reply = ports.peers().ask(member.agent(), request, SurvivorSearch.PATIENCE);
+            PeerReply reply = ports.peers().ask(member.agent(), request, LeaderSearch.PATIENCE);
             if (reply instanceof PeerReply.Tokens(Secret token, boolean manager, List<Endpoint> managers)) {
                 List<Endpoint> answering = those(managers, ports.managers()::answers);
                 List<Endpoint> proven = own == null

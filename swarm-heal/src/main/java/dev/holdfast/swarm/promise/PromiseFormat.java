@@ -7,25 +7,25 @@ import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 
 /**
- * {@link PromiseBook} as two lines of text: JSON, and the SHA-256 of it. Read strictly: content that is anything else than what was
+ * {@link PromiseState} as two lines of text: JSON, and the SHA-256 of it. Read strictly: content that is anything else than what was
  * written stops this agent from promising and from forcing with promises, since nobody knows what it has promised.
  */
-final class BookFormat {
+final class PromiseFormat {
 
     private static final int VERSION = 1;
 
-    private BookFormat() {}
+    private PromiseFormat() {}
 
     /** The first line. */
-    private record Line(int version, @JsonUnwrapped PromiseBook book) {}
+    private record Line(int version, @JsonUnwrapped PromiseState book) {}
 
-    static byte[] write(PromiseBook book) {
+    static byte[] write(PromiseState book) {
         String line = StateFolder.JSON.valueToTree(new Line(VERSION, book)).toString();
         return StateFolder.withChecksum(line);
     }
 
     /** Reads what {@link #write} made; fails with what is wrong. */
-    static PromiseBook read(byte[] content) throws IOException {
+    static PromiseState read(byte[] content) throws IOException {
         String[] lines = new String(content, StandardCharsets.UTF_8).split("\n", -1);
         if (lines.length != 3
                 || !lines[2].isEmpty()

@@ -7,7 +7,7 @@ import dev.holdfast.swarm.HealClock;
 import dev.holdfast.swarm.Reason;
 import dev.holdfast.swarm.StateFolder;
 import dev.holdfast.swarm.SwarmState;
-import dev.holdfast.swarm.peer.Lineage;
+import dev.holdfast.swarm.peer.StateVersion;
 import dev.holdfast.swarm.peer.PeerReply;
 import dev.holdfast.swarm.peer.PeerRequest;
 import java.io.IOException;
@@ -24,40 +24,40 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** The book on its disk. */
-class PromiseDeskTest {
+class PromiseStoreTest {
 
-    private static final View ALONE = new View(SwarmState.NO_LEADER, "own", "c", Lineage.NONE);
-    private static final View OWN = new View(SwarmState.NO_LEADER, "node", "c", Lineage.NONE);
+    private static final View ALONE = new View(SwarmState.NO_LEADER, "own", "c", StateVersion.NONE);
+    private static final View OWN = new View(SwarmState.NO_LEADER, "node", "c", StateVersion.NONE);
 
     @TempDir
     Path directory;
 
-    private PromiseDesk desk() {
-        return new PromiseDesk(StateFolder.in(directory), HealClock.system());
+    private PromiseStore desk() {
+        return new PromiseStore(StateFolder.in(directory), HealClock.system());
     }
 
     private static PeerRequest.Promise ask(String who, long epoch) {
-        return new PeerRequest.Promise(who, epoch, 0, who + "-node", "c", Lineage.NONE, 3);
+        return new PeerRequest.Promise(who, epoch, 0, who + "-node", "c", StateVersion.NONE, 3);
     }
 
-    private static PromiseBook full() {
-        return new PromiseBook(
+    private static PromiseState full() {
+        return new PromiseState(
                 "me",
                 9,
                 6,
                 4,
                 "n",
                 List.of(
-                        new PromiseBook.Grant(4, "me", "this agent", "n", "c"),
-                        new PromiseBook.Grant(9, "b", "Zürich", "m", "")),
+                        new PromiseState.Grant(4, "me", "this agent", "n", "c"),
+                        new PromiseState.Grant(9, "b", "Zürich", "m", "")),
                 new TreeMap<>(Map.of("c", 3L, "d", 1L)));
     }
 
     @Test
     void whatWasWrittenIsReadBack() throws IOException {
-        assertThat(BookFormat.read(BookFormat.write(full()))).isEqualTo(full());
-        PromiseBook fresh = PromiseBook.fresh("x");
-        assertThat(BookFormat.read(BookFormat.write(fresh))).isEqualTo(fresh);
+        assertThat(PromiseFormat.read(PromiseFormat.write(full()))).isEqualTo(full());
+        PromiseState fresh = PromiseState.fresh("x");
+        assertThat(PromiseFormat.read(PromiseFormat.write(fresh))).isEqualTo(fresh);
     }
 
     /** A promise on a disk must not be lost by an upgrade. */
@@ -69,19 +69,19 @@ class PromiseDeskTest {
             {"epoch":9,"identity":"b","holder":"Zürich","node":"m","cluster":""}],"forces":{"c":3,"d":1}}
             99d7fb3a72eaa5fa930c09aecc21703786538da91b704e4ae2b8a105b0cddea5
             """;
-        assertThat(BookFormat.read(file.getBytes(StandardCharsets.UTF_8))).isEqualTo(full());
-        assertThat(BookFormat.write(full())).asString(StandardCharsets.UTF_8).isEqualTo(file);
+        assertThat(PromiseFormat.read(file.getBytes(StandardCharsets.UTF_8))).isEqualTo(full());
+        assertThat(PromiseFormat.write(full())).asString(StandardCharsets.UTF_8).isEqualTo(file);
     }
 
     @Test
     void whatIsCutOffOrChangedAnywhereIsNoBook() {
-        byte[] whole = BookFormat.write(full());
+        byte[] whole = PromiseFormat.write(full());
         for (int i = 0; i < whole.length; i++) {
             byte[] cut = Arrays.copyOf(whole, i);
-            assertThatIOException().as("cut at %d", i).isThrownBy(() -> BookFormat.read(cut));
+            assertThatIOException().as("cut at %d", i).isThrownBy(() -> PromiseFormat.read(cut));
             byte[] changed = whole.clone();
             changed[i] ^= 1;
-            assertThatIOException().as("changed at %d", i).isThrownBy(() -> BookFormat.read(changed));
+            assertThatIOException().as("changed at %d", i).isThrownBy(() -> PromiseFormat.read(changed));
         }
     }
 
@@ -98,25 +98,25 @@ class PromiseDeskTest {
 
     @Test
     void aCallOutlivesTheProcessAndIsNotGivenUp() {
-        PromiseDesk before = desk();
+        PromiseStore before = desk();
         assertThat(before.propose(OWN, 3).refusal()).isNull();
         assertThat(before.begin(1, "node")).isNull();
         assertThat(before.begin(1, "node")).isEqualTo(Reason.EPOCH_PASSED);
-        PromiseDesk after = desk();
-        assertThat(after.called()).isEqualTo(new PromiseDesk.Called(1, "node"));
+        PromiseStore after = desk();
+        assertThat(after.called()).isEqualTo(new PromiseStore.Called(1, "node"));
         assertThat(after.abandon()).isNull();
         assertThat(after.answer("a", ask("a", 2), ALONE, 3)).isInstanceOf(PeerReply.NotPromised.class);
     }
 
     @Test
     void whatWasOnlyAskedForIsGivenUpAfterARestart() {
-        PromiseDesk before = desk();
+        PromiseStore before = desk();
         before.propose(OWN, 3);
         PeerRequest.Release release = desk().abandon();
         assertThat(release).isNotNull();
         assertThat(release.after()).isZero();
         assertThat(release.through()).isEqualTo(1);
-        PromiseDesk after = desk();
+        PromiseStore after = desk();
         assertThat(after.abandon()).as("and told again after the next").isEqualTo(release);
         assertThat(after.begin(1, "node")).isEqualTo(Reason.EPOCH_PASSED);
         assertThat(after.answer("a", ask("a", 2), ALONE, 3)).isEqualTo(new PeerReply.Promised(2, "own", false));
@@ -124,10 +124,10 @@ class PromiseDeskTest {
 
     @Test
     void anUnreadableBookPromisesAndForcesNothing() throws IOException {
-        Path file = directory.resolve(PromiseDesk.FILE);
+        Path file = directory.resolve(PromiseStore.FILE);
         desk().answer("a", ask("a", 1), ALONE, 3);
         Files.writeString(file, Files.readString(file).replace("\"a\"", "\"b\""));
-        PromiseDesk desk = desk();
+        PromiseStore desk = desk();
         byte[] before = Files.readAllBytes(file);
         String label = Reason.PROMISES_UNREADABLE.label();
         String why = "the checksum is wrong";
@@ -144,16 +144,16 @@ class PromiseDeskTest {
     @Test
     void whatCannotBeWrittenIsNotPromised() throws IOException {
         Path file = Files.writeString(directory.resolve("no-directory"), "");
-        PromiseDesk desk = new PromiseDesk(StateFolder.in(file), HealClock.system());
+        PromiseStore desk = new PromiseStore(StateFolder.in(file), HealClock.system());
         // On Linux such a file cannot even be read, which is no answer either.
         assertThat(desk.answer("a", ask("a", 1), ALONE, 3)).isInstanceOf(PeerReply.NotPromised.class);
 
-        PromiseDesk full = new PromiseDesk(new FullDisk(), HealClock.system());
+        PromiseStore full = new PromiseStore(new FullDisk(), HealClock.system());
         String label = Reason.STATE_NOT_SAVED.label();
         assertThat(full.answer("a", ask("a", 1), ALONE, 3))
-                .isEqualTo(new PeerReply.NotPromised(label, PromiseDesk.FILE, 0));
+                .isEqualTo(new PeerReply.NotPromised(label, PromiseStore.FILE, 0));
         assertThat(full.release("a", new PeerRequest.Release("a", 0, 1)))
-                .isEqualTo(new PeerReply.Refused(label, PromiseDesk.FILE));
+                .isEqualTo(new PeerReply.Refused(label, PromiseStore.FILE));
         assertThat(full.propose(OWN, 3).refusal()).isEqualTo(Reason.STATE_NOT_SAVED);
         assertThat(full.beginUnpromised("node")).isFalse();
     }
@@ -161,7 +161,7 @@ class PromiseDeskTest {
     private static final class FullDisk extends MemoryStore {
         @Override
         public byte[] read(String name) {
-            return BookFormat.write(PromiseBook.fresh("me"));
+            return PromiseFormat.write(PromiseState.fresh("me"));
         }
 
         @Override
@@ -172,7 +172,7 @@ class PromiseDeskTest {
 
     @Test
     void agentsThatDifferInWhoTheyArePromiseNothing() {
-        PromiseDesk desk = desk();
+        PromiseStore desk = desk();
         PeerReply reply = desk.answer("a", ask("a", 1), ALONE, 5);
         assertThat(reply)
                 .isEqualTo(new PeerReply.NotPromised(
@@ -191,10 +191,10 @@ class PromiseDeskTest {
     /** Every agent that is asked for a promise learns the holder's identity. */
     @Test
     void nobodyGivesUpWhatAnotherWasPromised() {
-        PromiseDesk desk = desk();
+        PromiseStore desk = desk();
         desk.answer("a", ask("a", 1), ALONE, 3);
         desk.release("liar", new PeerRequest.Release("a", 0, 1));
-        desk.answer("liar", new PeerRequest.Promise("a", 2, 0, "liar-node", "d", Lineage.NONE, 3), ALONE, 3);
+        desk.answer("liar", new PeerRequest.Promise("a", 2, 0, "liar-node", "d", StateVersion.NONE, 3), ALONE, 3);
         assertThat(reason(desk.answer("b", ask("b", 9), ALONE, 3))).isEqualTo(Reason.PROMISE_OUTSTANDING);
     }
 
@@ -202,8 +202,8 @@ class PromiseDeskTest {
     @Test
     void aHugeEpochLocksNobody() {
         long huge = PeerRequest.Promise.MAX_EPOCH;
-        PromiseDesk desk = new PromiseDesk(new MemoryStore(), HealClock.system());
-        Lineage forced = new Lineage(huge, 0);
+        PromiseStore desk = new PromiseStore(new MemoryStore(), HealClock.system());
+        StateVersion forced = new StateVersion(huge, 0);
         for (int i = 0; i < 100; i++) {
             desk.answer("liar", ask("liar", huge), ALONE, 3);
             desk.release("liar", new PeerRequest.Release("liar", 0, huge));
@@ -228,7 +228,7 @@ class PromiseDeskTest {
     @Test
     void twoBooksAreNeverTheSame() {
         PeerRequest.Promise first = desk().propose(OWN, 3).request();
-        PeerRequest.Promise other = new PromiseDesk(new MemoryStore(), HealClock.system())
+        PeerRequest.Promise other = new PromiseStore(new MemoryStore(), HealClock.system())
                 .propose(OWN, 3)
                 .request();
         assertThat(first).isNotNull();
@@ -238,12 +238,12 @@ class PromiseDeskTest {
 
     @Test
     void whereNoPromisesAreNeededAForceStillHasANumberOfItsOwn() {
-        PromiseDesk desk = desk();
+        PromiseStore desk = desk();
         desk.answer("a", ask("a", 4), ALONE, 3);
         assertThat(desk.promisedTo(Duration.ofMinutes(10))).isEqualTo("a");
         assertThat(desk.promisedTo(Duration.ZERO)).isEmpty();
         assertThat(desk.beginUnpromised("node")).isTrue();
-        assertThat(desk().called()).isEqualTo(new PromiseDesk.Called(5, "node"));
+        assertThat(desk().called()).isEqualTo(new PromiseStore.Called(5, "node"));
         assertThat(desk().promisedTo(Duration.ofMinutes(10)))
                 .as("it may be as young as this run")
                 .isEqualTo("a");

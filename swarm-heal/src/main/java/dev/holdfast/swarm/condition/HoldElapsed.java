@@ -9,7 +9,7 @@ import org.jspecify.annotations.Nullable;
  * {@code hold}. It runs from the later of both beginnings: a host that has just become MASTER has just seen its network change. It
  * is measured up to the latest look and not up to now, since nobody knows what came after it.
  */
-final class LostForLong implements PatientCondition {
+final class HoldElapsed implements OverridableCondition {
 
     @Override
     public String sentence() {

@@ -13,7 +13,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /** Gathers what a {@link Diagnosis} goes by, and logs each new one. Used by the healer's thread alone. */
-final class Diagnostician {
+final class DiagnosisWatcher {
 
     private static final Duration ASK_EVERY = Duration.ofSeconds(30);
     /** An engine that is about to lead looks like a worker for the better part of a minute. */
@@ -33,7 +33,7 @@ final class Diagnostician {
     private long missing;
     private @Nullable Long comparedSince;
 
-    Diagnostician(HealPorts ports, EngineWatcher engine, Executor executor) {
+    DiagnosisWatcher(HealPorts ports, EngineWatcher engine, Executor executor) {
         this.ports = ports;
         this.engine = engine;
         this.executor = executor;
@@ -130,7 +130,7 @@ final class Diagnostician {
         }
         return Stream.concat(
                         ports.peers().heardWithin(SwarmSnapshot.MAX_AGE, seen.observedNanos()).stream(), told.stream())
-                .filter(report -> report.state() == SwarmState.HAS_LEADER && engine.isKin(report))
+                .filter(report -> report.state() == SwarmState.HAS_LEADER && engine.isSameCluster(report))
                 .map(AgentReport::agent)
                 .findFirst()
                 .orElse("");

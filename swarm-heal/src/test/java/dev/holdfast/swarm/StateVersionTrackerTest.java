@@ -3,17 +3,17 @@ package dev.holdfast.swarm;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.holdfast.swarm.peer.AgentReport;
-import dev.holdfast.swarm.peer.Lineage;
+import dev.holdfast.swarm.peer.StateVersion;
 import dev.holdfast.swarm.peer.PeerReply;
 import dev.holdfast.swarm.peer.PeerRequest;
 import dev.holdfast.swarm.peer.Peers;
-import dev.holdfast.swarm.promise.PromiseDesk;
+import dev.holdfast.swarm.promise.PromiseStore;
 import java.time.Duration;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
 /** How new this node's copy is, by the word of the agent beside the leader. */
-class LineageKeeperTest {
+class StateVersionTrackerTest {
 
     private static Peers.Heard besideTheLeader(String agent, long epoch) {
         return new Peers.Heard(
@@ -26,7 +26,7 @@ class LineageKeeperTest {
                         "10.0.0.2",
                         Swarms.CLUSTER.id(),
                         "m2",
-                        new Lineage(epoch, 0),
+                        new StateVersion(epoch, 0),
                         true,
                         null),
                 0);
@@ -36,7 +36,7 @@ class LineageKeeperTest {
     @Test
     void oneThatOnlySaysItIsBesideTheLeaderMakesNoCopyNewer() {
         MemoryFiles folder = new MemoryFiles();
-        LineageKeeper keeper = new LineageKeeper(folder, new PromiseDesk(folder, HealClock.system()), 0);
+        StateVersionTracker keeper = new StateVersionTracker(folder, new PromiseStore(folder, HealClock.system()), 0);
         List<Manager> managers = Swarms.managers(3, 2);
         SwarmSnapshot seen = new SwarmSnapshot(
                 SwarmState.HAS_LEADER, "", null, "m1", "10.0.0.1", managers, Swarms.nodes(managers), Swarms.CLUSTER, 1);
