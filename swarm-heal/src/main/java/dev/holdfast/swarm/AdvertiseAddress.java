@@ -12,9 +12,11 @@ import org.jspecify.annotations.Nullable;
 public sealed interface AdvertiseAddress {
 
     /** Where no plan can depend on it. */
-static AdvertiseAddress notNeeded() { return new Unusable(Reason.ADVERTISE_ADDRESS_UNKNOWN, "not looked for"); }
+    static AdvertiseAddress notNeeded() {
+        return new Unusable(Reason.ADVERTISE_ADDRESS_UNKNOWN, "not looked for");
+    }
 
-/** A local address that stays on this host. */
+    /** A local address that stays on this host. */
     record Usable(InetAddress address) implements AdvertiseAddress {}
 
     /** None; forcing would do harm. */

@@ -37,7 +37,14 @@ final class CureRunner {
         }
         handled = health;
         Plan before = plan;
-        plan = Cures.decide(health, seen, heal.mode(), !heal.restartEngine().isEmpty(), this::begunLately, this::restartRisk, ports.clock().nanos());
+        plan = Cures.decide(
+                health,
+                seen,
+                heal.mode(),
+                !heal.restartEngine().isEmpty(),
+                this::begunLately,
+                this::restartRisk,
+                ports.clock().nanos());
         Journal.logChange("services", before, plan);
         if (plan instanceof Plan.Act act && !act.onlySaid() && configLasts.getAsBoolean()) {
             ApiReply<String> reply = journal.perform(act, () -> switch (act.action()) {

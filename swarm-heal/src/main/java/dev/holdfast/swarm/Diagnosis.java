@@ -6,7 +6,6 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
 import java.util.regex.Pattern;
-import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -149,7 +148,8 @@ public record Diagnosis(Reason reason, String detail, List<String> steps) {
                 Reason.COPY_OLD,
                 known.missing() + " changes are missing",
                 List.of(
-                        START + "   # on " + Manager.names(known.others()) + ": each of them may have what is missing here",
+                        START + "   # on " + Manager.names(known.others())
+                                + ": each of them may have what is missing here",
                         "holdfast heal now   # only if they are lost for good: it gives up what is missing"));
     }
 
@@ -182,8 +182,6 @@ public record Diagnosis(Reason reason, String detail, List<String> steps) {
                         + " MANAGER:2377   # as printed there",
                 "docker node rm " + id(known) + there);
     }
-
-    
 
     private static String id(Known known) {
         return known.self() == null ? "NODE" : known.self().id();

@@ -1,11 +1,9 @@
 package dev.holdfast.swarm;
 
-import java.util.UUID;
 import dev.holdfast.swarm.condition.Conditions;
 import dev.holdfast.swarm.condition.Situation;
 import dev.holdfast.swarm.peer.AgentReport;
 import dev.holdfast.swarm.promise.PromiseStore;
-import dev.holdfast.swarm.services.Cures;
 import dev.holdfast.swarm.services.ServiceHealth;
 import dev.holdfast.swarm.services.ServiceWatcher;
 import java.io.IOException;
@@ -16,6 +14,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.function.BooleanSupplier;
@@ -69,8 +68,8 @@ final class HealCycle {
     private final DiagnosisWatcher diagnoses;
     private final NetworkRevival revival;
     private final Journal journal;
-private final CureRunner cures;
-private Outage outage;
+    private final CureRunner cures;
+    private Outage outage;
     /** What stopped the last force right before the call, and when another one may be tried. */
     private @Nullable Plan stopped;
 
@@ -80,7 +79,9 @@ private Outage outage;
     HealCycle(
             HealPorts ports,
             StateFolder folder,
-            Journal journal, HealRecorder recorder, EngineWatcher engine,
+            Journal journal,
+            HealRecorder recorder,
+            EngineWatcher engine,
             PeerCoordinator peers,
             Executor executor,
             Runnable acting) {
@@ -96,8 +97,8 @@ private Outage outage;
         this.services = new ServiceWatcher(ports.services(), ports.managers(), folder, clock, executor);
         this.diagnoses = new DiagnosisWatcher(ports, engine, executor);
         this.revival = new NetworkRevival(ports, engine, journal);
-this.journal = journal;
-this.cures = new CureRunner(ports, services, journal);
+        this.journal = journal;
+        this.cures = new CureRunner(ports, services, journal);
         this.outage = Outage.unknown(clock.nanos(), 0);
     }
 
@@ -277,7 +278,7 @@ this.cures = new CureRunner(ports, services, journal);
         // All that must be on disk is written first: a slow one must not stand between the last look and the call.
         KnownManagers before = engine.managersBefore(seen);
         String id = UUID.randomUUID().toString();
-try {
+        try {
             folder.save(KnownManagers.FILE_BEFORE_HEAL, before.content(clock.now()));
             // So that the watch is unbroken also where a write takes long.
             engine.look();
@@ -374,7 +375,9 @@ try {
 
     // ---- for the status
 
-Plan cure() { return cures.plan(); }
+    Plan cure() {
+        return cures.plan();
+    }
 
     /** {@return what the services have lost, as of the latest round without a leader} */
     Outage outage() {

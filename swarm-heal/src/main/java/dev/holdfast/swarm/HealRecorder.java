@@ -5,8 +5,6 @@ import java.time.Duration;
 import java.util.EnumMap;
 import java.util.List;
 import java.util.Map;
-import java.util.UUID;
-import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -53,7 +51,7 @@ final class HealRecorder {
         try {
             attempts = journal.forces(unknownPause);
             unfinished = journal.unfinished(Action.FORCE);
-loaded = true;
+            loaded = true;
             return true;
         } catch (IOException e) {
             if (!loadFailed) {
@@ -76,7 +74,7 @@ loaded = true;
                     .with(new Attempts.Call(clock.nanos(), ForceResult.SUCCESS, 0));
             String detail = "the agent ended meanwhile; now this node leads";
             journal.after(unfinished.id(), Action.FORCE, ForceResult.SUCCESS, Duration.ZERO, detail);
-unfinished = null;
+            unfinished = null;
             LOG.warn("Swarm: the force before the restart has succeeded ({})", detail);
         }
     }
@@ -96,7 +94,7 @@ unfinished = null;
         attempts = attempts.with(new Attempts.Call(clock.nanos(), result, pauseNanos));
         forces.merge(result, 1L, Long::sum);
         lastAnswer = detail;
-unfinished = null;
+        unfinished = null;
         journal.after(id, Action.FORCE, result, Duration.ofNanos(pauseNanos), detail);
         switch (result) {
             case SUCCESS -> LOG.warn("Swarm: healed, this node leads ({})", detail);

@@ -1,8 +1,5 @@
 package dev.holdfast.swarm;
 
-import java.util.UUID;
-import java.util.concurrent.ConcurrentHashMap;
-import java.util.function.Supplier;
 import com.fasterxml.jackson.core.JacksonException;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.MissingNode;
@@ -16,6 +13,9 @@ import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.UUID;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.Supplier;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -52,58 +52,59 @@ public final class Journal {
     }
 
     /** Makes a call that is no force, with a line before and after it. Without the first line there is no call, because limits are counted here. */
-public ApiReply<String> perform(Plan.Act act, Supplier<ApiReply<String>> call) {
-    String id = begin(act);
-    if (id == null) {
-        return new ApiReply.NotAsked<>();
+    public ApiReply<String> perform(Plan.Act act, Supplier<ApiReply<String>> call) {
+        String id = begin(act);
+        if (id == null) {
+            return new ApiReply.NotAsked<>();
+        }
+        ApiReply<String> reply = call.get();
+        end(id, act.action(), reply instanceof ApiReply.Ok<String>, reply.text());
+        return reply;
     }
-    ApiReply<String> reply = call.get();
-    end(id, act.action(), reply instanceof ApiReply.Ok<String>, reply.text());
-    return reply;
-}
 
-/** {@return the id of a call that is about to be made; null if it can't be recorded} */
-@Nullable String begin(Plan.Act act) {
-    String id = UUID.randomUUID().toString();
-    String what = (act.kind() + " " + act.subject()).strip();
-    try {
-        before(id, act, List.of());
-    } catch (IOException e) {
-        LOG.error("Swarm: {} not done, for the journal can't be written: {}", what, e.toString());
-        return null;
+    /** {@return the id of a call that is about to be made; null if it can't be recorded} */
+    @Nullable
+    String begin(Plan.Act act) {
+        String id = UUID.randomUUID().toString();
+        String what = (act.kind() + " " + act.subject()).strip();
+        try {
+            before(id, act, List.of());
+        } catch (IOException e) {
+            LOG.error("Swarm: {} not done, for the journal can't be written: {}", what, e.toString());
+            return null;
+        }
+        made.merge(act.action(), 1L, Long::sum);
+        LOG.warn("Swarm: {}: {} [{}]", what, act.explanation(), act.reasonLabel());
+        return id;
     }
-    made.merge(act.action(), 1L, Long::sum);
-    LOG.warn("Swarm: {}: {} [{}]", what, act.explanation(), act.reasonLabel());
-    return id;
-}
 
-void end(String id, Action action, boolean success, String answer) {
-    after(id, action, success ? ForceResult.SUCCESS : ForceResult.FAILURE, Duration.ZERO, answer);
-    if (success) {
-        LOG.warn("Swarm: {}: {}", action.label(), answer);
-    } else {
-        LOG.error("Swarm: {} failed: {}", action.label(), answer);
+    void end(String id, Action action, boolean success, String answer) {
+        after(id, action, success ? ForceResult.SUCCESS : ForceResult.FAILURE, Duration.ZERO, answer);
+        if (success) {
+            LOG.warn("Swarm: {}: {}", action.label(), answer);
+        } else {
+            LOG.error("Swarm: {} failed: {}", action.label(), answer);
+        }
     }
-}
 
-/** {@return how many calls went through {@link #begin} in this process} */
-Map<Action, Long> made() {
-    return made;
-}
-
-/** Logs a plan that differs from the one before it. A call is logged when it is made. */
-public static void logChange(String topic, Plan before, Plan plan) {
-    if (plan.sameAs(before) || (plan instanceof Plan.Nothing && before instanceof Plan.Nothing)) {
-        return;
+    /** {@return how many calls went through {@link #begin} in this process} */
+    Map<Action, Long> made() {
+        return made;
     }
-    if (plan instanceof Plan.Nothing || plan instanceof Plan.Wait) {
-        LOG.info("Swarm, {}: {}: {} [{}]", topic, plan.kind(), plan.explanation(), plan.reasonLabel());
-    } else if (!(plan instanceof Plan.Act act) || act.onlySaid()) {
-        LOG.warn("Swarm, {}: {}: {} [{}]", topic, plan.kind(), plan.explanation(), plan.reasonLabel());
-    }
-}
 
-/** Records that the engine is about to be called. A force is an {@code attempt} with a {@code result}, anything else {@code before} and {@code after}. */
+    /** Logs a plan that differs from the one before it. A call is logged when it is made. */
+    public static void logChange(String topic, Plan before, Plan plan) {
+        if (plan.sameAs(before) || (plan instanceof Plan.Nothing && before instanceof Plan.Nothing)) {
+            return;
+        }
+        if (plan instanceof Plan.Nothing || plan instanceof Plan.Wait) {
+            LOG.info("Swarm, {}: {}: {} [{}]", topic, plan.kind(), plan.explanation(), plan.reasonLabel());
+        } else if (!(plan instanceof Plan.Act act) || act.onlySaid()) {
+            LOG.warn("Swarm, {}: {}: {} [{}]", topic, plan.kind(), plan.explanation(), plan.reasonLabel());
+        }
+    }
+
+    /** Records that the engine is about to be called. A force is an {@code attempt} with a {@code result}, anything else {@code before} and {@code after}. */
     public void before(String id, Plan.Act act, List<Manager> managers) throws IOException {
         boolean force = act.action() == Action.FORCE;
         ObjectNode line = line(force ? "attempt" : "before", id)
@@ -169,29 +170,32 @@ public static void logChange(String topic, Plan before, Plan plan) {
         Map<String, Attempts.Call> calls = new LinkedHashMap<>();
         for (JsonNode line : lines()) {
             read(line, calls, unknownPause);
-            }
-return new Attempts(List.copyOf(calls.values()));
+        }
+        return new Attempts(List.copyOf(calls.values()));
     }
 
     /** {@return the last call of that kind, if it has no end on record: the agent died meanwhile} */
-@Nullable Begun unfinished(Action action) throws IOException {
-    Begun last = null;
-    for (JsonNode line : lines()) {
-        String id = line.path("id").asText("");
-        Duration age = age(line);
-        if (begins(line, action) && age != null) {
-            last = new Begun(id, line.path("subject").asText(""), age);
-        } else if (last != null && last.id().equals(id)) {
-            last = null;
+    @Nullable
+    Begun unfinished(Action action) throws IOException {
+        Begun last = null;
+        for (JsonNode line : lines()) {
+            String id = line.path("id").asText("");
+            Duration age = age(line);
+            if (begins(line, action) && age != null) {
+                last = new Begun(id, line.path("subject").asText(""), age);
+            } else if (last != null && last.id().equals(id)) {
+                last = null;
+            }
         }
+        return last;
     }
-    return last;
-}
 
-private static boolean begins(JsonNode line, Action action) {
-    String event = line.path("event").asText("");
-    return action == Action.FORCE ? event.equals("attempt") : event.equals("before") && line.path("action").asText("").equals(action.label());
-}
+    private static boolean begins(JsonNode line, Action action) {
+        String event = line.path("event").asText("");
+        return action == Action.FORCE
+                ? event.equals("attempt")
+                : event.equals("before") && line.path("action").asText("").equals(action.label());
+    }
 
     /**
      * {@return how many calls of that kind were begun within the time}

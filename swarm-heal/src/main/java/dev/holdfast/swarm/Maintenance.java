@@ -18,7 +18,8 @@ public interface Maintenance {
      * @param everInSwarm whether the engine was ever seen in a Swarm, also before a restart
      * @param observing whether the policy is observe at this very moment
      */
-    record Round(SwarmSnapshot snapshot, boolean master, long nowNanos, boolean everInSwarm, BooleanSupplier observing) {}
+    record Round(
+            SwarmSnapshot snapshot, boolean master, long nowNanos, boolean everInSwarm, BooleanSupplier observing) {}
 
     /** Does what is due. What it throws is logged, and the next round comes. */
     void maintain(Round round);

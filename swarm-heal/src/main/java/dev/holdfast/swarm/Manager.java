@@ -15,9 +15,11 @@ import org.jspecify.annotations.Nullable;
 public record Manager(String id, String hostname, @Nullable Endpoint endpoint, String reachability, boolean leader) {
 
     /** {@return their names for people} */
-public static String names(List<Manager> managers) { return String.join(", ", managers.stream().map(Manager::displayName).toList()); }
+    public static String names(List<Manager> managers) {
+        return String.join(", ", managers.stream().map(Manager::displayName).toList());
+    }
 
-/** {@return whether the leader reaches it} */
+    /** {@return whether the leader reaches it} */
     public boolean isReached() {
         return reachability.equals("reachable");
     }

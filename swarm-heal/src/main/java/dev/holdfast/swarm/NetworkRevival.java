@@ -1,8 +1,8 @@
 package dev.holdfast.swarm;
 
+import dev.holdfast.swarm.services.ServiceWatcher;
 import java.io.IOException;
 import java.io.UncheckedIOException;
-import dev.holdfast.swarm.services.ServiceWatcher;
 import java.net.InetAddress;
 import java.time.Duration;
 import java.util.function.BooleanSupplier;
@@ -86,8 +86,12 @@ final class NetworkRevival {
 
     /** The agent before this one ended in a revival: this one goes on with it. */
     void resume() {
-Journal.Begun before;
-try { before = journal.unfinished(Action.REVIVE_NETWORK); } catch (IOException e) { throw new UncheckedIOException(e); }
+        Journal.Begun before;
+        try {
+            before = journal.unfinished(Action.REVIVE_NETWORK);
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
         Endpoint node = before == null ? null : Endpoint.parse(before.subject(), Endpoint.SWARM_PORT);
         InetAddress address = node == null ? null : node.address();
         if (before != null && node != null && address != null && before.age().compareTo(REVIVAL_WITHIN) < 0) {
@@ -118,7 +122,11 @@ try { before = journal.unfinished(Action.REVIVE_NETWORK); } catch (IOException e
             leads = engine.isLeaderNow();
         }
         if (leads || left || node.untilNanos() - clock.nanos() <= 0) {
-            journal.end(node.id(), Action.REVIVE_NETWORK, leads, (leads ? "this node leads again; " : "in vain; ") + answer);
+            journal.end(
+                    node.id(),
+                    Action.REVIVE_NETWORK,
+                    leads,
+                    (leads ? "this node leads again; " : "in vain; ") + answer);
             ended = null;
         }
     }

@@ -1,10 +1,10 @@
 package dev.holdfast.swarm;
 
 import dev.holdfast.swarm.peer.AgentReport;
-import dev.holdfast.swarm.peer.StateVersion;
 import dev.holdfast.swarm.peer.PeerReply;
 import dev.holdfast.swarm.peer.PeerRequest;
 import dev.holdfast.swarm.peer.Peers;
+import dev.holdfast.swarm.peer.StateVersion;
 import dev.holdfast.swarm.promise.PromiseStore;
 import dev.holdfast.swarm.promise.Proposer;
 import dev.holdfast.swarm.promise.View;
@@ -41,7 +41,12 @@ final class PeerCoordinator {
     private final Executor executor;
     private PeerEvidence latest = PeerEvidence.NONE;
 
-    PeerCoordinator(HealPorts ports, EngineWatcher engine, StateVersionTracker lineage, PromiseStore promises, Executor executor) {
+    PeerCoordinator(
+            HealPorts ports,
+            EngineWatcher engine,
+            StateVersionTracker lineage,
+            PromiseStore promises,
+            Executor executor) {
         this.ports = ports;
         this.engine = engine;
         this.lineage = lineage;
@@ -155,8 +160,6 @@ final class PeerCoordinator {
         return report.lineage().epoch() > own.epoch()
                 || (report.runsWithoutLeader() && report.lineage().compareTo(own) > 0);
     }
-
-    
 
     private PeerEvidence.Better ask(String agent) {
         PeerReply reply = CompletableFuture.supplyAsync(

@@ -107,8 +107,6 @@ public interface StateFolder {
         }
     }
 
-    
-
     /** {@return a line of text, and its {@link #checksum} on the next} */
     static byte[] withChecksum(String line) {
         return (line + "\n" + checksum(line) + "\n").getBytes(StandardCharsets.UTF_8);

@@ -1,9 +1,9 @@
 package dev.holdfast.swarm;
 
 import com.fasterxml.jackson.annotation.JsonUnwrapped;
-import dev.holdfast.swarm.peer.StateVersion;
 import dev.holdfast.swarm.peer.PeerRequest;
 import dev.holdfast.swarm.peer.Peers;
+import dev.holdfast.swarm.peer.StateVersion;
 import dev.holdfast.swarm.promise.PromiseStore;
 import java.time.Duration;
 import java.util.Objects;

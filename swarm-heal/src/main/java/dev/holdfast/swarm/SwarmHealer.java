@@ -2,10 +2,10 @@ package dev.holdfast.swarm;
 
 import dev.holdfast.swarm.condition.Conditions;
 import dev.holdfast.swarm.condition.Situation;
-import dev.holdfast.swarm.peer.StateVersion;
 import dev.holdfast.swarm.peer.PeerAnswers;
 import dev.holdfast.swarm.peer.PeerReply;
 import dev.holdfast.swarm.peer.PeerRequest;
+import dev.holdfast.swarm.peer.StateVersion;
 import dev.holdfast.swarm.promise.PromiseStore;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -106,8 +106,15 @@ public final class SwarmHealer implements AutoCloseable {
      * @param stateDir for the journal and the known managers; made if it does not exist
      * @param maintenance called after each look
      */
-    public SwarmHealer(SwarmConfig config, HealPorts ports, Path stateDir, HealListener listener, Maintenance maintenance) {
-        this(config, ports, StateFolder.in(stateDir), listener, maintenance, Executors.newVirtualThreadPerTaskExecutor());
+    public SwarmHealer(
+            SwarmConfig config, HealPorts ports, Path stateDir, HealListener listener, Maintenance maintenance) {
+        this(
+                config,
+                ports,
+                StateFolder.in(stateDir),
+                listener,
+                maintenance,
+                Executors.newVirtualThreadPerTaskExecutor());
     }
 
     /** The same for a simulation: the state anywhere, questions asked by any thread. */
@@ -491,7 +498,8 @@ public final class SwarmHealer implements AutoCloseable {
                 lineage.lineage(),
                 leaderless ? cycle.outage() : null,
                 cycle.services(),
-                cycle.cure(), journal.made(),
+                cycle.cure(),
+                journal.made(),
                 now.enabled() ? cycle.diagnosis() : null,
                 leaderless ? Conditions.all(cycle.situation(authority(false))) : List.of());
     }

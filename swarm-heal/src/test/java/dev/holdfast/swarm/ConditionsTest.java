@@ -297,7 +297,17 @@ class ConditionsTest {
                         "somebody says that he is the other survivor's agent, from elsewhere",
                         Reason.AGENT_NOT_ASKED,
                         agents(new AgentReport(
-                                "b", false, SwarmState.NO_LEADER, 0, "m2", "", "", "", new StateVersion(0, 5), true, null))),
+                                "b",
+                                false,
+                                SwarmState.NO_LEADER,
+                                0,
+                                "m2",
+                                "",
+                                "",
+                                "",
+                                new StateVersion(0, 5),
+                                true,
+                                null))),
                 refuse(
                         "the witness is on another network",
                         Reason.WITNESS_ELSEWHERE,
@@ -476,16 +486,22 @@ class ConditionsTest {
     }
 
     @Test
-void everyConditionHasARowThatItDecides() {
- List<String> deciding = rows().flatMap(row -> {
-   Case situation = new Case();
-   row.change().accept(situation);
-   return Conditions.all(situation.situation()).stream().filter(checked -> checked.objection() != null).limit(1);
- }).map(Conditions.Checked::sentence).toList();
- assertThat(Conditions.all(new Case().situation())).extracting(Conditions.Checked::sentence).isSubsetOf(deciding);
-}
+    void everyConditionHasARowThatItDecides() {
+        List<String> deciding = rows().flatMap(row -> {
+                    Case situation = new Case();
+                    row.change().accept(situation);
+                    return Conditions.all(situation.situation()).stream()
+                            .filter(checked -> checked.objection() != null)
+                            .limit(1);
+                })
+                .map(Conditions.Checked::sentence)
+                .toList();
+        assertThat(Conditions.all(new Case().situation()))
+                .extracting(Conditions.Checked::sentence)
+                .isSubsetOf(deciding);
+    }
 
-@Test
+    @Test
     void oneSilentWitnessOfThreeIsEnoughToRefuse() {
         Case situation = new Case();
         List<Witness> three = List.of(

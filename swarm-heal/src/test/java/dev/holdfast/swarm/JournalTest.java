@@ -1,12 +1,12 @@
 package dev.holdfast.swarm;
 
-import java.util.ArrayList;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.concurrent.Callable;
@@ -35,10 +35,10 @@ class JournalTest {
         journal().before(id, PLAN, Swarms.managers(2, 0));
     }
 
-        /** The limits are counted in the journal: as seen, an engine was restarted 30 times in 50 minutes. */
+    /** The limits are counted in the journal: as seen, an engine was restarted 30 times in 50 minutes. */
     @Test
     void nothingIsDoneWhereTheJournalCantBeWritten() {
-                Journal journal = new Journal(
+        Journal journal = new Journal(
                 new MemoryFiles(() -> {
                     throw new IOException("Read-only file system");
                 }),
@@ -52,7 +52,7 @@ class JournalTest {
         assertThat(done).isEmpty();
     }
 
-@Test
+    @Test
     void whatWasWrittenIsReadBack() throws IOException {
         attempt("a");
         clock.advance(Duration.ofSeconds(10));

@@ -1,11 +1,11 @@
 package dev.holdfast.swarm;
 
 import dev.holdfast.swarm.peer.AgentReport;
-import dev.holdfast.swarm.peer.StateVersion;
 import dev.holdfast.swarm.peer.NoPeers;
 import dev.holdfast.swarm.peer.PeerReply;
 import dev.holdfast.swarm.peer.PeerRequest;
 import dev.holdfast.swarm.peer.Peers;
+import dev.holdfast.swarm.peer.StateVersion;
 import dev.holdfast.swarm.services.FakeServices;
 import dev.holdfast.swarm.services.ServiceGateway;
 import dev.holdfast.swarm.services.ServiceWatcher;

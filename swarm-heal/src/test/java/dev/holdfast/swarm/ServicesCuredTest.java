@@ -34,8 +34,8 @@ class ServicesCuredTest {
         rig.services = new FakeServices() {
             @Override
             public ApiReply<List<SwarmService>> services() {
-                return new ApiReply.Ok<>(
-                        List.of(new SwarmService("web", "web", replicas, Map.of(), List.of(), done.size(), false, false)));
+                return new ApiReply.Ok<>(List.of(
+                        new SwarmService("web", "web", replicas, Map.of(), List.of(), done.size(), false, false)));
             }
 
             @Override

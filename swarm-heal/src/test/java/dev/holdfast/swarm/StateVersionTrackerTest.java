@@ -3,10 +3,10 @@ package dev.holdfast.swarm;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.holdfast.swarm.peer.AgentReport;
-import dev.holdfast.swarm.peer.StateVersion;
 import dev.holdfast.swarm.peer.PeerReply;
 import dev.holdfast.swarm.peer.PeerRequest;
 import dev.holdfast.swarm.peer.Peers;
+import dev.holdfast.swarm.peer.StateVersion;
 import dev.holdfast.swarm.promise.PromiseStore;
 import java.time.Duration;
 import java.util.List;

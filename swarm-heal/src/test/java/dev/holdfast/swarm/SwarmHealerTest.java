@@ -3,8 +3,8 @@ package dev.holdfast.swarm;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.holdfast.swarm.peer.AgentReport;
-import dev.holdfast.swarm.peer.StateVersion;
 import dev.holdfast.swarm.peer.NoPeers;
+import dev.holdfast.swarm.peer.StateVersion;
 import dev.holdfast.swarm.services.FakeServices;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -334,8 +334,8 @@ class SwarmHealerTest {
         assertThat(rig.forced).isEmpty();
         assertThat(rig.healer.status().reason()).isEqualTo("peer-sees-leader");
         // Two of five are left, so a force would be right, were it known what the other one's agent does.
-        rig.told =
-                _ -> new AgentReport("b", false, SwarmState.NO_LEADER, 0, "m2", "", "", "", StateVersion.NONE, true, null);
+        rig.told = _ ->
+                new AgentReport("b", false, SwarmState.NO_LEADER, 0, "m2", "", "", "", StateVersion.NONE, true, null);
         rig.runSeconds(600);
         assertThat(rig.forced).isEmpty();
         assertThat(rig.healer.status().reason()).isEqualTo("agent-not-asked");

@@ -1,8 +1,5 @@
 package dev.holdfast.swarm.condition;
 
-import java.util.stream.Stream;
-import java.util.stream.Collectors;
-import java.util.function.Predicate;
 import dev.holdfast.swarm.Action;
 import dev.holdfast.swarm.AdvertiseAddress;
 import dev.holdfast.swarm.Evidence;
@@ -12,6 +9,9 @@ import dev.holdfast.swarm.Reason;
 import dev.holdfast.swarm.WitnessProbe;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.function.Predicate;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -55,7 +55,9 @@ public final class Conditions {
 
     /** {@return the plan for this moment} Pure: the same situation gives the same plan. */
     public static Plan decide(Situation now) {
-        return objections(now, _ -> true).findFirst().orElseGet(() -> force(now, now.config().mode() == HealMode.OBSERVE, evidence(now)));
+        return objections(now, _ -> true)
+                .findFirst()
+                .orElseGet(() -> force(now, now.config().mode() == HealMode.OBSERVE, evidence(now)));
     }
 
     /**
@@ -64,18 +66,21 @@ public final class Conditions {
      */
     public static Plan order(Situation now) {
         String overruled = overruled(now).stream().map(Plan::reasonLabel).collect(Collectors.joining(", "));
-String why = "an operator's order; " + evidence(now) + (overruled.isEmpty() ? "" : "; overruled: " + overruled);
-return objections(now, condition -> !condition.yieldsToOrder()).findFirst().orElseGet(() -> force(now, false, why));
-}
+        String why = "an operator's order; " + evidence(now) + (overruled.isEmpty() ? "" : "; overruled: " + overruled);
+        return objections(now, condition -> !condition.yieldsToOrder())
+                .findFirst()
+                .orElseGet(() -> force(now, false, why));
+    }
 
-private static Stream<Plan> objections(Situation now, Predicate<Condition> asked) {
- return ALL.stream().filter(asked).flatMap(condition -> Stream.ofNullable(condition.objection(now)));
-}
+    private static Stream<Plan> objections(Situation now, Predicate<Condition> asked) {
+        return ALL.stream().filter(asked).flatMap(condition -> Stream.ofNullable(condition.objection(now)));
+    }
 
     /** {@return what an order would go past now; empty if a force is due anyway} */
     public static List<Plan> overruled(Situation now) {
-        List<Plan> overruled = new ArrayList<>(objections(now, Condition::yieldsToOrder).toList());
-switch (now.config().mode()) {
+        List<Plan> overruled =
+                new ArrayList<>(objections(now, Condition::yieldsToOrder).toList());
+        switch (now.config().mode()) {
             case OBSERVE -> overruled.add(new Plan.Refuse(Reason.POLICY_OBSERVE, ""));
             case QUORUM -> overruled.add(new Plan.Refuse(Reason.POLICY_QUORUM, ""));
             case GUARDED, EAGER -> {}

@@ -4,7 +4,6 @@ import dev.holdfast.swarm.Manager;
 import dev.holdfast.swarm.Plan;
 import dev.holdfast.swarm.Reason;
 import dev.holdfast.swarm.SwarmSnapshot;
-import dev.holdfast.swarm.SwarmState;
 import dev.holdfast.swarm.peer.AgentReport;
 import dev.holdfast.swarm.peer.StateVersion;
 import org.jspecify.annotations.Nullable;
@@ -41,8 +40,6 @@ final class FirstOfTheMasters implements OverridableCondition {
         }
         return null;
     }
-
-    
 
     private static boolean goesFirst(AgentReport other, StateVersion own, String nodeId) {
         int newer = other.lineage().compareTo(own);

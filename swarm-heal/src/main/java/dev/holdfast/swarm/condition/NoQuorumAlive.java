@@ -106,6 +106,4 @@ final class NoQuorumAlive implements Condition {
                 .filter(manager -> addresses.add(manager.endpoint() == null ? manager.id() : manager.endpoint()))
                 .toList();
     }
-
-    
 }

@@ -5,7 +5,6 @@ import dev.holdfast.swarm.Manager;
 import dev.holdfast.swarm.Outage;
 import dev.holdfast.swarm.Plan;
 import dev.holdfast.swarm.Reason;
-import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -38,7 +37,9 @@ final class WorthTheOutage implements OverridableCondition {
     }
 
     private static String silent(Situation now) {
-        String names = Manager.names(now.membership().others().stream().filter(manager -> !now.answers(manager)).toList());
+        String names = Manager.names(now.membership().others().stream()
+                .filter(manager -> !now.answers(manager))
+                .toList());
         return names.isEmpty() ? "" : "; waiting for " + names;
     }
 }

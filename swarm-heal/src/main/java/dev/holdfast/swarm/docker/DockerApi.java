@@ -1,6 +1,5 @@
 package dev.holdfast.swarm.docker;
 
-import dev.holdfast.swarm.Endpoint;
 import com.fasterxml.jackson.core.JacksonException;
 import com.fasterxml.jackson.core.JsonFactory;
 import com.fasterxml.jackson.core.StreamReadConstraints;
@@ -12,6 +11,7 @@ import com.github.dockerjava.core.LocalDirectorySSLConfig;
 import com.github.dockerjava.transport.DockerHttpClient;
 import com.github.dockerjava.zerodep.ZerodepDockerHttpClient;
 import dev.holdfast.swarm.ApiReply;
+import dev.holdfast.swarm.Endpoint;
 import dev.holdfast.swarm.EngineFault;
 import dev.holdfast.swarm.services.TaskContainer;
 import java.io.ByteArrayInputStream;
@@ -162,8 +162,8 @@ final class DockerApi implements AutoCloseable {
 
     /** Has the tasks of a service replaced, at the service's own pace, as {@code docker service update --force} does. */
     ApiReply<String> replaceTasks(String serviceId) {
-// Private images go on being pulled with what the service has for them.
-return update("/services/" + serviceId, "&registryAuthFrom=spec", spec -> {
+        // Private images go on being pulled with what the service has for them.
+        return update("/services/" + serviceId, "&registryAuthFrom=spec", spec -> {
             ObjectNode template = spec.withObject("/TaskTemplate");
             template.put("ForceUpdate", template.path("ForceUpdate").asLong() + 1);
         });
@@ -200,9 +200,11 @@ return update("/services/" + serviceId, "&registryAuthFrom=spec", spec -> {
     }
 
     /** {@return the start of an init or a join: the node listens on every address of the family that it advertises} */
-static ObjectNode nodeAddresses(InetAddress advertised, int port) {
- return JSON.createObjectNode().put("ListenAddr", (advertised instanceof Inet6Address ? "[::]:" : "0.0.0.0:") + port).put("AdvertiseAddr", new Endpoint(advertised.getHostAddress(), port).toString());
-}
+    static ObjectNode nodeAddresses(InetAddress advertised, int port) {
+        return JSON.createObjectNode()
+                .put("ListenAddr", (advertised instanceof Inet6Address ? "[::]:" : "0.0.0.0:") + port)
+                .put("AdvertiseAddr", new Endpoint(advertised.getHostAddress(), port).toString());
+    }
 
     static String text(JsonNode node, String field) {
         return node.path(field).asText("");

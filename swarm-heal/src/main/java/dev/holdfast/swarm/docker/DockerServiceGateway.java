@@ -152,36 +152,43 @@ public final class DockerServiceGateway implements ServiceGateway {
     @Override
     public ApiReply<String> refresh(String serviceId) {
         return api.replaceTasks(serviceId);
-}
-
-@Override
-public ApiReply<String> stop(String containerId) {
-    return api.command("POST", "/containers/" + containerId + "/stop", null);
-}
-
-@Override
-public ApiReply<String> restartRisk(String serviceId) {
-    return api.get("/services/" + serviceId, service -> riskOf(service.path("Spec")));
-}
-
-static String riskOf(JsonNode spec) {
-    JsonNode task = spec.path("TaskTemplate");
-    JsonNode restart = task.path("RestartPolicy");
-    int replicas = replicas(spec.path("Mode"));
-    if (replicas == SwarmService.JOB) {
-        return "it is a job, which would run again";
     }
-    if (!restart.path("Condition").asText("any").equals("any") || restart.path("MaxAttempts").asLong() > 0) {
-        return "its restart policy does not replace every task that ends";
+
+    @Override
+    public ApiReply<String> stop(String containerId) {
+        return api.command("POST", "/containers/" + containerId + "/stop", null);
     }
-    boolean pinned = replicas == SwarmService.GLOBAL || task.path("Placement").path("Constraints").valueStream()
-        .anyMatch(rule -> rule.asText().matches("\\s*node\\.(id|hostname)\\s*==.*"));
-    // A volume without a name belongs to one container, also on the same host.
-    boolean losesData = task.path("ContainerSpec").path("Mounts").valueStream()
-        .filter(mount -> !mount.path("ReadOnly").asBoolean() && !text(mount, "Type").equals("tmpfs"))
-        .anyMatch(mount -> !pinned || text(mount, "Source").isEmpty());
-    return losesData ? "a new task may start without the data of its volumes" : "";
-}
+
+    @Override
+    public ApiReply<String> restartRisk(String serviceId) {
+        return api.get("/services/" + serviceId, service -> riskOf(service.path("Spec")));
+    }
+
+    static String riskOf(JsonNode spec) {
+        JsonNode task = spec.path("TaskTemplate");
+        JsonNode restart = task.path("RestartPolicy");
+        int replicas = replicas(spec.path("Mode"));
+        if (replicas == SwarmService.JOB) {
+            return "it is a job, which would run again";
+        }
+        if (!restart.path("Condition").asText("any").equals("any")
+                || restart.path("MaxAttempts").asLong() > 0) {
+            return "its restart policy does not replace every task that ends";
+        }
+        boolean pinned = replicas == SwarmService.GLOBAL
+                || task.path("Placement")
+                        .path("Constraints")
+                        .valueStream()
+                        .anyMatch(rule -> rule.asText().matches("\\s*node\\.(id|hostname)\\s*==.*"));
+        // A volume without a name belongs to one container, also on the same host.
+        boolean losesData = task.path("ContainerSpec")
+                .path("Mounts")
+                .valueStream()
+                .filter(mount -> !mount.path("ReadOnly").asBoolean()
+                        && !text(mount, "Type").equals("tmpfs"))
+                .anyMatch(mount -> !pinned || text(mount, "Source").isEmpty());
+        return losesData ? "a new task may start without the data of its volumes" : "";
+    }
 
     @Override
     public ApiReply<List<TaskContainer>> containers() {
@@ -204,8 +211,10 @@ static String riskOf(JsonNode spec) {
                 .properties()
                 .forEach(label -> labels.put(label.getKey(), label.getValue().asText("")));
         // The label also counts where only the containers have it.
-if (text(spec.at("/TaskTemplate/ContainerSpec/Labels"), "holdfast.once").equals("true")) { labels.put("holdfast.once", "true"); }
-List<SwarmService.PublishedPort> ports = new ArrayList<>();
+        if (text(spec.at("/TaskTemplate/ContainerSpec/Labels"), "holdfast.once").equals("true")) {
+            labels.put("holdfast.once", "true");
+        }
+        List<SwarmService.PublishedPort> ports = new ArrayList<>();
         for (JsonNode port : service.path("Endpoint").path("Ports")) {
             int published = port.path("PublishedPort").asInt(0);
             if (published > 0) {

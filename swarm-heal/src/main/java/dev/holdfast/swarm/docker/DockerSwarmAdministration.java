@@ -54,8 +54,6 @@ public final class DockerSwarmAdministration implements SwarmAdministration {
         return api.post("/swarm/init", body, node -> "node " + node.asText());
     }
 
-    
-
     @Override
     public ApiReply<String> unlock(Secret key) {
         return hiding(
@@ -115,10 +113,11 @@ public final class DockerSwarmAdministration implements SwarmAdministration {
 
     @Override
     public ApiReply<String> inherit(String from, String to) {
-        return api.get("/nodes/" + from, node -> node.path("Spec")).then(spec -> api.update("/nodes/" + to, "", own -> {
-own.set("Labels", spec.path("Labels").isObject() ? spec.path("Labels") : own.objectNode());
-own.put("Availability", text(spec, "Availability"));
-}));
+        return api.get("/nodes/" + from, node -> node.path("Spec"))
+                .then(spec -> api.update("/nodes/" + to, "", own -> {
+                    own.set("Labels", spec.path("Labels").isObject() ? spec.path("Labels") : own.objectNode());
+                    own.put("Availability", text(spec, "Availability"));
+                }));
     }
 
     @Override

@@ -98,7 +98,7 @@ public final class DockerSwarmGateway implements SwarmGateway {
         // A node that can't listen ends before it has touched anything: its state stays on the disk.
         try (ServerSocket taken = new ServerSocket(0, 1, request.advertiseAddress())) {
             Endpoint listen = new Endpoint(request.advertiseAddress().getHostAddress(), taken.getLocalPort());
-ApiReply<String> ended = init(forceBody(request).put("ListenAddr", listen.toString()));
+            ApiReply<String> ended = init(forceBody(request).put("ListenAddr", listen.toString()));
             if (!(ended instanceof ApiReply.Refused<String>(int _, String message))
                     || !message.contains("address already in use")) {
                 return ended;
@@ -121,16 +121,17 @@ ApiReply<String> ended = init(forceBody(request).put("ListenAddr", listen.toStri
     }
 
     private static ObjectNode forceBody(ForceRequest request) {
-ObjectNode body = DockerApi.nodeAddresses(request.advertiseAddress(), request.port()).put("ForceNewCluster", true);
+        ObjectNode body = DockerApi.nodeAddresses(request.advertiseAddress(), request.port())
+                .put("ForceNewCluster", true);
         if (request.dataPathPort() > 0) {
             body.put("DataPathPort", request.dataPathPort());
         }
         body.putObject("Spec");
         return body;
-}
+    }
 
-private ApiReply<String> init(ObjectNode body) {
-return force.post("/swarm/init", body, node -> "200, node " + node.asText());
+    private ApiReply<String> init(ObjectNode body) {
+        return force.post("/swarm/init", body, node -> "200, node " + node.asText());
     }
 
     @Override

@@ -3,8 +3,8 @@ package dev.holdfast.swarm.managers;
 import dev.holdfast.swarm.Action;
 import dev.holdfast.swarm.AdvertiseAddress;
 import dev.holdfast.swarm.ApiReply;
-import dev.holdfast.swarm.Maintenance;
 import dev.holdfast.swarm.Endpoint;
+import dev.holdfast.swarm.Maintenance;
 import dev.holdfast.swarm.Plan;
 import dev.holdfast.swarm.Reason;
 import dev.holdfast.swarm.StateFolder;
@@ -32,7 +32,6 @@ final class BootstrapKeeper implements Keeper {
     /** Made when somebody takes this host out of its Swarm while its agent looks on. */
     static final String LEFT = "left-swarm";
 
-    
     private static final Logger LOG = LoggerFactory.getLogger(Keepers.class);
 
     private final KeeperPorts ports;
@@ -178,11 +177,11 @@ final class BootstrapKeeper implements Keeper {
         if (!(advertise() instanceof AdvertiseAddress.Usable(InetAddress address))) {
             return null;
         }
-            Obstacle failed = act.action() == Action.INIT ? init(act, address) : join(act, address);
-            if (failed == null) {
-                enteredNanos = repairs.nanos();
-            }
-            return failed;
+        Obstacle failed = act.action() == Action.INIT ? init(act, address) : join(act, address);
+        if (failed == null) {
+            enteredNanos = repairs.nanos();
+        }
+        return failed;
     }
 
     private @Nullable Obstacle init(Plan.Act act, InetAddress address) throws IOException {

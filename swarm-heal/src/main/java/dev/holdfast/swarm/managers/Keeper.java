@@ -1,8 +1,8 @@
 package dev.holdfast.swarm.managers;
 
-import java.io.IOException;
 import dev.holdfast.swarm.Maintenance;
 import dev.holdfast.swarm.Plan;
+import java.io.IOException;
 import org.jspecify.annotations.Nullable;
 
 /** Looks after one thing. Called on the healer's thread alone. */

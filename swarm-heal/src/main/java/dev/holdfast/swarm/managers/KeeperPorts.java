@@ -6,8 +6,8 @@ import dev.holdfast.swarm.ManagerProbe;
 import dev.holdfast.swarm.SwarmAdministration;
 import dev.holdfast.swarm.SwarmSnapshot;
 import dev.holdfast.swarm.peer.AgentReport;
-import dev.holdfast.swarm.peer.StateVersion;
 import dev.holdfast.swarm.peer.Peers;
+import dev.holdfast.swarm.peer.StateVersion;
 import java.util.List;
 import java.util.function.Supplier;
 

@@ -1,12 +1,10 @@
 package dev.holdfast.swarm.managers;
 
-import java.io.IOException;
-import org.jspecify.annotations.Nullable;
 import dev.holdfast.swarm.Action;
 import dev.holdfast.swarm.AdvertiseAddress;
-import dev.holdfast.swarm.Maintenance;
 import dev.holdfast.swarm.Journal;
 import dev.holdfast.swarm.LocalAddresses;
+import dev.holdfast.swarm.Maintenance;
 import dev.holdfast.swarm.Plan;
 import dev.holdfast.swarm.Reason;
 import dev.holdfast.swarm.StateFolder;
@@ -14,21 +12,19 @@ import dev.holdfast.swarm.SwarmConfig;
 import dev.holdfast.swarm.peer.PeerAnswers;
 import dev.holdfast.swarm.peer.PeerReply;
 import dev.holdfast.swarm.peer.PeerRequest;
+import java.io.IOException;
 import java.net.InetAddress;
 import java.util.ArrayList;
 import java.util.EnumMap;
 import java.util.List;
 import java.util.Map;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Looks after the managers of a Swarm: asks each {@link Keeper} in turn, says what has changed, and lets at most one of them act in a
  * round, so that the next one decides on what is then seen.
  */
 public final class Keepers implements Maintenance, PeerAnswers, AutoCloseable {
-
-    
 
     private final KeeperPorts ports;
     private final Repairs repairs;
@@ -109,37 +105,51 @@ public final class Keepers implements Maintenance, PeerAnswers, AutoCloseable {
     public void maintain(Round round) {
         ManagersConfig now = config;
         repairs.follow(round.observing());
-answers.looked(round.snapshot(), now);
+        answers.looked(round.snapshot(), now);
         boolean acted = false;
-for (Map.Entry<KeepTask, Keeper> entry : keepers.entrySet()) {
- KeepTask task = entry.getKey();
- Plan plan = plan(task, entry.getValue(), round, now);
- Journal.logChange(task.label(), plans.getOrDefault(task, Plan.allWell()), plan);
- plans.put(task, plan);
- if (plan instanceof Plan.Act act && !act.onlySaid() && !acted) {
-   status = describe(now);
-   obstacles.compute(task, (_, _) -> act(entry.getValue(), act, now));
-   acted = true;
- }
-}
-status = describe(now);
-}
+        for (Map.Entry<KeepTask, Keeper> entry : keepers.entrySet()) {
+            KeepTask task = entry.getKey();
+            Plan plan = plan(task, entry.getValue(), round, now);
+            Journal.logChange(task.label(), plans.getOrDefault(task, Plan.allWell()), plan);
+            plans.put(task, plan);
+            if (plan instanceof Plan.Act act && !act.onlySaid() && !acted) {
+                status = describe(now);
+                obstacles.compute(task, (_, _) -> act(entry.getValue(), act, now));
+                acted = true;
+            }
+        }
+        status = describe(now);
+    }
 
-private Plan plan(KeepTask task, Keeper keeper, Round round, ManagersConfig now) {
- Plan plan;
- try { plan = keeper.plan(round, now); } catch (IOException e) { return new Plan.Refuse(Reason.STATE_NOT_SAVED, e.toString()); }
- if (!(plan instanceof Plan.Act act)) { return plan; }
- Keeper.Obstacle stopped = obstacles.get(task);
- // The pause after a join that seemed to fail is none for a node that is back.
- if (act.action() != Action.LABEL && stopped != null && stopped.untilNanos() - round.nowNanos() > 0) { return stopped.plan(); }
- return repairs.isAllowed(act) ? act : new Plan.Act(act.action(), act.subject(), act.reason(), act.detail(), true);
-}
+    private Plan plan(KeepTask task, Keeper keeper, Round round, ManagersConfig now) {
+        Plan plan;
+        try {
+            plan = keeper.plan(round, now);
+        } catch (IOException e) {
+            return new Plan.Refuse(Reason.STATE_NOT_SAVED, e.toString());
+        }
+        if (!(plan instanceof Plan.Act act)) {
+            return plan;
+        }
+        Keeper.Obstacle stopped = obstacles.get(task);
+        // The pause after a join that seemed to fail is none for a node that is back.
+        if (act.action() != Action.LABEL && stopped != null && stopped.untilNanos() - round.nowNanos() > 0) {
+            return stopped.plan();
+        }
+        return repairs.isAllowed(act)
+                ? act
+                : new Plan.Act(act.action(), act.subject(), act.reason(), act.detail(), true);
+    }
 
-private Keeper.@Nullable Obstacle act(Keeper keeper, Plan.Act act, ManagersConfig now) {
- try { return keeper.act(act, now); } catch (IOException e) { return repairs.stop(new Plan.Refuse(Reason.STATE_NOT_SAVED, e.toString()), Repairs.PAUSE); }
-}
+    private Keeper.@Nullable Obstacle act(Keeper keeper, Plan.Act act, ManagersConfig now) {
+        try {
+            return keeper.act(act, now);
+        } catch (IOException e) {
+            return repairs.stop(new Plan.Refuse(Reason.STATE_NOT_SAVED, e.toString()), Repairs.PAUSE);
+        }
+    }
 
-private ManagersStatus describe(ManagersConfig now) {
+    private ManagersStatus describe(ManagersConfig now) {
         List<ManagersStatus.Task> tasks = new ArrayList<>();
         plans.forEach((task, plan) -> tasks.add(new ManagersStatus.Task(
                 task,

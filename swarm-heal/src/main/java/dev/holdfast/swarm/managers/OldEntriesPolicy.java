@@ -24,8 +24,6 @@ final class OldEntriesPolicy {
     /** A node that joins is heard within seconds. */
     static final Duration NEVER = Duration.ofMinutes(10);
 
-    
-
     private OldEntriesPolicy() {}
 
     /** {@return what to do about the first old entry; nothing if there is none, or it is not this agent's business} */

@@ -4,9 +4,9 @@ import com.fasterxml.jackson.databind.DeserializationFeature;
 import dev.holdfast.swarm.Action;
 import dev.holdfast.swarm.AdvertiseAddress;
 import dev.holdfast.swarm.ApiReply;
-import dev.holdfast.swarm.Maintenance;
 import dev.holdfast.swarm.Endpoint;
 import dev.holdfast.swarm.Inventory;
+import dev.holdfast.swarm.Maintenance;
 import dev.holdfast.swarm.Manager;
 import dev.holdfast.swarm.Plan;
 import dev.holdfast.swarm.Reason;
@@ -17,9 +17,9 @@ import dev.holdfast.swarm.SwarmNode;
 import dev.holdfast.swarm.SwarmSnapshot;
 import dev.holdfast.swarm.SwarmState;
 import dev.holdfast.swarm.peer.AgentReport;
+import dev.holdfast.swarm.peer.NodeStatus;
 import dev.holdfast.swarm.peer.PeerReply;
 import dev.holdfast.swarm.peer.PeerRequest;
-import dev.holdfast.swarm.peer.NodeStatus;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.time.Duration;
@@ -41,8 +41,6 @@ final class RejoinKeeper implements Keeper {
 
     /** Somebody else may have changed the node in the same moment. */
     private static final int MOST_LABEL_TRIES = 2;
-
-    
 
     private final KeeperPorts ports;
     private final StateFolder folder;
@@ -74,12 +72,12 @@ final class RejoinKeeper implements Keeper {
 
     @Override
     public Plan plan(Maintenance.Round round, ManagersConfig config) throws IOException {
-            load(round.nowNanos());
-            // One that is on its way back must not forget what it was.
-            if (pending == null || round.snapshot().state() == SwarmState.HAS_LEADER) {
-                learn(round.snapshot());
-            }
-            return pending != null ? joining(pending, round, config) : deciding(round, config);
+        load(round.nowNanos());
+        // One that is on its way back must not forget what it was.
+        if (pending == null || round.snapshot().state() == SwarmState.HAS_LEADER) {
+            learn(round.snapshot());
+        }
+        return pending != null ? joining(pending, round, config) : deciding(round, config);
     }
 
     private void load(long nowNanos) throws IOException {
@@ -262,22 +260,22 @@ final class RejoinKeeper implements Keeper {
     @Override
     public @Nullable Obstacle act(Plan.Act act, ManagersConfig config) throws IOException {
         PendingJoin join = pending;
-            if (join == null) {
-                return leave(act);
+        if (join == null) {
+            return leave(act);
+        }
+        return switch (act.action()) {
+            case LEAVE -> waiting(repairs.perform(act, SwarmAdministration::leave));
+            case LABEL -> {
+                Obstacle failed = repairs.perform(act, swarm -> swarm.inherit(join.formerNodeId(), act.subject()));
+                labelTries = failed == null ? 0 : labelTries - 1;
+                yield null;
             }
-            return switch (act.action()) {
-                case LEAVE -> waiting(repairs.perform(act, SwarmAdministration::leave));
-                case LABEL -> {
-                    Obstacle failed = repairs.perform(act, swarm -> swarm.inherit(join.formerNodeId(), act.subject()));
-                    labelTries = failed == null ? 0 : labelTries - 1;
-                    yield null;
-                }
-                default ->
-                    switch (wayBack(join)) {
-                        case JoinAccess.Closed(Plan plan) -> repairs.stop(plan, Repairs.PAUSE);
-                        case JoinAccess.Open way -> waiting(repairs.perform(act, swarm -> swarm.join(way.request())));
-                    };
-            };
+            default ->
+                switch (wayBack(join)) {
+                    case JoinAccess.Closed(Plan plan) -> repairs.stop(plan, Repairs.PAUSE);
+                    case JoinAccess.Open way -> waiting(repairs.perform(act, swarm -> swarm.join(way.request())));
+                };
+        };
     }
 
     private @Nullable Obstacle leave(Plan.Act act) throws IOException {

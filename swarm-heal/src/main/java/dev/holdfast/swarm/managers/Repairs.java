@@ -1,9 +1,7 @@
 package dev.holdfast.swarm.managers;
 
-import java.util.function.BooleanSupplier;
 import dev.holdfast.swarm.Action;
 import dev.holdfast.swarm.ApiReply;
-import dev.holdfast.swarm.ForceResult;
 import dev.holdfast.swarm.HealClock;
 import dev.holdfast.swarm.Journal;
 import dev.holdfast.swarm.Plan;
@@ -12,18 +10,13 @@ import dev.holdfast.swarm.SwarmAdministration;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.EnumMap;
-import java.util.List;
 import java.util.Map;
-import java.util.UUID;
+import java.util.function.BooleanSupplier;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /** Makes the calls that change the Swarm, each with a line in the journal and in the log before and after it, and counts them. */
 final class Repairs {
-
-    
 
     /** After a call that did not help. */
     static final Duration PAUSE = Duration.ofSeconds(30);
@@ -36,7 +29,7 @@ final class Repairs {
     private final HealClock clock;
     private final EnumMap<Action, ManagersStatus.Count> counts = new EnumMap<>(Action.class);
     private int failedJoins;
-private volatile BooleanSupplier observing = () -> false;
+    private volatile BooleanSupplier observing = () -> false;
 
     Repairs(Journal journal, SwarmAdministration administration, HealClock clock) {
         this.journal = journal;
@@ -47,14 +40,18 @@ private volatile BooleanSupplier observing = () -> false;
         }
     }
 
-    void follow(BooleanSupplier policyIsObserve) { observing = policyIsObserve; }
+    void follow(BooleanSupplier policyIsObserve) {
+        observing = policyIsObserve;
+    }
 
-boolean isObserving() { return observing.getAsBoolean(); }
+    boolean isObserving() {
+        return observing.getAsBoolean();
+    }
 
-/** Under observe the agent still unlocks with the key it was given, and brings back a node that it took out itself. */
-boolean isAllowed(Plan.Act act) {
- return !isObserving() || act.action() == Action.UNLOCK || act.reason() == Reason.REJOINING;
-}
+    /** Under observe the agent still unlocks with the key it was given, and brings back a node that it took out itself. */
+    boolean isAllowed(Plan.Act act) {
+        return !isObserving() || act.action() == Action.UNLOCK || act.reason() == Reason.REJOINING;
+    }
 
     /**
      * Makes a call, unless the policy has become observe since the plan was made, or the journal can't be written.
@@ -62,14 +59,18 @@ boolean isAllowed(Plan.Act act) {
      * @return null if it was made and the engine agreed; what came of it only the next look shows
      */
     synchronized Keeper.@Nullable Obstacle perform(Plan.Act act, Function<SwarmAdministration, ApiReply<String>> call) {
-        if (!isAllowed(act)) { return stop(new Plan.Refuse(Reason.POLICY_OBSERVE, ""), PAUSE); }
-ApiReply<String> reply = journal.perform(act, () -> call.apply(administration));
+        if (!isAllowed(act)) {
+            return stop(new Plan.Refuse(Reason.POLICY_OBSERVE, ""), PAUSE);
+        }
+        ApiReply<String> reply = journal.perform(act, () -> call.apply(administration));
         boolean agreed = reply instanceof ApiReply.Ok<String>;
         if (act.action() == Action.JOIN) {
             failedJoins = agreed ? 0 : failedJoins + 1;
         }
         counts.compute(act.action(), (_, count) -> (count == null ? ManagersStatus.Count.NONE : count).plus(agreed));
-        if (agreed) { return null; }
+        if (agreed) {
+            return null;
+        }
         return stop(
                 new Plan.Refuse(Reason.CALL_FAILED, act.action().label() + "; " + reply.text()),
                 act.action() == Action.JOIN ? pauseBeforeNextJoin() : PAUSE);

@@ -11,8 +11,6 @@ import java.io.IOException;
 import java.time.Duration;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * Opens a locked Swarm with the configured key. Nothing else is ever done to such an engine: its state is on disk, encrypted, and a force, an
@@ -27,8 +25,6 @@ final class UnlockKeeper implements Keeper {
 
     /** After the first try; twice as long after each one more. */
     private static final Duration PAUSE = Duration.ofSeconds(10);
-
-    
 
     /**
      * How often a key was tried since the Swarm was last seen open; on disk, for an agent that is started again and again.
@@ -62,21 +58,20 @@ final class UnlockKeeper implements Keeper {
     public Plan plan(Maintenance.Round round, ManagersConfig config) throws IOException {
         SwarmState state = round.snapshot().state();
         Secret key = config.unlockKey();
-            Tries known = tries;
-            if (known == null) {
-                known = Objects.requireNonNullElse(folder.load(FILE, Tries.class), Tries.NONE);
-                tries = known;
-                // When the last try of an earlier run was is not known: as if just now.
-                lastNanos = round.nowNanos();
-            }
-            boolean open =
-                    state == SwarmState.HAS_LEADER || state == SwarmState.NO_LEADER || state == SwarmState.WORKER;
-            if (open && known.tries() > 0) {
-                keep(Tries.NONE);
-            }
-            return state == SwarmState.LOCKED
-                    ? decide(key == null ? null : known.of(key), round.nowNanos())
-                    : new Plan.Nothing(Reason.AS_IT_SHOULD_BE, "not locked");
+        Tries known = tries;
+        if (known == null) {
+            known = Objects.requireNonNullElse(folder.load(FILE, Tries.class), Tries.NONE);
+            tries = known;
+            // When the last try of an earlier run was is not known: as if just now.
+            lastNanos = round.nowNanos();
+        }
+        boolean open = state == SwarmState.HAS_LEADER || state == SwarmState.NO_LEADER || state == SwarmState.WORKER;
+        if (open && known.tries() > 0) {
+            keep(Tries.NONE);
+        }
+        return state == SwarmState.LOCKED
+                ? decide(key == null ? null : known.of(key), round.nowNanos())
+                : new Plan.Nothing(Reason.AS_IT_SHOULD_BE, "not locked");
     }
 
     /** @param tried how often the key was tried; null if there is none */
@@ -99,8 +94,8 @@ final class UnlockKeeper implements Keeper {
         if (key == null || tries == null) {
             return null;
         }
-            // Counted before it is made: a crash in between costs a try and never gives one away.
-            keep(new Tries(Tries.fingerprint(key), tries.of(key) + 1));
+        // Counted before it is made: a crash in between costs a try and never gives one away.
+        keep(new Tries(Tries.fingerprint(key), tries.of(key) + 1));
         repairs.perform(act, swarm -> swarm.unlock(key));
         lastNanos = repairs.nanos();
         // The number of tries says when the next one is due.

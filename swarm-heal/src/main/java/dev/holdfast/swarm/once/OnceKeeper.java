@@ -8,11 +8,11 @@ import dev.holdfast.swarm.StateFolder;
 import dev.holdfast.swarm.SwarmState;
 import dev.holdfast.swarm.managers.KeepTask;
 import dev.holdfast.swarm.managers.ManagersStatus;
-import dev.holdfast.swarm.peer.TaskAssignments;
 import dev.holdfast.swarm.peer.PeerAnswers;
 import dev.holdfast.swarm.peer.PeerReply;
 import dev.holdfast.swarm.peer.PeerRequest;
 import dev.holdfast.swarm.peer.Peers;
+import dev.holdfast.swarm.peer.TaskAssignments;
 import dev.holdfast.swarm.services.TaskContainer;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -237,7 +237,8 @@ public final class OnceKeeper implements PeerAnswers, AutoCloseable {
                 .toList();
         TaskAssignments other = null;
         for (String agent : agents) {
-            if (peers.ask(agent, new PeerRequest.Word(node), PEER_LIMIT) instanceof PeerReply.Word(TaskAssignments word)) {
+            if (peers.ask(agent, new PeerRequest.Word(node), PEER_LIMIT)
+                    instanceof PeerReply.Word(TaskAssignments word)) {
                 helpers.add(agent);
                 // Of two copies of a Swarm one does not hear this node, and its word is not for it.
                 if (word.isReady()) {

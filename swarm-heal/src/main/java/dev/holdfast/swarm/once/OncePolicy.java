@@ -83,7 +83,8 @@ final class OncePolicy {
      * @param running all tasks of this host
      * @param frozen whether one stands still, and nobody paused it
      */
-    Step next(long asked, @Nullable TaskAssignments word, List<TaskContainer> running, Predicate<TaskContainer> frozen) {
+    Step next(
+            long asked, @Nullable TaskAssignments word, List<TaskContainer> running, Predicate<TaskContainer> frozen) {
         ready = word != null && word.isReady() ? ready + 1 : 0;
         if (word != null) {
             services = word.services().keySet();

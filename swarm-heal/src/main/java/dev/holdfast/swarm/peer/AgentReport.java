@@ -32,9 +32,11 @@ public record AgentReport(
         @Nullable Boolean observes) {
 
     /** {@return whether its manager runs and has no leader, or can't tell for a moment} */
-public boolean runsWithoutLeader() { return state == SwarmState.NO_LEADER || state == SwarmState.ELECTING || state == SwarmState.STARTING; }
+    public boolean runsWithoutLeader() {
+        return state == SwarmState.NO_LEADER || state == SwarmState.ELECTING || state == SwarmState.STARTING;
+    }
 
-/** {@return whether it may heal because it holds a virtual address} */
+    /** {@return whether it may heal because it holds a virtual address} */
     public boolean mayHeal() {
         return master && (observes == null || !observes);
     }

@@ -1,7 +1,5 @@
 package dev.holdfast.swarm.services;
 
-import java.util.List;
-import java.util.function.UnaryOperator;
 import dev.holdfast.swarm.Action;
 import dev.holdfast.swarm.HealMode;
 import dev.holdfast.swarm.Manager;
@@ -10,7 +8,9 @@ import dev.holdfast.swarm.Reason;
 import dev.holdfast.swarm.SwarmSnapshot;
 import java.time.Duration;
 import java.util.Comparator;
+import java.util.List;
 import java.util.function.ToIntFunction;
+import java.util.function.UnaryOperator;
 
 /**
  * Chooses the mildest cure for what clients do not reach. Pure.
@@ -54,54 +54,70 @@ public final class Cures {
             HealMode mode,
             boolean canRestart,
             ToIntFunction<Action> begun,
-            UnaryOperator<String> risk, long nowNanos) {
-List<Plan> plans = health.faults().stream()
-    .filter(fault -> isCurable(fault.check(), seen.nodeId()))
-    // Without the engine's network no name is right, so nothing else is tried.
-    .filter(fault -> health.networkUp() || fault.check().kind() == Check.Kind.NETWORK)
-    .sorted(Comparator.comparing((ServiceHealth.Fault fault) -> !fault.worked()).thenComparing(fault -> cure(fault.check())))
-    .map(fault -> {
-        Plan plan = plan(fault, seen, mode, canRestart, begun, nowNanos);
-        if (plan instanceof Plan.Act act && act.action() != Action.RESTART_ENGINE) {
- plan = ifSafe(act, fault.check().subject(), health, risk);
-}
-// Last, so that a refusal stays in the status between two checks.
-boolean stale = nowNanos - fault.seenNanos() > FRESH.toNanos();
-return plan instanceof Plan.Act && stale ? new Plan.Wait(Reason.SETTLING, plan.detail(), nowNanos) : plan;
-    })
-    .toList();
-return plans.stream().filter(Plan.Act.class::isInstance).findFirst().orElse(plans.isEmpty() ? Plan.allWell() : plans.getFirst());
-}
+            UnaryOperator<String> risk,
+            long nowNanos) {
+        List<Plan> plans = health.faults().stream()
+                .filter(fault -> isCurable(fault.check(), seen.nodeId()))
+                // Without the engine's network no name is right, so nothing else is tried.
+                .filter(fault -> health.networkUp() || fault.check().kind() == Check.Kind.NETWORK)
+                .sorted(Comparator.comparing((ServiceHealth.Fault fault) -> !fault.worked())
+                        .thenComparing(fault -> cure(fault.check())))
+                .map(fault -> {
+                    Plan plan = plan(fault, seen, mode, canRestart, begun, nowNanos);
+                    if (plan instanceof Plan.Act act && act.action() != Action.RESTART_ENGINE) {
+                        plan = ifSafe(act, fault.check().subject(), health, risk);
+                    }
+                    // Last, so that a refusal stays in the status between two checks.
+                    boolean stale = nowNanos - fault.seenNanos() > FRESH.toNanos();
+                    return plan instanceof Plan.Act && stale
+                            ? new Plan.Wait(Reason.SETTLING, plan.detail(), nowNanos)
+                            : plan;
+                })
+                .toList();
+        return plans.stream()
+                .filter(Plan.Act.class::isInstance)
+                .findFirst()
+                .orElse(plans.isEmpty() ? Plan.allWell() : plans.getFirst());
+    }
 
-private static Plan ifSafe(Plan.Act act, String serviceId, ServiceHealth health, UnaryOperator<String> risk) {
-    boolean lacksTasks = health.faults().stream().map(ServiceHealth.Fault::check)
-        .anyMatch(check -> check.kind() == Check.Kind.TASKS && check.subject().equals(serviceId));
-    String why = lacksTasks ? "not all of its tasks start" : risk.apply(serviceId);
-    return why.isEmpty() ? act : new Plan.Refuse(Reason.RESTART_UNSAFE, act.detail() + "; " + why);
-}
+    private static Plan ifSafe(Plan.Act act, String serviceId, ServiceHealth health, UnaryOperator<String> risk) {
+        boolean lacksTasks = health.faults().stream()
+                .map(ServiceHealth.Fault::check)
+                .anyMatch(check ->
+                        check.kind() == Check.Kind.TASKS && check.subject().equals(serviceId));
+        String why = lacksTasks ? "not all of its tasks start" : risk.apply(serviceId);
+        return why.isEmpty() ? act : new Plan.Refuse(Reason.RESTART_UNSAFE, act.detail() + "; " + why);
+    }
 
-private static Action cure(Check check) {
-    return switch (check.kind()) {
-        case NETWORK -> Action.RESTART_ENGINE;
-        case LOCAL_TASK -> Action.RESTART_TASK;
-        default -> Action.REFRESH_SERVICE;
-    };
-}
+    private static Action cure(Check check) {
+        return switch (check.kind()) {
+            case NETWORK -> Action.RESTART_ENGINE;
+            case LOCAL_TASK -> Action.RESTART_TASK;
+            default -> Action.REFRESH_SERVICE;
+        };
+    }
 
-private static Plan plan(ServiceHealth.Fault fault, SwarmSnapshot seen, HealMode mode, boolean canRestart, ToIntFunction<Action> begun, long nowNanos) {
-Check check = fault.check();
-Action action = cure(check);
-boolean task = action == Action.RESTART_TASK;
+    private static Plan plan(
+            ServiceHealth.Fault fault,
+            SwarmSnapshot seen,
+            HealMode mode,
+            boolean canRestart,
+            ToIntFunction<Action> begun,
+            long nowNanos) {
+        Check check = fault.check();
+        Action action = cure(check);
+        boolean task = action == Action.RESTART_TASK;
         boolean network = check.kind() == Check.Kind.NETWORK;
         long until = fault.sinceNanos()
                 + (network ? NETWORK_PERSISTS : PERSISTS).toNanos()
                 + (task ? 0 : turn(seen)) * (network ? ENGINE_TURN : SERVICE_TURN).toNanos();
-        if (until - nowNanos > 0) { return new Plan.Wait(Reason.SETTLING, check.text(), until);
+        if (until - nowNanos > 0) {
+            return new Plan.Wait(Reason.SETTLING, check.text(), until);
         }
         if (!network && !fault.worked()) {
             return new Plan.Refuse(Reason.NO_CURE, check.text());
         }
-        
+
         if (network && !canRestart) {
             return new Plan.Refuse(Reason.NETWORK_DEAD, "restart the engine: systemctl restart docker");
         }
@@ -112,7 +128,8 @@ boolean task = action == Action.RESTART_TASK;
             return new Plan.Refuse(Reason.CURED_LATELY, check.text());
         }
         Reason reason = network ? Reason.NETWORK_DEAD : Reason.NOT_REACHED;
-        return new Plan.Act(action, task ? check.target() : check.subject(), reason, check.text(), mode == HealMode.OBSERVE);
+        return new Plan.Act(
+                action, task ? check.target() : check.subject(), reason, check.text(), mode == HealMode.OBSERVE);
     }
 
     private static boolean isCurable(Check check, String here) {

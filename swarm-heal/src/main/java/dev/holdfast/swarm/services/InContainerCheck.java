@@ -87,8 +87,7 @@ final class InContainerCheck {
         }
         Map<String, Map<String, String>> addresses = tasks.stream()
                 .filter(SwarmTask::isRunning)
-                .collect(
-                        Collectors.toMap(SwarmTask::id, SwarmTask::addresses, (one, _) -> one));
+                .collect(Collectors.toMap(SwarmTask::id, SwarmTask::addresses, (one, _) -> one));
         List<Inside> here = running.stream()
                 .filter(container -> !container.paused())
                 .map(container -> new Inside(container, addresses.getOrDefault(container.taskId(), Map.of())))
@@ -97,7 +96,7 @@ final class InContainerCheck {
         List<Check> checks = new ArrayList<>();
         Set<String> asked = new HashSet<>();
         Set<String> done = new HashSet<>();
-int failures = 0;
+        int failures = 0;
         for (Inside inside : here) {
             if (done.containsAll(inside.networks()) || failures >= MOST_FAILURES) {
                 continue;
@@ -107,20 +106,20 @@ int failures = 0;
             Answer answer = parse(reply);
             if (answer == null) {
                 failures += reply instanceof ApiReply.Failed<String> ? 5 : 1;
-continue;
-}
-asked.addAll(inside.networks());
-checks.addAll(evaluate(inside.container(), inside.networks(), services, tasks, answer));
-for (String network : inside.networks()) {
-    if (reachesAnother(inside, network, tasks, answer)) {
-        checks.addAll(localTasks(inside, network, here, answer));
-        done.add(network);
-    } else if (answer.silent().isEmpty()) {
-        done.add(network);
-    }
-}
-// One that reaches nobody may be the broken one itself. The next container can tell.
-failures += done.containsAll(inside.networks()) ? 0 : 5;
+                continue;
+            }
+            asked.addAll(inside.networks());
+            checks.addAll(evaluate(inside.container(), inside.networks(), services, tasks, answer));
+            for (String network : inside.networks()) {
+                if (reachesAnother(inside, network, tasks, answer)) {
+                    checks.addAll(localTasks(inside, network, here, answer));
+                    done.add(network);
+                } else if (answer.silent().isEmpty()) {
+                    done.add(network);
+                }
+            }
+            // One that reaches nobody may be the broken one itself. The next container can tell.
+            failures += done.containsAll(inside.networks()) ? 0 : 5;
         }
         if (here.stream().anyMatch(inside -> !asked.containsAll(inside.networks()))) {
             checks.add(Check.of(Check.Kind.NAME, "", true, NOT_TRIED));
@@ -129,27 +128,31 @@ failures += done.containsAll(inside.networks()) ? 0 : 5;
     }
 
     private static boolean reachesAnother(Inside asked, String network, List<SwarmTask> tasks, Answer answer) {
-    return tasks.stream()
-        .filter(task -> task.isRunning() && !task.id().equals(asked.container().taskId()))
-        .map(task -> task.addresses().getOrDefault(network, ""))
-        .anyMatch(address -> answer.addresses().contains(address) && !answer.silent().contains(address));
-}
-
-private static List<Check> localTasks(Inside asked, String network, List<Inside> here, Answer answer) {
-    List<Check> checks = new ArrayList<>();
-    for (Inside local : here) {
-        String address = local.addresses().getOrDefault(network, "");
-        if (answer.addresses().contains(address)) {
-            TaskContainer task = local.container();
-            boolean good = !answer.silent().contains(address);
-            String text = "task %s of %s on this host, asked in %s: %s".formatted(address, task.service(), asked.container().service(), good ? "reached" : "no answer");
-            checks.add(new Check(Check.Kind.LOCAL_TASK, task.serviceId(), task.container(), good, text));
-        }
+        return tasks.stream()
+                .filter(task ->
+                        task.isRunning() && !task.id().equals(asked.container().taskId()))
+                .map(task -> task.addresses().getOrDefault(network, ""))
+                .anyMatch(address ->
+                        answer.addresses().contains(address) && !answer.silent().contains(address));
     }
-    return checks;
-}
 
-private static List<String> words(Inside inside, List<SwarmService> services, List<SwarmTask> tasks) {
+    private static List<Check> localTasks(Inside asked, String network, List<Inside> here, Answer answer) {
+        List<Check> checks = new ArrayList<>();
+        for (Inside local : here) {
+            String address = local.addresses().getOrDefault(network, "");
+            if (answer.addresses().contains(address)) {
+                TaskContainer task = local.container();
+                boolean good = !answer.silent().contains(address);
+                String text = "task %s of %s on this host, asked in %s: %s"
+                        .formatted(
+                                address, task.service(), asked.container().service(), good ? "reached" : "no answer");
+                checks.add(new Check(Check.Kind.LOCAL_TASK, task.serviceId(), task.container(), good, text));
+            }
+        }
+        return checks;
+    }
+
+    private static List<String> words(Inside inside, List<SwarmService> services, List<SwarmTask> tasks) {
         // Its own name first: where not even that is found, no other one is waited for.
         Set<String> names = new TreeSet<>(Comparator.comparing(
                         (String name) -> !name.equals(inside.container().service()))
@@ -257,7 +260,9 @@ private static List<String> words(Inside inside, List<SwarmService> services, Li
                     .flatMap(Set::stream)
                     .filter(answer.silent()::contains)
                     .collect(Collectors.toCollection(TreeSet::new));
-if (silent.isEmpty() && !wanted.stream().allMatch(answer.addresses()::containsAll)) { continue; }
+            if (silent.isEmpty() && !wanted.stream().allMatch(answer.addresses()::containsAll)) {
+                continue;
+            }
             checks.add(Check.of(
                     Check.Kind.ADDRESS,
                     service.id(),

@@ -26,11 +26,11 @@ public interface ServiceGateway extends AutoCloseable {
     ApiReply<String> refresh(String serviceId);
 
     /** Stops the container of a task on this engine, with the task's own signal and grace period. The Swarm then starts another. */
-ApiReply<String> stop(String containerId);
+    ApiReply<String> stop(String containerId);
 
-/** Why replacing a task of the service could do harm, in words; empty if its settings show no risk. */
-ApiReply<String> restartRisk(String serviceId);
+    /** Why replacing a task of the service could do harm, in words; empty if its settings show no risk. */
+    ApiReply<String> restartRisk(String serviceId);
 
-@Override
+    @Override
     default void close() {}
 }

@@ -1,8 +1,8 @@
 package dev.holdfast.swarm.docker;
 
-import org.junit.jupiter.api.Test;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
@@ -22,23 +22,26 @@ class DockerServiceGatewayTest {
             Global        | "MaxAttempts":0          | "Source":"d"                 | node.role==manager | ^$
             Global        | "MaxAttempts":0          | "Type":"volume"              | node.role==manager | data
             """)
-void whatARestartPutsAtRisk(String mode, String restart, String mount, String constraint, String risk) throws Exception {
-  String spec = """
+    void whatARestartPutsAtRisk(String mode, String restart, String mount, String constraint, String risk)
+            throws Exception {
+        String spec = """
                 {"Mode":{"%s":{}},"TaskTemplate":{"RestartPolicy":{%s},
                  "ContainerSpec":{"Mounts":[{%s}]},"Placement":{"Constraints":["%s"]}}}
                 """.formatted(mode, restart, mount, constraint);
-  assertThat(DockerServiceGateway.riskOf(DockerApi.JSON.readTree(spec))).containsPattern(risk);
-}
+        assertThat(DockerServiceGateway.riskOf(DockerApi.JSON.readTree(spec))).containsPattern(risk);
+    }
 
-@Test
-void theLabelOnceAlsoCountsOnTheContainers() throws Exception {
-  String service = """
+    @Test
+    void theLabelOnceAlsoCountsOnTheContainers() throws Exception {
+        String service = """
                 {"Spec":{"TaskTemplate":{"ContainerSpec":{"Labels":{"holdfast.once":"true"}}}}}
                 """;
-  assertThat(DockerServiceGateway.service(DockerApi.JSON.readTree(service)).once()).isTrue();
-}
+        assertThat(DockerServiceGateway.service(DockerApi.JSON.readTree(service))
+                        .once())
+                .isTrue();
+    }
 
-@ParameterizedTest
+    @ParameterizedTest
     @CsvSource(delimiter = '|', textBlock = """
             {}                                                                                                | true
             {"memory_stats":{"usage":60000000,"limit":67108864,"stats":{}}}                                   | false

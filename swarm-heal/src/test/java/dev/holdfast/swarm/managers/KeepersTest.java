@@ -9,8 +9,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.holdfast.swarm.Action;
 import dev.holdfast.swarm.ApiReply;
-import dev.holdfast.swarm.Maintenance;
 import dev.holdfast.swarm.FakeClock;
+import dev.holdfast.swarm.Maintenance;
 import dev.holdfast.swarm.StateFolder;
 import dev.holdfast.swarm.SwarmNode;
 import dev.holdfast.swarm.SwarmSnapshot;

@@ -1,10 +1,10 @@
 package dev.holdfast.swarm.managers;
 
-import dev.holdfast.swarm.Maintenance;
 import dev.holdfast.swarm.ClusterFacts;
 import dev.holdfast.swarm.Endpoint;
 import dev.holdfast.swarm.HealClock;
 import dev.holdfast.swarm.HealConfig;
+import dev.holdfast.swarm.Maintenance;
 import dev.holdfast.swarm.Manager;
 import dev.holdfast.swarm.Secret;
 import dev.holdfast.swarm.StateFolder;
@@ -13,8 +13,8 @@ import dev.holdfast.swarm.SwarmConfig;
 import dev.holdfast.swarm.SwarmNode;
 import dev.holdfast.swarm.SwarmSnapshot;
 import dev.holdfast.swarm.SwarmState;
-import dev.holdfast.swarm.peer.StateVersion;
 import dev.holdfast.swarm.peer.Peers;
+import dev.holdfast.swarm.peer.StateVersion;
 import dev.holdfast.swarm.services.PlacedService;
 import dev.holdfast.swarm.services.SwarmService;
 import java.math.BigInteger;

@@ -1,5 +1,6 @@
 package dev.holdfast.swarm.managers;
 
+import dev.holdfast.swarm.Maintenance;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.holdfast.swarm.ApiReply;
@@ -11,10 +12,10 @@ import dev.holdfast.swarm.SwarmNode;
 import dev.holdfast.swarm.SwarmSnapshot;
 import dev.holdfast.swarm.SwarmState;
 import dev.holdfast.swarm.peer.AgentReport;
-import dev.holdfast.swarm.peer.StateVersion;
 import dev.holdfast.swarm.peer.PeerReply;
 import dev.holdfast.swarm.peer.PeerRequest;
 import dev.holdfast.swarm.peer.Peers;
+import dev.holdfast.swarm.peer.StateVersion;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -41,7 +42,7 @@ class RejoinTest {
     private final FakeAdministration leaders = new FakeAdministration();
     private boolean hearing = true;
     private boolean tokenAsked;
-private String asking = "a";
+    private String asking = "a";
     private StateVersion leadersLineage = StateVersion.NONE;
     private Keepers leader;
     private Keepers keepers;
@@ -67,7 +68,7 @@ private String asking = "a";
         @Override
         public PeerReply ask(String agent, PeerRequest request, Duration within) {
             tokenAsked |= request instanceof PeerRequest.Tokens;
-return hearing ? leader.answer(asking, request) : new PeerReply.NoAnswer("silent");
+            return hearing ? leader.answer(asking, request) : new PeerReply.NoAnswer("silent");
         }
     };
 
@@ -156,15 +157,16 @@ return hearing ? leader.answer(asking, request) : new PeerReply.NoAnswer("silent
     }
 
     /** Getting the token and checking the managers takes up to a quarter of a minute. */
-@Test
-void observeStopsALeaveThatIsBeingPrepared() {
- rounds(Duration.ofMinutes(2), SwarmState.WORKER, limbo());
- keepers.maintain(new Maintenance.Round(Looks.look(SwarmState.WORKER, clock.nanos()), false, clock.nanos(), true, () -> tokenAsked));
- assertThat(tokenAsked).isTrue();
- assertThat(fallen.calls).isEmpty();
-}
+    @Test
+    void observeStopsALeaveThatIsBeingPrepared() {
+        rounds(Duration.ofMinutes(2), SwarmState.WORKER, limbo());
+        keepers.maintain(new Maintenance.Round(
+                Looks.look(SwarmState.WORKER, clock.nanos()), false, clock.nanos(), true, () -> tokenAsked));
+        assertThat(tokenAsked).isTrue();
+        assertThat(fallen.calls).isEmpty();
+    }
 
-@Test
+    @Test
     void aNodeThatIsBackHasTheLabelsOfTheOneThatItWas() {
         rounds(Duration.ofSeconds(122), SwarmState.WORKER, limbo());
         rounds(Duration.ofSeconds(2), SwarmState.INACTIVE, limbo());

@@ -3,9 +3,9 @@ package dev.holdfast.swarm.promise;
 import dev.holdfast.swarm.Membership;
 import dev.holdfast.swarm.Reason;
 import dev.holdfast.swarm.SwarmState;
-import dev.holdfast.swarm.peer.StateVersion;
 import dev.holdfast.swarm.peer.PeerReply;
 import dev.holdfast.swarm.peer.PeerRequest;
+import dev.holdfast.swarm.peer.StateVersion;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -420,7 +420,10 @@ final class PromiseModel {
         long forced = book.forces().values().stream().mapToLong(e -> e).max().orElse(0);
         return Math.max(
                 forced,
-                book.grants().stream().mapToLong(PromiseState.Grant::epoch).max().orElse(0));
+                book.grants().stream()
+                        .mapToLong(PromiseState.Grant::epoch)
+                        .max()
+                        .orElse(0));
     }
 
     // ---- what the engines do, and what agents learn from them

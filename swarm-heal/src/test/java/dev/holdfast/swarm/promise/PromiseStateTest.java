@@ -5,8 +5,8 @@ import static org.assertj.core.api.Assertions.assertThatIllegalArgumentException
 
 import dev.holdfast.swarm.Reason;
 import dev.holdfast.swarm.SwarmState;
-import dev.holdfast.swarm.peer.StateVersion;
 import dev.holdfast.swarm.peer.PeerRequest;
+import dev.holdfast.swarm.peer.StateVersion;
 import java.util.List;
 import java.util.TreeMap;
 import java.util.stream.LongStream;
@@ -59,7 +59,8 @@ class PromiseStateTest {
         "BROKEN, "
     })
     void whoeverMayHaveALeaderDoesNotPromise(SwarmState state, @Nullable Reason refusal) {
-        assertThat(answer(ask("a", 1), new View(state, "", "c", StateVersion.NONE))).isEqualTo(refusal);
+        assertThat(answer(ask("a", 1), new View(state, "", "c", StateVersion.NONE)))
+                .isEqualTo(refusal);
         assertThat(book.grants()).hasSize(refusal == null ? 1 : 0);
     }
 
@@ -161,7 +162,9 @@ class PromiseStateTest {
         book = book.learned("old", 7);
         answer(ask("a", 8, 0, "old", new StateVersion(7, 0)));
         assertThat(answer(ask("b", 9))).isNull();
-        assertThat(answer(ask("d", 10, 0, "", StateVersion.NONE), new View(SwarmState.NO_LEADER, "", "", StateVersion.NONE)))
+        assertThat(answer(
+                        ask("d", 10, 0, "", StateVersion.NONE),
+                        new View(SwarmState.NO_LEADER, "", "", StateVersion.NONE)))
                 .isEqualTo(Reason.STALE_COPY);
         assertThat(answer(ask("d", 11, 0, "", new StateVersion(7, 0)))).isEqualTo(Reason.PROMISE_OUTSTANDING);
     }

@@ -37,7 +37,8 @@ class CuresTest {
 
     private static Plan decide(
             HealMode mode, boolean canRestart, int begun, SwarmSnapshot seen, ServiceHealth.Fault... faults) {
-        return Cures.decide(new ServiceHealth(1, Arrays.asList(faults)), seen, mode, canRestart, _ -> begun, _ -> "", NOW);
+        return Cures.decide(
+                new ServiceHealth(1, Arrays.asList(faults)), seen, mode, canRestart, _ -> begun, _ -> "", NOW);
     }
 
     @ParameterizedTest
@@ -75,20 +76,29 @@ class CuresTest {
     }
 
     @Test
-void oneTaskIsRestartedBeforeAllAre() {
- assertThat(decide(HealMode.GUARDED, true, 0, managers("reachable"), fault("NAME", 90, true), fault("LOCAL_TASK@c1", 90, true)).kind()).isEqualTo("restart-task");
-}
+    void oneTaskIsRestartedBeforeAllAre() {
+        assertThat(decide(
+                                HealMode.GUARDED,
+                                true,
+                                0,
+                                managers("reachable"),
+                                fault("NAME", 90, true),
+                                fault("LOCAL_TASK@c1", 90, true))
+                        .kind())
+                .isEqualTo("restart-task");
+    }
 
-@ParameterizedTest
-@CsvSource({"NAME", "MESH@m1", "LOCAL_TASK@c1"})
-void aRiskyRestartIsRefused(String kind) {
- ServiceHealth health = new ServiceHealth(1, List.of(fault(kind, 90, true)));
- Plan plan = Cures.decide(health, managers("reachable"), HealMode.GUARDED, true, _ -> 0, id -> id + " is a job", NOW);
- assertThat(plan.reasonLabel()).isEqualTo("restart-unsafe");
- assertThat(plan.detail()).endsWith("web is a job");
-}
+    @ParameterizedTest
+    @CsvSource({"NAME", "MESH@m1", "LOCAL_TASK@c1"})
+    void aRiskyRestartIsRefused(String kind) {
+        ServiceHealth health = new ServiceHealth(1, List.of(fault(kind, 90, true)));
+        Plan plan = Cures.decide(
+                health, managers("reachable"), HealMode.GUARDED, true, _ -> 0, id -> id + " is a job", NOW);
+        assertThat(plan.reasonLabel()).isEqualTo("restart-unsafe");
+        assertThat(plan.detail()).endsWith("web is a job");
+    }
 
-@Test
+    @Test
     void underObserveItIsOnlySaid() {
         assertThat(decide(HealMode.OBSERVE, true, 0, managers("reachable"), fault("NAME", 90, true))
                         .kind())

@@ -6,12 +6,16 @@ import java.util.List;
 /** An engine that tells nothing; tests override what they need. */
 public class FakeServices implements ServiceGateway {
     @Override
-public ApiReply<String> stop(String containerId) { return new ApiReply.NotAsked<>(); }
+    public ApiReply<String> stop(String containerId) {
+        return new ApiReply.NotAsked<>();
+    }
 
-@Override
-public ApiReply<String> restartRisk(String serviceId) { return new ApiReply.Ok<>(""); }
+    @Override
+    public ApiReply<String> restartRisk(String serviceId) {
+        return new ApiReply.Ok<>("");
+    }
 
-@Override
+    @Override
     public ApiReply<List<SwarmService>> services() {
         return new ApiReply.NotAsked<>();
     }

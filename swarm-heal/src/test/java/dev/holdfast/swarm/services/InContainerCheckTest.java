@@ -1,11 +1,11 @@
 package dev.holdfast.swarm.services;
 
-import java.util.HashMap;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.holdfast.swarm.ApiReply;
 import java.time.Instant;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
@@ -29,7 +29,7 @@ class InContainerCheckTest {
     private final List<List<String>> asked = new ArrayList<>();
     private final Set<String> withoutShell = new HashSet<>();
     private final Map<String, String> silentIn = new HashMap<>();
-private List<Check> checks = List.of();
+    private List<Check> checks = List.of();
 
     private static SwarmService service(String name) {
         return new SwarmService(name, name, 1, Map.of(), List.of(), 1, false, false);
@@ -54,7 +54,8 @@ private List<Check> checks = List.of();
                     return new ApiReply.Ok<>(
                             "OCI runtime exec failed: exec: \"sh\": executable file not found in $PATH");
                 }
-                return new ApiReply.Ok<>(silentIn.getOrDefault(containerId, "") + String.join("\n", lines).replace("\n", "\r\n") + "\r\n");
+                return new ApiReply.Ok<>(silentIn.getOrDefault(containerId, "")
+                        + String.join("\n", lines).replace("\n", "\r\n") + "\r\n");
             }
         };
         checks = InContainerCheck.run(gateway, services, tasks);
@@ -103,27 +104,37 @@ private List<Check> checks = List.of();
     }
 
     /** With db in c2 on this host too; {@return the containers that are blamed} */
-private List<String> blamed(String silentInWeb, String silentInDb) {
- here.add(new TaskContainer("c2", "db1", "db", "db", "n1", false, false));
- silentIn.put("c1", silentInWeb.replaceAll("(\\d) ?", "silent 10.0.1.$1\n"));
- silentIn.put("c2", silentInDb.replaceAll("(\\d) ?", "silent 10.0.1.$1\n"));
- return faults("address 10.0.1.3", "address 10.0.1.4", "address 10.0.1.7", "asked").stream()
-   .filter(check -> check.kind() == Check.Kind.LOCAL_TASK).map(Check::target).toList();
-}
+    private List<String> blamed(String silentInWeb, String silentInDb) {
+        here.add(new TaskContainer("c2", "db1", "db", "db", "n1", false, false));
+        silentIn.put("c1", silentInWeb.replaceAll("(\\d) ?", "silent 10.0.1.$1\n"));
+        silentIn.put("c2", silentInDb.replaceAll("(\\d) ?", "silent 10.0.1.$1\n"));
+        return faults("address 10.0.1.3", "address 10.0.1.4", "address 10.0.1.7", "asked").stream()
+                .filter(check -> check.kind() == Check.Kind.LOCAL_TASK)
+                .map(Check::target)
+                .toList();
+    }
 
-@Test
-void aSilentNeighbourIsBlamed() { assertThat(blamed("7", "3 4")).containsExactly("c2"); }
+    @Test
+    void aSilentNeighbourIsBlamed() {
+        assertThat(blamed("7", "3 4")).containsExactly("c2");
+    }
 
-@Test
-void aContainerThatReachesNobodyIsBlamedByTheNextOne() { assertThat(blamed("4 7", "3")).containsExactly("c1"); }
+    @Test
+    void aContainerThatReachesNobodyIsBlamedByTheNextOne() {
+        assertThat(blamed("4 7", "3")).containsExactly("c1");
+    }
 
-@Test
-void noTaskIsBlamedForAFirewallBetweenHosts() { assertThat(blamed("4", "4")).isEmpty(); }
+    @Test
+    void noTaskIsBlamedForAFirewallBetweenHosts() {
+        assertThat(blamed("4", "4")).isEmpty();
+    }
 
-@Test
-void noTaskIsBlamedWhereNobodyReachesAnybody() { assertThat(blamed("4 7", "3 4")).isEmpty(); }
+    @Test
+    void noTaskIsBlamedWhereNobodyReachesAnybody() {
+        assertThat(blamed("4 7", "3 4")).isEmpty();
+    }
 
-/** Each silent address takes 4 of the script's 8 s, so on a dead network it never gets through them all. */
+    /** Each silent address takes 4 of the script's 8 s, so on a dead network it never gets through them all. */
     @Test
     void aSilentTaskIsAFaultEvenIfTheOthersWereNotTried() {
         assertThat(faults(found("web", "10.0.1.3", "10.0.1.4"), "address 10.0.1.4", "silent 10.0.1.4", "asked"))
