@@ -32,10 +32,11 @@ class CuresSoakTest {
     void aTaskThatLostItsLinkIsRestartedAndNoOther(Lab lab) throws Exception {
         SwarmTrial.run("a task loses its link", lab, Setup.of(1).withClient(), trial -> {
             Dockerd engine = trial.manager(1);
-            awaitChecked(trial);
-            List<String> api = containers(engine, "api");
+            engine.docker("service", "update", "--quiet", "--no-resolve-image", "--update-parallelism", "0", "--cap-add", "NET_ADMIN", "api");
+awaitChecked(trial);
+List<String> api = containers(engine, "api");
             String device = engine.docker("exec", api.getFirst(), "/bin/busybox", "ip", "-o", "addr", "show", "to", "10.0.0.0/16").split(" +", -1)[1];
-            engine.docker("exec", "--privileged", api.getFirst(), "/bin/busybox", "ip", "link", "set", device, "down");
+            engine.docker("exec", api.getFirst(), "/bin/busybox", "ip", "link", "set", device, "down");
             checkNow(trial);
             assertCured(trial, "restart-task");
             assertThat(containers(engine, "api")).contains(api.getLast()).doesNotContain(api.getFirst());
