@@ -178,14 +178,15 @@ public final class Journal {
     @Nullable
     Begun unfinished(Action action) throws IOException {
         Begun last = null;
-Begun previous = null;
+        Begun previous = null;
         for (JsonNode line : lines()) {
             String id = line.path("id").asText("");
             Duration age = age(line);
             if (begins(line, action) && age != null) {
                 previous = last;
-last = new Begun(id, line.path("subject").asText(""), age);
-            } else if (last != null && last.id().equals(id)) { last = line.path("result").asText("").equals("cancelled") ? previous : null;
+                last = new Begun(id, line.path("subject").asText(""), age);
+            } else if (last != null && last.id().equals(id)) {
+                last = line.path("result").asText("").equals("cancelled") ? previous : null;
             }
         }
         return last;

@@ -136,17 +136,19 @@ class JournalTest {
     }
 
     @Test
-void aCancelledForceDoesNotHideAnUnfinishedOne() throws IOException {
- Plan.Act force = new Plan.Act(Action.FORCE, "10.0.0.1", Reason.QUORUM_LOST, "", false);
- journal().before("a", force, List.of());
- journal().before("b", force, List.of());
- journal().cancelled("b", "");
- assertThat(journal().unfinished(Action.FORCE)).extracting(Journal.Begun::id).isEqualTo("a");
- journal().end("a", Action.FORCE, true, "");
- assertThat(journal().unfinished(Action.FORCE)).isNull();
-}
+    void aCancelledForceDoesNotHideAnUnfinishedOne() throws IOException {
+        Plan.Act force = new Plan.Act(Action.FORCE, "10.0.0.1", Reason.QUORUM_LOST, "", false);
+        journal().before("a", force, List.of());
+        journal().before("b", force, List.of());
+        journal().cancelled("b", "");
+        assertThat(journal().unfinished(Action.FORCE))
+                .extracting(Journal.Begun::id)
+                .isEqualTo("a");
+        journal().end("a", Action.FORCE, true, "");
+        assertThat(journal().unfinished(Action.FORCE)).isNull();
+    }
 
-@Test
+    @Test
     void aLongJournalIsRotatedAndStillRead() throws IOException {
         attempt("a");
         Plan.Refuse chatty = new Plan.Refuse(Reason.WITNESS_SILENT, "x".repeat(10_000));

@@ -1,12 +1,12 @@
 package dev.holdfast.swarm.managers;
 
-import dev.holdfast.swarm.Maintenance;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.holdfast.swarm.ApiReply;
 import dev.holdfast.swarm.Endpoint;
 import dev.holdfast.swarm.FakeClock;
 import dev.holdfast.swarm.Journal;
+import dev.holdfast.swarm.Maintenance;
 import dev.holdfast.swarm.StateFolder;
 import dev.holdfast.swarm.SwarmNode;
 import dev.holdfast.swarm.SwarmSnapshot;
