@@ -37,7 +37,8 @@ final class ServiceTest {
             try (DockerServiceGateway gateway = new DockerServiceGateway(dockerHost);
                     ExecutorService threads = Executors.newVirtualThreadPerTaskExecutor()) {
                 tryAll(gateway, seen.get(), threads).stream()
-                        .filter(check -> !check.good() || (check.kind() != Check.Kind.CONTAINER && check.kind() != Check.Kind.LOCAL_TASK))
+                        .filter(check -> !check.good()
+                                || (check.kind() != Check.Kind.CONTAINER && check.kind() != Check.Kind.LOCAL_TASK))
                         .forEach(check -> add(checks, check.good(), "this host", check.text()));
             }
         } else {

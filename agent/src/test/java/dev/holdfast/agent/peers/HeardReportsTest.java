@@ -16,8 +16,8 @@ class HeardReportsTest {
     private final long now = System.nanoTime();
 
     private void hear(@Nullable SwarmState state, Duration forHowLong, String node) {
-        heard.hear(
-                new AgentReport("b", false, state, forHowLong.toMillis(), node, "", "", "", StateVersion.NONE, true, null));
+        heard.hear(new AgentReport(
+                "b", false, state, forHowLong.toMillis(), node, "", "", "", StateVersion.NONE, true, null));
     }
 
     private Map<String, String> expectedBack() {

@@ -11,11 +11,11 @@ import dev.holdfast.swarm.Inventory;
 import dev.holdfast.swarm.Secret;
 import dev.holdfast.swarm.SwarmState;
 import dev.holdfast.swarm.peer.AgentReport;
-import dev.holdfast.swarm.peer.TaskAssignments;
-import dev.holdfast.swarm.peer.StateVersion;
+import dev.holdfast.swarm.peer.NodeStatus;
 import dev.holdfast.swarm.peer.PeerReply;
 import dev.holdfast.swarm.peer.PeerRequest;
-import dev.holdfast.swarm.peer.NodeStatus;
+import dev.holdfast.swarm.peer.StateVersion;
+import dev.holdfast.swarm.peer.TaskAssignments;
 import java.lang.reflect.RecordComponent;
 import java.util.Arrays;
 import java.util.Collection;
@@ -46,7 +46,8 @@ class PeerCodecTest {
     static Stream<PeerRequest> requests() {
         return Stream.of(
                 new PeerRequest.Report(REPORT),
-                new PeerRequest.Report(new AgentReport("b", false, null, 0, "", "", "", "", StateVersion.NONE, false, null)),
+                new PeerRequest.Report(
+                        new AgentReport("b", false, null, 0, "", "", "", "", StateVersion.NONE, false, null)),
                 new PeerRequest.Reach(new Endpoint("fd00::1", 2377)),
                 new PeerRequest.Promise("book", 8, 6, "node", "", new StateVersion(3, 99), 5),
                 new PeerRequest.Release("book", 6, 8),

@@ -11,9 +11,9 @@ import dev.holdfast.peer.PeerRefusal;
 import dev.holdfast.swarm.Endpoint;
 import dev.holdfast.swarm.SwarmState;
 import dev.holdfast.swarm.peer.AgentReport;
-import dev.holdfast.swarm.peer.StateVersion;
 import dev.holdfast.swarm.peer.PeerReply;
 import dev.holdfast.swarm.peer.PeerRequest;
+import dev.holdfast.swarm.peer.StateVersion;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
@@ -64,7 +64,17 @@ class PeerLinkTest {
 
     private static AgentReport report(String name) {
         return new AgentReport(
-                name, name.equals("a"), SwarmState.NO_LEADER, 5, "node-" + name, "", "", "", StateVersion.NONE, true, null);
+                name,
+                name.equals("a"),
+                SwarmState.NO_LEADER,
+                5,
+                "node-" + name,
+                "",
+                "",
+                "",
+                StateVersion.NONE,
+                true,
+                null);
     }
 
     private static PeerLink link(String name) {
