@@ -21,7 +21,7 @@ import dev.holdfast.swarm.Witness;
 import dev.holdfast.swarm.WitnessProbe;
 import dev.holdfast.swarm.condition.Situation;
 import dev.holdfast.swarm.peer.AgentReport;
-import dev.holdfast.swarm.peer.Lineage;
+import dev.holdfast.swarm.peer.StateVersion;
 import dev.holdfast.swarm.services.Placements;
 import dev.holdfast.swarm.services.SwarmService;
 import dev.holdfast.swarm.services.TaskContainer;
@@ -164,12 +164,12 @@ record SimulatedOutage(
                         "",
                         "",
                         "",
-                        Lineage.NONE,
+                        StateVersion.NONE,
                         true,
                         mode(other) == HealMode.OBSERVE))
                 .toList();
         Set<String> nodes = reports.stream().map(AgentReport::nodeId).collect(Collectors.toSet());
-        return new PeerEvidence(status.at("/peers/configured").asInt(), null, "", Lineage.NONE, reports, nodes);
+        return new PeerEvidence(status.at("/peers/configured").asInt(), null, "", StateVersion.NONE, reports, nodes);
     }
 
     private Outage services(JsonNode status) {
