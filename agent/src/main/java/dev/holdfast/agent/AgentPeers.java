@@ -15,11 +15,11 @@ import dev.holdfast.swarm.Reason;
 import dev.holdfast.swarm.SwarmHealer;
 import dev.holdfast.swarm.TcpManagerProbe;
 import dev.holdfast.swarm.peer.AgentReport;
-import dev.holdfast.swarm.peer.Lineage;
 import dev.holdfast.swarm.peer.PeerAnswers;
 import dev.holdfast.swarm.peer.PeerReply;
 import dev.holdfast.swarm.peer.PeerRequest;
 import dev.holdfast.swarm.peer.Peers;
+import dev.holdfast.swarm.peer.StateVersion;
 import dev.holdfast.vrrp.engine.InstanceSpec;
 import dev.holdfast.vrrp.engine.Transport;
 import dev.holdfast.vrrp.engine.VipAddress;
@@ -115,8 +115,8 @@ final class AgentPeers implements AutoCloseable {
         return healer.get().map(SwarmHealer::latest);
     }
 
-    private Lineage lineage() {
-        return healer.get().map(SwarmHealer::lineage).orElse(Lineage.NONE);
+    private StateVersion lineage() {
+        return healer.get().map(SwarmHealer::lineage).orElse(StateVersion.NONE);
     }
 
     private AgentReport report() {

@@ -26,11 +26,11 @@ import dev.holdfast.swarm.managers.Keepers;
 import dev.holdfast.swarm.managers.ManagersConfig;
 import dev.holdfast.swarm.managers.ManagersStatus;
 import dev.holdfast.swarm.once.OnceKeeper;
-import dev.holdfast.swarm.peer.Lineage;
 import dev.holdfast.swarm.peer.PeerAnswers;
 import dev.holdfast.swarm.peer.PeerReply;
 import dev.holdfast.swarm.peer.PeerRequest;
 import dev.holdfast.swarm.peer.Peers;
+import dev.holdfast.swarm.peer.StateVersion;
 import dev.holdfast.vrrp.engine.announce.ArpPing;
 import dev.holdfast.vrrp.engine.ffi.SystemCallException;
 import dev.holdfast.vrrp.wire.IpAddress;
@@ -112,7 +112,7 @@ final class SwarmWatch implements AutoCloseable {
                             peers.get(),
                             () -> Optional.ofNullable(made.get())
                                     .map(SwarmHealer::lineage)
-                                    .orElse(Lineage.NONE),
+                                    .orElse(StateVersion.NONE),
                             new TcpManagerProbe(),
                             LocalAddresses.ofThisHost(),
                             HealClock.system()),

@@ -3,8 +3,7 @@ package dev.holdfast.swarm;
 import dev.holdfast.swarm.condition.Conditions;
 import dev.holdfast.swarm.condition.Situation;
 import dev.holdfast.swarm.peer.AgentReport;
-import dev.holdfast.swarm.promise.PromiseDesk;
-import dev.holdfast.swarm.services.Cures;
+import dev.holdfast.swarm.promise.PromiseStore;
 import dev.holdfast.swarm.services.ServiceHealth;
 import dev.holdfast.swarm.services.ServiceWatcher;
 import java.io.IOException;
@@ -15,6 +14,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.function.BooleanSupplier;
@@ -65,10 +65,11 @@ final class HealCycle {
     private final EvidenceGatherer evidence;
     private final PeerCoordinator peers;
     private final ServiceWatcher services;
-    private final Diagnostician diagnostician;
+    private final DiagnosisWatcher diagnoses;
     private final NetworkRevival revival;
+    private final Journal journal;
+    private final CureRunner cures;
     private Outage outage;
-    private @Nullable ServiceHealth judged;
     /** What stopped the last force right before the call, and when another one may be tried. */
     private @Nullable Plan stopped;
 
@@ -78,6 +79,7 @@ final class HealCycle {
     HealCycle(
             HealPorts ports,
             StateFolder folder,
+            Journal journal,
             HealRecorder recorder,
             EngineWatcher engine,
             PeerCoordinator peers,
@@ -93,8 +95,10 @@ final class HealCycle {
         this.evidence = new EvidenceGatherer(ports, executor);
         this.peers = peers;
         this.services = new ServiceWatcher(ports.services(), ports.managers(), folder, clock, executor);
-        this.diagnostician = new Diagnostician(ports, engine, executor);
-        this.revival = new NetworkRevival(ports, engine, recorder);
+        this.diagnoses = new DiagnosisWatcher(ports, engine, executor);
+        this.revival = new NetworkRevival(ports, engine, journal);
+        this.journal = journal;
+        this.cures = new CureRunner(ports, services, journal);
         this.outage = Outage.unknown(clock.nanos(), 0);
     }
 
@@ -116,7 +120,7 @@ final class HealCycle {
             plan = obstacle == null ? Conditions.decide(situation(mine)) : obstacle;
         }
         peers.release();
-        cure(mine);
+        cures.run(engine.snapshot(), mine.config().heal(), mine.configLasts());
         return plan;
     }
 
@@ -126,7 +130,7 @@ final class HealCycle {
     private void load(SwarmConfig config) {
         if (recorder.loadOnce(config.heal().backoffMax())) {
             engine.load();
-            revival.resume(recorder.takeRevival());
+            revival.resume();
         }
     }
 
@@ -136,7 +140,7 @@ final class HealCycle {
         if (seen != null) {
             recorder.finish(seen);
             services.looked(seen);
-            diagnostician.looked(seen, mine.config().vips(), recorder.attempts());
+            diagnoses.looked(seen, mine.config().vips(), recorder.attempts());
             learnAddresses(seen);
         }
     }
@@ -237,7 +241,7 @@ final class HealCycle {
                 config.heal(),
                 mine.masterSinceNanos(),
                 seen,
-                diagnostician.latest(),
+                diagnoses.latest(),
                 engine.stateSince(),
                 engine.graceUntil(config.heal().bootGrace()),
                 engine.membership(),
@@ -273,21 +277,21 @@ final class HealCycle {
         }
         // All that must be on disk is written first: a slow one must not stand between the last look and the call.
         KnownManagers before = engine.managersBefore(seen);
-        String id;
+        String id = UUID.randomUUID().toString();
         try {
             folder.save(KnownManagers.FILE_BEFORE_HEAL, before.content(clock.now()));
             // So that the watch is unbroken also where a write takes long.
             engine.look();
-            id = recorder.before(decided, before.managers());
+            journal.before(id, decided, before.managers());
         } catch (IOException e) {
             return new Plan.Refuse(Reason.STATE_NOT_SAVED, e.toString());
         }
-        PromiseDesk.Called lastCall = peers.called();
+        PromiseStore.Called lastCall = peers.called();
         stopped = lastLook(mine, seen.nodeId(), decide, promised);
         if (stopped != null) {
             retryNanos = clock.nanos() + RETRY.toNanos();
             peers.takeBack(lastCall);
-            recorder.cancelled(id, stopped.explanation());
+            journal.cancelled(id, stopped.explanation());
             return stopped;
         }
         // Said, and not written: the journal has the attempt.
@@ -365,44 +369,15 @@ final class HealCycle {
     private static long pauseAfter(long failures, HealConfig heal, RandomGenerator random) {
         long min = heal.backoffMin().toNanos();
         long max = heal.backoffMax().toNanos();
-        long bound = min;
-        for (int i = 0; i < failures && bound < max; i++) {
-            bound = bound > max / 2 ? max : bound * 2;
-        }
+        long bound = (long) Math.min((double) max, min * Math.pow(2, (double) failures));
         return min + (bound > min ? random.nextLong(bound - min + 1) : 0);
     }
 
-    // ---- check the services
-
-    /** A leader is not yet a service: what clients do not reach from this host is cured, as mildly as possible. */
-    @SuppressWarnings("ReferenceEquality")
-    private void cure(Authority mine) {
-        HealConfig heal = mine.config().heal();
-        SwarmSnapshot seen = engine.snapshot();
-        ServiceHealth health = services.health();
-        // Each look at the services is judged once: it does not know yet what was done about it.
-        if (seen == null || health == null || health == judged) {
-            return;
-        }
-        judged = health;
-        Plan plan = Cures.decide(
-                health, seen, heal.mode(), !heal.restartEngine().isEmpty(), recorder::begunLately, clock.nanos());
-        recorder.cure(plan);
-        // To try the services takes up to half a minute, in which an operator may have said something else.
-        if (plan instanceof Plan.Act act
-                && !act.onlySaid()
-                && mine.configLasts().getAsBoolean()) {
-            recorder.perform(
-                    act,
-                    () -> HealRecorder.describe(
-                            act.action() == Action.RESTART_ENGINE
-                                    ? ports.commands().apply(heal.restartEngine())
-                                    : ports.services().refresh(act.subject())));
-            services.cured(act.subject());
-        }
-    }
-
     // ---- for the status
+
+    Plan cure() {
+        return cures.plan();
+    }
 
     /** {@return what the services have lost, as of the latest round without a leader} */
     Outage outage() {
@@ -418,6 +393,6 @@ final class HealCycle {
     /** {@return what ails this host's part in the Swarm; null if nothing that is known does} */
     @Nullable
     Diagnosis diagnosis() {
-        return diagnostician.latest();
+        return diagnoses.latest();
     }
 }

@@ -1,5 +1,6 @@
 package dev.holdfast.swarm;
 
+import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -12,6 +13,11 @@ import org.jspecify.annotations.Nullable;
  * @param leader whether it is the leader
  */
 public record Manager(String id, String hostname, @Nullable Endpoint endpoint, String reachability, boolean leader) {
+
+    /** {@return their names for people} */
+    public static String names(List<Manager> managers) {
+        return String.join(", ", managers.stream().map(Manager::displayName).toList());
+    }
 
     /** {@return whether the leader reaches it} */
     public boolean isReached() {

@@ -6,6 +6,7 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.concurrent.Callable;
@@ -32,6 +33,23 @@ class JournalTest {
 
     private void attempt(String id) throws IOException {
         journal().before(id, PLAN, Swarms.managers(2, 0));
+    }
+
+    /** The limits are counted in the journal: as seen, an engine was restarted 30 times in 50 minutes. */
+    @Test
+    void nothingIsDoneWhereTheJournalCantBeWritten() {
+        Journal journal = new Journal(
+                new MemoryFiles(() -> {
+                    throw new IOException("Read-only file system");
+                }),
+                clock);
+        List<String> done = new ArrayList<>();
+        Plan.Act restart = new Plan.Act(Action.RESTART_ENGINE, "m1", Reason.NETWORK_DEAD, "", false);
+        journal.perform(restart, () -> {
+            done.add("restarted");
+            return new ApiReply.Ok<>("");
+        });
+        assertThat(done).isEmpty();
     }
 
     @Test
@@ -115,6 +133,19 @@ class JournalTest {
         clock.setWall(clock.now().minus(Duration.ofDays(1)));
         assertThat(journal().forces(UNKNOWN).calls())
                 .containsExactly(new Attempts.Call(clock.nanos(), null, UNKNOWN.toNanos()));
+    }
+
+    @Test
+    void aCancelledForceDoesNotHideAnUnfinishedOne() throws IOException {
+        Plan.Act force = new Plan.Act(Action.FORCE, "10.0.0.1", Reason.QUORUM_LOST, "", false);
+        journal().before("a", force, List.of());
+        journal().before("b", force, List.of());
+        journal().cancelled("b", "");
+        assertThat(journal().unfinished(Action.FORCE))
+                .extracting(Journal.Begun::id)
+                .isEqualTo("a");
+        journal().end("a", Action.FORCE, true, "");
+        assertThat(journal().unfinished(Action.FORCE)).isNull();
     }
 
     @Test

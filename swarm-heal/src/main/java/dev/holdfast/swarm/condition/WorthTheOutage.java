@@ -5,7 +5,6 @@ import dev.holdfast.swarm.Manager;
 import dev.holdfast.swarm.Outage;
 import dev.holdfast.swarm.Plan;
 import dev.holdfast.swarm.Reason;
-import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -13,7 +12,7 @@ import org.jspecify.annotations.Nullable;
  * left on purpose may come back, that is no good bargain: the others get {@code patience}. Where no service runs at all, there is nothing to
  * interrupt.
  */
-final class WorthTheOutage implements PatientCondition {
+final class WorthTheOutage implements OverridableCondition {
 
     @Override
     public String sentence() {
@@ -38,10 +37,9 @@ final class WorthTheOutage implements PatientCondition {
     }
 
     private static String silent(Situation now) {
-        String names = now.membership().others().stream()
+        String names = Manager.names(now.membership().others().stream()
                 .filter(manager -> !now.answers(manager))
-                .map(Manager::displayName)
-                .collect(Collectors.joining(", "));
+                .toList());
         return names.isEmpty() ? "" : "; waiting for " + names;
     }
 }

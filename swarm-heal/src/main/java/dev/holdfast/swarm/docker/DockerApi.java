@@ -10,6 +10,7 @@ import com.fasterxml.jackson.databind.node.ObjectNode;
 import com.github.dockerjava.transport.DockerHttpClient;
 import com.github.dockerjava.httpclient5.ApacheDockerHttpClient;
 import dev.holdfast.swarm.ApiReply;
+import dev.holdfast.swarm.Endpoint;
 import dev.holdfast.swarm.EngineFault;
 import dev.holdfast.swarm.services.TaskContainer;
 import java.io.ByteArrayInputStream;
@@ -168,8 +169,9 @@ return new SSLContext(null, null, "none") {};
     }
 
     /** Has the tasks of a service replaced, at the service's own pace, as {@code docker service update --force} does. */
-    ApiReply<String> replaceTasks(String serviceId, String options) {
-        return update("/services/" + serviceId, options, spec -> {
+    ApiReply<String> replaceTasks(String serviceId) {
+        // Private images go on being pulled with what the service has for them.
+        return update("/services/" + serviceId, "&registryAuthFrom=spec", spec -> {
             ObjectNode template = spec.withObject("/TaskTemplate");
             template.put("ForceUpdate", template.path("ForceUpdate").asLong() + 1);
         });
@@ -205,15 +207,11 @@ return new SSLContext(null, null, "none") {};
         return "?filters=" + URLEncoder.encode("{\"" + name + "\":[\"" + value + "\"]}", StandardCharsets.UTF_8);
     }
 
-    /** An address as the engine wants it, IPv6 in brackets. */
-    static String literal(InetAddress address) {
-        String host = address.getHostAddress();
-        return host.indexOf(':') >= 0 ? "[" + host + "]" : host;
-    }
-
-    /** Listening on every address of the family of {@code advertised}. */
-    static String listen(InetAddress advertised, int port) {
-        return (advertised instanceof Inet6Address ? "[::]" : "0.0.0.0") + ":" + port;
+    /** {@return the start of an init or a join: the node listens on every address of the family that it advertises} */
+    static ObjectNode nodeAddresses(InetAddress advertised, int port) {
+        return JSON.createObjectNode()
+                .put("ListenAddr", (advertised instanceof Inet6Address ? "[::]:" : "0.0.0.0:") + port)
+                .put("AdvertiseAddr", new Endpoint(advertised.getHostAddress(), port).toString());
     }
 
     static String text(JsonNode node, String field) {

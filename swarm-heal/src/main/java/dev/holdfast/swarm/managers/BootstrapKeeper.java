@@ -3,8 +3,8 @@ package dev.holdfast.swarm.managers;
 import dev.holdfast.swarm.Action;
 import dev.holdfast.swarm.AdvertiseAddress;
 import dev.holdfast.swarm.ApiReply;
-import dev.holdfast.swarm.Caretaker;
 import dev.holdfast.swarm.Endpoint;
+import dev.holdfast.swarm.Maintenance;
 import dev.holdfast.swarm.Plan;
 import dev.holdfast.swarm.Reason;
 import dev.holdfast.swarm.StateFolder;
@@ -32,8 +32,6 @@ final class BootstrapKeeper implements Keeper {
     /** Made when somebody takes this host out of its Swarm while its agent looks on. */
     static final String LEFT = "left-swarm";
 
-    private static final AdvertiseAddress NOT_NEEDED =
-            new AdvertiseAddress.Unusable(Reason.ADVERTISE_ADDRESS_UNKNOWN, "not looked for");
     private static final Logger LOG = LoggerFactory.getLogger(Keepers.class);
 
     private final KeeperPorts ports;
@@ -72,7 +70,7 @@ final class BootstrapKeeper implements Keeper {
     }
 
     @Override
-    public Plan plan(Caretaker.Round round, ManagersConfig now) {
+    public Plan plan(Maintenance.Round round, ManagersConfig now) throws IOException {
         SwarmSnapshot seen = round.snapshot();
         try {
             load();
@@ -90,7 +88,7 @@ final class BootstrapKeeper implements Keeper {
                     left,
                     hasBegun(),
                     rejoining,
-                    seen.state() == SwarmState.INACTIVE && now.bootstrap() ? advertise() : NOT_NEEDED,
+                    seen.state() == SwarmState.INACTIVE && now.bootstrap() ? advertise() : AdvertiseAddress.notNeeded(),
                     round.nowNanos()));
             boolean failed = failedUntil != null && failedUntil - round.nowNanos() > 0;
             synchronized (lock) {
@@ -105,7 +103,7 @@ final class BootstrapKeeper implements Keeper {
                 fresh = false;
                 ready = false;
             }
-            return new Plan.Refuse(Reason.STATE_NOT_SAVED, e.toString());
+            throw e;
         }
     }
 
@@ -175,19 +173,15 @@ final class BootstrapKeeper implements Keeper {
     }
 
     @Override
-    public @Nullable Obstacle act(Plan.Act act, ManagersConfig now) {
+    public @Nullable Obstacle act(Plan.Act act, ManagersConfig now) throws IOException {
         if (!(advertise() instanceof AdvertiseAddress.Usable(InetAddress address))) {
             return null;
         }
-        try {
-            Obstacle failed = act.action() == Action.INIT ? init(act, address) : join(act, address);
-            if (failed == null) {
-                enteredNanos = repairs.nanos();
-            }
-            return failed;
-        } catch (IOException e) {
-            return repairs.stop(new Plan.Refuse(Reason.STATE_NOT_SAVED, e.toString()), Repairs.PAUSE);
+        Obstacle failed = act.action() == Action.INIT ? init(act, address) : join(act, address);
+        if (failed == null) {
+            enteredNanos = repairs.nanos();
         }
+        return failed;
     }
 
     private @Nullable Obstacle init(Plan.Act act, InetAddress address) throws IOException {
@@ -204,7 +198,7 @@ final class BootstrapKeeper implements Keeper {
             return notYet(Reason.OTHER_AGENTS, "heard: " + request.agents());
         }
         for (String other : others) {
-            PeerReply reply = ports.peers().ask(other, request, SurvivorSearch.PATIENCE);
+            PeerReply reply = ports.peers().ask(other, request, LeaderSearch.PATIENCE);
             if (!(reply instanceof PeerReply.Yielded(String nonce)) || !nonce.equals(own.nonce())) {
                 return notYet(Reason.NOT_PROMISED, other + ": " + reply.objection());
             }
@@ -230,7 +224,7 @@ final class BootstrapKeeper implements Keeper {
     }
 
     private Obstacle notYet(Reason reason, String detail) {
-        return repairs.stop(new Plan.Refuse(reason, detail), WayIn.SHORT_PAUSE);
+        return repairs.stop(new Plan.Refuse(reason, detail), JoinAccess.SHORT_PAUSE);
     }
 
     /** A proxy before the engine may answer 502 or 504 while the engine goes on. */
@@ -250,9 +244,9 @@ final class BootstrapKeeper implements Keeper {
             fresh = false;
         }
         List<AgentReport> members = BootstrapPolicy.inSwarm(ports.heard());
-        return switch (WayIn.find(ports, members, "", address, Endpoint.SWARM_PORT, null)) {
-            case WayIn.Closed(Plan plan) -> repairs.stop(plan, WayIn.SHORT_PAUSE);
-            case WayIn.Open way -> {
+        return switch (JoinAccess.find(ports, members, "", address, Endpoint.SWARM_PORT, null)) {
+            case JoinAccess.Closed(Plan plan) -> repairs.stop(plan, JoinAccess.SHORT_PAUSE);
+            case JoinAccess.Open way -> {
                 String detail = act.detail() + ", as " + (way.manager() ? "manager" : "worker");
                 yield repairs.perform(
                         new Plan.Act(act.action(), act.subject(), act.reason(), detail, false),

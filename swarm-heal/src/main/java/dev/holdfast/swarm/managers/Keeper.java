@@ -1,7 +1,8 @@
 package dev.holdfast.swarm.managers;
 
-import dev.holdfast.swarm.Caretaker;
+import dev.holdfast.swarm.Maintenance;
 import dev.holdfast.swarm.Plan;
+import java.io.IOException;
 import org.jspecify.annotations.Nullable;
 
 /** Looks after one thing. Called on the healer's thread alone. */
@@ -11,9 +12,9 @@ interface Keeper {
     record Obstacle(Plan plan, long untilNanos) {}
 
     /** Makes the plan for this moment; changes nothing in the Swarm. */
-    Plan plan(Caretaker.Round round, ManagersConfig config);
+    Plan plan(Maintenance.Round round, ManagersConfig config) throws IOException;
 
     /** Does what the plan of this very round says; {@return what stopped it, or null} */
     @Nullable
-    Obstacle act(Plan.Act act, ManagersConfig config);
+    Obstacle act(Plan.Act act, ManagersConfig config) throws IOException;
 }

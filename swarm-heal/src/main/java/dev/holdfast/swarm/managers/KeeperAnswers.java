@@ -12,11 +12,11 @@ import dev.holdfast.swarm.SwarmAdministration;
 import dev.holdfast.swarm.SwarmNode;
 import dev.holdfast.swarm.SwarmSnapshot;
 import dev.holdfast.swarm.SwarmState;
+import dev.holdfast.swarm.peer.NodeStatus;
 import dev.holdfast.swarm.peer.PeerAnswers;
 import dev.holdfast.swarm.peer.PeerReply;
 import dev.holdfast.swarm.peer.PeerRequest;
 import dev.holdfast.swarm.peer.Peers;
-import dev.holdfast.swarm.peer.Standing;
 import java.time.Duration;
 import java.util.Comparator;
 import java.util.List;
@@ -40,7 +40,6 @@ final class KeeperAnswers implements PeerAnswers {
     private final Repairs repairs;
     private final RoleMemory roles;
     private volatile ManagersConfig config = ManagersConfig.defaults();
-    private volatile boolean observing;
     private volatile @Nullable SwarmSnapshot latest;
     private @Nullable LetIn last;
 
@@ -54,9 +53,8 @@ final class KeeperAnswers implements PeerAnswers {
     }
 
     /** Remembers a look. Called on the healer's thread alone. */
-    synchronized void looked(SwarmSnapshot seen, ManagersConfig now, boolean onlyWatching) {
+    synchronized void looked(SwarmSnapshot seen, ManagersConfig now) {
         config = now;
-        observing = onlyWatching;
         latest = seen;
         roles.looked(seen.nodes());
     }
@@ -91,25 +89,25 @@ final class KeeperAnswers implements PeerAnswers {
         };
     }
 
-    private Standing standing(String nodeId, SwarmSnapshot seen) {
-        Standing.Kind kind = kind(seen.node(nodeId).orElse(null));
-        return new Standing(
-                kind == Standing.Kind.WORKER && roles.returns(nodeId) ? Standing.Kind.LIMBO : kind,
+    private NodeStatus standing(String nodeId, SwarmSnapshot seen) {
+        NodeStatus.Kind kind = kind(seen.node(nodeId).orElse(null));
+        return new NodeStatus(
+                kind == NodeStatus.Kind.WORKER && roles.returns(nodeId) ? NodeStatus.Kind.LIMBO : kind,
                 roles.roleOf(nodeId).equals("worker"));
     }
 
-    private static Standing.Kind kind(@Nullable SwarmNode node) {
+    private static NodeStatus.Kind kind(@Nullable SwarmNode node) {
         if (node == null) {
-            return Standing.Kind.ABSENT;
+            return NodeStatus.Kind.ABSENT;
         }
         if (!node.isManagerByRole()) {
-            return Standing.Kind.WORKER;
+            return NodeStatus.Kind.WORKER;
         }
         Manager raft = node.manager();
         if (raft == null) {
-            return Standing.Kind.LIMBO;
+            return NodeStatus.Kind.LIMBO;
         }
-        return raft.isReached() ? Standing.Kind.REACHABLE : Standing.Kind.UNREACHABLE;
+        return raft.isReached() ? NodeStatus.Kind.REACHABLE : NodeStatus.Kind.UNREACHABLE;
     }
 
     /** A manager that fell out, or one that was made a worker meanwhile. */
@@ -131,7 +129,7 @@ final class KeeperAnswers implements PeerAnswers {
         // quorum. So of three managers the one that fell out leaves raft first.
         if (manager && stillMember && reached < RedundancyPolicy.quorum(members + 1)) {
             String numbers = "%d of %d managers reached".formatted(reached, members);
-            return config.rejoin() != RejoinMode.OFF && !observing && makeRoom(formerNodeId, numbers)
+            return config.rejoin() != RejoinMode.OFF && !repairs.isObserving() && makeRoom(formerNodeId, numbers)
                     ? PeerReply.refused(Reason.CHANGE_UNDER_WAY, "the former entry leaves raft first")
                     : PeerReply.refused(
                             Reason.WOULD_LOSE_QUORUM, numbers + "; docker node demote " + formerNodeId + " first");

@@ -2,9 +2,9 @@ package dev.holdfast.swarm.managers;
 
 import dev.holdfast.swarm.Action;
 import dev.holdfast.swarm.AdvertiseAddress;
-import dev.holdfast.swarm.Caretaker;
 import dev.holdfast.swarm.Journal;
 import dev.holdfast.swarm.LocalAddresses;
+import dev.holdfast.swarm.Maintenance;
 import dev.holdfast.swarm.Plan;
 import dev.holdfast.swarm.Reason;
 import dev.holdfast.swarm.StateFolder;
@@ -12,21 +12,19 @@ import dev.holdfast.swarm.SwarmConfig;
 import dev.holdfast.swarm.peer.PeerAnswers;
 import dev.holdfast.swarm.peer.PeerReply;
 import dev.holdfast.swarm.peer.PeerRequest;
+import java.io.IOException;
 import java.net.InetAddress;
 import java.util.ArrayList;
 import java.util.EnumMap;
 import java.util.List;
 import java.util.Map;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Looks after the managers of a Swarm: asks each {@link Keeper} in turn, says what has changed, and lets at most one of them act in a
  * round, so that the next one decides on what is then seen.
  */
-public final class Keepers implements Caretaker, PeerAnswers, AutoCloseable {
-
-    private static final Logger LOG = LoggerFactory.getLogger(Keepers.class);
+public final class Keepers implements Maintenance, PeerAnswers, AutoCloseable {
 
     private final KeeperPorts ports;
     private final Repairs repairs;
@@ -104,56 +102,50 @@ public final class Keepers implements Caretaker, PeerAnswers, AutoCloseable {
     }
 
     @Override
-    public void attend(Round round) {
+    public void maintain(Round round) {
         ManagersConfig now = config;
-        answers.looked(round.snapshot(), now, round.observing());
+        repairs.follow(round.observing());
+        answers.looked(round.snapshot(), now);
         boolean acted = false;
         for (Map.Entry<KeepTask, Keeper> entry : keepers.entrySet()) {
             KeepTask task = entry.getKey();
-            Plan plan = entry.getValue().plan(round, now);
-            Keeper.Obstacle stopped = obstacles.get(task);
-            // The pause after a join that seemed to fail is none for a node that is back.
-            if (plan instanceof Plan.Act due
-                    && due.action() != Action.LABEL
-                    && stopped != null
-                    && stopped.untilNanos() - round.nowNanos() > 0) {
-                plan = stopped.plan();
-            }
-            if (round.observing() && plan instanceof Plan.Act act && !isOwed(task, act)) {
-                plan = new Plan.Act(act.action(), act.subject(), act.reason(), act.detail(), true);
-            }
-            conclude(task, plan);
+            Plan plan = plan(task, entry.getValue(), round, now);
+            Journal.logChange(task.label(), plans.getOrDefault(task, Plan.allWell()), plan);
+            plans.put(task, plan);
             if (plan instanceof Plan.Act act && !act.onlySaid() && !acted) {
                 status = describe(now);
-                Keeper.Obstacle met = entry.getValue().act(act, now);
-                if (met != null) {
-                    obstacles.put(task, met);
-                }
+                obstacles.compute(task, (_, _) -> act(entry.getValue(), act, now));
                 acted = true;
             }
         }
         status = describe(now);
     }
 
-    /** Who only watches still opens what it was given the key for, and brings a node back that it has taken out itself. */
-    private static boolean isOwed(KeepTask task, Plan.Act act) {
-        return task == KeepTask.UNLOCK || act.reason() == Reason.REJOINING;
+    private Plan plan(KeepTask task, Keeper keeper, Round round, ManagersConfig now) {
+        Plan plan;
+        try {
+            plan = keeper.plan(round, now);
+        } catch (IOException e) {
+            return new Plan.Refuse(Reason.STATE_NOT_SAVED, e.toString());
+        }
+        if (!(plan instanceof Plan.Act act)) {
+            return plan;
+        }
+        Keeper.Obstacle stopped = obstacles.get(task);
+        // The pause after a join that seemed to fail is none for a node that is back.
+        if (act.action() != Action.LABEL && stopped != null && stopped.untilNanos() - round.nowNanos() > 0) {
+            return stopped.plan();
+        }
+        return repairs.isAllowed(act)
+                ? act
+                : new Plan.Act(act.action(), act.subject(), act.reason(), act.detail(), true);
     }
 
-    private void conclude(KeepTask task, Plan plan) {
-        Plan before = plans.put(task, plan);
-        if (before != null && plan.sameAs(before)) {
-            return;
-        }
-        if (plan instanceof Plan.Nothing) {
-            // A keeper that was never needed has nothing to say.
-            if (before != null && !(before instanceof Plan.Nothing)) {
-                LOG.info("Swarm, {}: {} [{}]", task.label(), plan.explanation(), plan.reasonLabel());
-            }
-        } else if (plan instanceof Plan.Wait) {
-            LOG.info("Swarm, {}: wait: {} [{}]", task.label(), plan.explanation(), plan.reasonLabel());
-        } else if (!(plan instanceof Plan.Act act) || act.onlySaid()) {
-            LOG.warn("Swarm, {}: {}: {} [{}]", task.label(), plan.kind(), plan.explanation(), plan.reasonLabel());
+    private Keeper.@Nullable Obstacle act(Keeper keeper, Plan.Act act, ManagersConfig now) {
+        try {
+            return keeper.act(act, now);
+        } catch (IOException e) {
+            return repairs.stop(new Plan.Refuse(Reason.STATE_NOT_SAVED, e.toString()), Repairs.PAUSE);
         }
     }
 

@@ -1,7 +1,7 @@
 package dev.holdfast.swarm.managers;
 
 import dev.holdfast.swarm.ApiReply;
-import dev.holdfast.swarm.Caretaker;
+import dev.holdfast.swarm.Maintenance;
 import dev.holdfast.swarm.Plan;
 import dev.holdfast.swarm.Reason;
 import dev.holdfast.swarm.SwarmAdministration;
@@ -25,7 +25,7 @@ final class RebalanceKeeper implements Keeper {
     private final SwarmAdministration administration;
     private final Repairs repairs;
     private NodeHistory history = NodeHistory.NONE;
-    private Plan latest = new Plan.Nothing(Reason.AS_IT_SHOULD_BE, "");
+    private Plan latest = Plan.allWell();
     private final Map<String, Long> placed = new HashMap<>();
     private @Nullable Long askedNanos;
 
@@ -35,13 +35,13 @@ final class RebalanceKeeper implements Keeper {
     }
 
     @Override
-    public Plan plan(Caretaker.Round round, ManagersConfig config) {
+    public Plan plan(Maintenance.Round round, ManagersConfig config) {
         history = history.after(round.snapshot());
         placed.values().removeIf(at -> round.nowNanos() - at >= AGAIN.toNanos());
         RedundancyPolicy.Inputs in = new RedundancyPolicy.Inputs(
                 config, round.master(), round.snapshot(), history, Set.of(), Set.of(), round.nowNanos());
         if (!config.rebalance() || !RebalancePolicy.isCalm(in)) {
-            latest = new Plan.Nothing(Reason.AS_IT_SHOULD_BE, "");
+            latest = Plan.allWell();
             return latest;
         }
         Long asked = askedNanos;

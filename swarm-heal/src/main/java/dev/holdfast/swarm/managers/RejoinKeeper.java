@@ -4,9 +4,9 @@ import com.fasterxml.jackson.databind.DeserializationFeature;
 import dev.holdfast.swarm.Action;
 import dev.holdfast.swarm.AdvertiseAddress;
 import dev.holdfast.swarm.ApiReply;
-import dev.holdfast.swarm.Caretaker;
 import dev.holdfast.swarm.Endpoint;
 import dev.holdfast.swarm.Inventory;
+import dev.holdfast.swarm.Maintenance;
 import dev.holdfast.swarm.Manager;
 import dev.holdfast.swarm.Plan;
 import dev.holdfast.swarm.Reason;
@@ -17,9 +17,9 @@ import dev.holdfast.swarm.SwarmNode;
 import dev.holdfast.swarm.SwarmSnapshot;
 import dev.holdfast.swarm.SwarmState;
 import dev.holdfast.swarm.peer.AgentReport;
+import dev.holdfast.swarm.peer.NodeStatus;
 import dev.holdfast.swarm.peer.PeerReply;
 import dev.holdfast.swarm.peer.PeerRequest;
-import dev.holdfast.swarm.peer.Standing;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.time.Duration;
@@ -42,14 +42,11 @@ final class RejoinKeeper implements Keeper {
     /** Somebody else may have changed the node in the same moment. */
     private static final int MOST_LABEL_TRIES = 2;
 
-    private static final AdvertiseAddress NOT_NEEDED =
-            new AdvertiseAddress.Unusable(Reason.ADVERTISE_ADDRESS_UNKNOWN, "not looked for");
-
     private final KeeperPorts ports;
     private final StateFolder folder;
     private final Repairs repairs;
     private final Function<String, AdvertiseAddress> addresses;
-    private final SurvivorSearch survivors;
+    private final LeaderSearch survivors;
 
     private OwnNode own = OwnNode.FRESH;
     private @Nullable PendingJoin pending;
@@ -70,21 +67,17 @@ final class RejoinKeeper implements Keeper {
         this.folder = folder;
         this.repairs = repairs;
         this.addresses = addresses;
-        this.survivors = new SurvivorSearch(ports);
+        this.survivors = new LeaderSearch(ports);
     }
 
     @Override
-    public Plan plan(Caretaker.Round round, ManagersConfig config) {
-        try {
-            load(round.nowNanos());
-            // One that is on its way back must not forget what it was.
-            if (pending == null || round.snapshot().state() == SwarmState.HAS_LEADER) {
-                learn(round.snapshot());
-            }
-            return pending != null ? joining(pending, round, config) : deciding(round, config);
-        } catch (IOException e) {
-            return new Plan.Refuse(Reason.STATE_NOT_SAVED, e.toString());
+    public Plan plan(Maintenance.Round round, ManagersConfig config) throws IOException {
+        load(round.nowNanos());
+        // One that is on its way back must not forget what it was.
+        if (pending == null || round.snapshot().state() == SwarmState.HAS_LEADER) {
+            learn(round.snapshot());
         }
+        return pending != null ? joining(pending, round, config) : deciding(round, config);
     }
 
     private void load(long nowNanos) throws IOException {
@@ -136,7 +129,7 @@ final class RejoinKeeper implements Keeper {
     }
 
     /** The node has left, or was about to. */
-    private Plan joining(PendingJoin join, Caretaker.Round round, ManagersConfig config) throws IOException {
+    private Plan joining(PendingJoin join, Maintenance.Round round, ManagersConfig config) throws IOException {
         SwarmSnapshot seen = round.snapshot();
         boolean known = !seen.nodeId().isEmpty();
         boolean still = seen.nodeId().equals(join.formerNodeId());
@@ -173,12 +166,12 @@ final class RejoinKeeper implements Keeper {
         return new Plan.Act(Action.JOIN, "", Reason.REJOINING, "", false);
     }
 
-    private Plan deciding(Caretaker.Round round, ManagersConfig config) throws IOException {
+    private Plan deciding(Maintenance.Round round, ManagersConfig config) throws IOException {
         OwnNode node = own;
         RejoinPolicy.Survivor survivor = decisive(survivors.find(round, node), round, config);
-        Standing told = survivor == null ? null : survivor.standing();
+        NodeStatus told = survivor == null ? null : survivor.standing();
         if (told != null
-                && told.kind() == Standing.Kind.WORKER
+                && told.kind() == NodeStatus.Kind.WORKER
                 && round.snapshot().state() == SwarmState.WORKER) {
             keep(node.asWorker());
         }
@@ -209,7 +202,7 @@ final class RejoinKeeper implements Keeper {
 
     /** A node that can't know itself leaves only if all of them have a reason for it. Of copies, the newest counts. */
     private RejoinPolicy.@Nullable Survivor decisive(
-            List<RejoinPolicy.Survivor> all, Caretaker.Round round, ManagersConfig config) throws IOException {
+            List<RejoinPolicy.Survivor> all, Maintenance.Round round, ManagersConfig config) throws IOException {
         SwarmState state = round.snapshot().state();
         if (state == SwarmState.WORKER || state == SwarmState.BROKEN) {
             for (RejoinPolicy.Survivor one : all) {
@@ -222,7 +215,7 @@ final class RejoinKeeper implements Keeper {
     }
 
     private RejoinPolicy.Inputs inputs(
-            Caretaker.Round round,
+            Maintenance.Round round,
             ManagersConfig config,
             RejoinPolicy.@Nullable Survivor survivor,
             @Nullable List<Inventory.Item> lost)
@@ -238,12 +231,12 @@ final class RejoinKeeper implements Keeper {
                 foundCase == null ? null : caseSince,
                 hasMoved(round, node),
                 lost,
-                foundCase == null ? NOT_NEEDED : addresses.apply(node.address()),
+                foundCase == null ? AdvertiseAddress.notNeeded() : addresses.apply(node.address()),
                 foundCase == null ? 0 : repairs.begun(Action.LEAVE, LATELY),
                 round.nowNanos());
     }
 
-    private boolean hasMoved(Caretaker.Round round, OwnNode node) {
+    private boolean hasMoved(Maintenance.Round round, OwnNode node) {
         Endpoint known = Endpoint.parse(node.address(), node.port());
         InetAddress address = known == null ? null : known.address();
         return round.snapshot().state() == SwarmState.NO_LEADER
@@ -257,7 +250,7 @@ final class RejoinKeeper implements Keeper {
                                         .ask(
                                                 survivor.report().agent(),
                                                 new PeerRequest.Inventory(),
-                                                SurvivorSearch.PATIENCE)
+                                                LeaderSearch.PATIENCE)
                                 instanceof PeerReply.Inventory(String cluster, Inventory there)
                         && cluster.equals(own.clusterId())
                 ? here.missingFrom(there)
@@ -265,28 +258,24 @@ final class RejoinKeeper implements Keeper {
     }
 
     @Override
-    public @Nullable Obstacle act(Plan.Act act, ManagersConfig config) {
+    public @Nullable Obstacle act(Plan.Act act, ManagersConfig config) throws IOException {
         PendingJoin join = pending;
-        try {
-            if (join == null) {
-                return leave(act);
-            }
-            return switch (act.action()) {
-                case LEAVE -> waiting(repairs.perform(act, SwarmAdministration::leave));
-                case LABEL -> {
-                    Obstacle failed = repairs.perform(act, swarm -> swarm.inherit(join.formerNodeId(), act.subject()));
-                    labelTries = failed == null ? 0 : labelTries - 1;
-                    yield null;
-                }
-                default ->
-                    switch (wayBack(join)) {
-                        case WayIn.Closed(Plan plan) -> repairs.stop(plan, Repairs.PAUSE);
-                        case WayIn.Open way -> waiting(repairs.perform(act, swarm -> swarm.join(way.request())));
-                    };
-            };
-        } catch (IOException e) {
-            return repairs.stop(new Plan.Refuse(Reason.STATE_NOT_SAVED, e.toString()), Repairs.PAUSE);
+        if (join == null) {
+            return leave(act);
         }
+        return switch (act.action()) {
+            case LEAVE -> waiting(repairs.perform(act, SwarmAdministration::leave));
+            case LABEL -> {
+                Obstacle failed = repairs.perform(act, swarm -> swarm.inherit(join.formerNodeId(), act.subject()));
+                labelTries = failed == null ? 0 : labelTries - 1;
+                yield null;
+            }
+            default ->
+                switch (wayBack(join)) {
+                    case JoinAccess.Closed(Plan plan) -> repairs.stop(plan, Repairs.PAUSE);
+                    case JoinAccess.Open way -> waiting(repairs.perform(act, swarm -> swarm.join(way.request())));
+                };
+        };
     }
 
     private @Nullable Obstacle leave(Plan.Act act) throws IOException {
@@ -299,10 +288,10 @@ final class RejoinKeeper implements Keeper {
                 .orElse(0);
         PendingJoin next = new PendingJoin(own.clusterId(), own.nodeId(), own.address(), own.port(), newest);
         switch (wayBack(next)) {
-            case WayIn.Closed(Plan plan) -> {
+            case JoinAccess.Closed(Plan plan) -> {
                 return repairs.stop(plan, Repairs.PAUSE);
             }
-            case WayIn.Open way -> {
+            case JoinAccess.Open way -> {
                 if (!isTokenOfOwnCopy(way.request().token())) {
                     return repairs.stop(new Plan.Refuse(Reason.ANOTHER_TOKEN, ""), Repairs.PAUSE);
                 }
@@ -327,14 +316,14 @@ final class RejoinKeeper implements Keeper {
                 || token.equals(mine.worker());
     }
 
-    private WayIn wayBack(PendingJoin join) {
+    private JoinAccess wayBack(PendingJoin join) {
         if (!(addresses.apply(join.address()) instanceof AdvertiseAddress.Usable(var address))) {
-            return new WayIn.Closed(new Plan.Refuse(Reason.ADVERTISE_ADDRESS_UNKNOWN, join.address()));
+            return new JoinAccess.Closed(new Plan.Refuse(Reason.ADVERTISE_ADDRESS_UNKNOWN, join.address()));
         }
         List<AgentReport> newEnough = survivors.members(join.clusterId()).stream()
                 .filter(report -> report.lineage().epoch() >= join.epoch())
                 .toList();
-        return WayIn.find(ports, newEnough, join.formerNodeId(), address, join.port(), own.authority());
+        return JoinAccess.find(ports, newEnough, join.formerNodeId(), address, join.port(), own.authority());
     }
 
     /**

@@ -2,7 +2,6 @@ package dev.holdfast.swarm.managers;
 
 import dev.holdfast.swarm.Action;
 import dev.holdfast.swarm.ApiReply;
-import dev.holdfast.swarm.ForceResult;
 import dev.holdfast.swarm.HealClock;
 import dev.holdfast.swarm.Journal;
 import dev.holdfast.swarm.Plan;
@@ -11,18 +10,13 @@ import dev.holdfast.swarm.SwarmAdministration;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.EnumMap;
-import java.util.List;
 import java.util.Map;
-import java.util.UUID;
+import java.util.function.BooleanSupplier;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /** Makes the calls that change the Swarm, each with a line in the journal and in the log before and after it, and counts them. */
 final class Repairs {
-
-    private static final Logger LOG = LoggerFactory.getLogger(Keepers.class);
 
     /** After a call that did not help. */
     static final Duration PAUSE = Duration.ofSeconds(30);
@@ -35,6 +29,7 @@ final class Repairs {
     private final HealClock clock;
     private final EnumMap<Action, ManagersStatus.Count> counts = new EnumMap<>(Action.class);
     private int failedJoins;
+    private volatile BooleanSupplier observing = () -> false;
 
     Repairs(Journal journal, SwarmAdministration administration, HealClock clock) {
         this.journal = journal;
@@ -45,40 +40,39 @@ final class Repairs {
         }
     }
 
+    void follow(BooleanSupplier policyIsObserve) {
+        observing = policyIsObserve;
+    }
+
+    boolean isObserving() {
+        return observing.getAsBoolean();
+    }
+
+    /** Under observe the agent still unlocks with the key it was given, and brings back a node that it took out itself. */
+    boolean isAllowed(Plan.Act act) {
+        return !isObserving() || act.action() == Action.UNLOCK || act.reason() == Reason.REJOINING;
+    }
+
     /**
-     * Makes a call, unless the journal can't be written.
+     * Makes a call, unless the policy has become observe since the plan was made, or the journal can't be written.
      *
      * @return null if it was made and the engine agreed; what came of it only the next look shows
      */
     synchronized Keeper.@Nullable Obstacle perform(Plan.Act act, Function<SwarmAdministration, ApiReply<String>> call) {
-        String id = UUID.randomUUID().toString();
-        String what = act.action().label() + (act.subject().isEmpty() ? "" : " " + act.subject());
-        try {
-            journal.before(id, act, List.of());
-        } catch (IOException e) {
-            LOG.error("Swarm: {} not done, for the journal can't be written: {}", what, e.toString());
-            return failed(act, "the journal can't be written: " + e);
+        if (!isAllowed(act)) {
+            return stop(new Plan.Refuse(Reason.POLICY_OBSERVE, ""), PAUSE);
         }
-        LOG.warn("Swarm: {}: {} [{}]", what, act.explanation(), act.reasonLabel());
-        ApiReply<String> reply = call.apply(administration);
+        ApiReply<String> reply = journal.perform(act, () -> call.apply(administration));
         boolean agreed = reply instanceof ApiReply.Ok<String>;
         if (act.action() == Action.JOIN) {
             failedJoins = agreed ? 0 : failedJoins + 1;
         }
         counts.compute(act.action(), (_, count) -> (count == null ? ManagersStatus.Count.NONE : count).plus(agreed));
-        String answer = reply.text();
         if (agreed) {
-            LOG.warn("Swarm: {}: {}", what, answer);
-        } else {
-            LOG.error("Swarm: {} failed: {}", what, answer);
+            return null;
         }
-        journal.after(id, act.action(), agreed ? ForceResult.SUCCESS : ForceResult.FAILURE, Duration.ZERO, answer);
-        return agreed ? null : failed(act, answer);
-    }
-
-    private Keeper.Obstacle failed(Plan.Act act, String answer) {
         return stop(
-                new Plan.Refuse(Reason.CALL_FAILED, act.action().label() + "; " + answer),
+                new Plan.Refuse(Reason.CALL_FAILED, act.action().label() + "; " + reply.text()),
                 act.action() == Action.JOIN ? pauseBeforeNextJoin() : PAUSE);
     }
 

@@ -27,9 +27,14 @@ public record AgentReport(
         String nodeAddress,
         String clusterId,
         String leaderId,
-        Lineage lineage,
+        StateVersion lineage,
         boolean everInSwarm,
         @Nullable Boolean observes) {
+
+    /** {@return whether its manager runs and has no leader, or can't tell for a moment} */
+    public boolean runsWithoutLeader() {
+        return state == SwarmState.NO_LEADER || state == SwarmState.ELECTING || state == SwarmState.STARTING;
+    }
 
     /** {@return whether it may heal because it holds a virtual address} */
     public boolean mayHeal() {

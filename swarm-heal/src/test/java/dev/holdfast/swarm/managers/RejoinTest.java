@@ -6,15 +6,16 @@ import dev.holdfast.swarm.ApiReply;
 import dev.holdfast.swarm.Endpoint;
 import dev.holdfast.swarm.FakeClock;
 import dev.holdfast.swarm.Journal;
+import dev.holdfast.swarm.Maintenance;
 import dev.holdfast.swarm.StateFolder;
 import dev.holdfast.swarm.SwarmNode;
 import dev.holdfast.swarm.SwarmSnapshot;
 import dev.holdfast.swarm.SwarmState;
 import dev.holdfast.swarm.peer.AgentReport;
-import dev.holdfast.swarm.peer.Lineage;
 import dev.holdfast.swarm.peer.PeerReply;
 import dev.holdfast.swarm.peer.PeerRequest;
 import dev.holdfast.swarm.peer.Peers;
+import dev.holdfast.swarm.peer.StateVersion;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -40,8 +41,9 @@ class RejoinTest {
     private final FakeAdministration fallen = new FakeAdministration();
     private final FakeAdministration leaders = new FakeAdministration();
     private boolean hearing = true;
+    private boolean tokenAsked;
     private String asking = "a";
-    private Lineage leadersLineage = Lineage.NONE;
+    private StateVersion leadersLineage = StateVersion.NONE;
     private Keepers leader;
     private Keepers keepers;
 
@@ -65,6 +67,7 @@ class RejoinTest {
 
         @Override
         public PeerReply ask(String agent, PeerRequest request, Duration within) {
+            tokenAsked |= request instanceof PeerRequest.Tokens;
             return hearing ? leader.answer(asking, request) : new PeerReply.NoAnswer("silent");
         }
     };
@@ -117,8 +120,8 @@ class RejoinTest {
 
     /** The leader lists the nodes, and the fallen one sees what it sees. */
     private String round(SwarmSnapshot seen, SwarmNode... listed) {
-        leader.attend(Looks.round(Looks.lookOf(2, clock.nanos(), listed), true));
-        keepers.attend(Looks.round(seen, false));
+        leader.maintain(Looks.round(Looks.lookOf(2, clock.nanos(), listed), true));
+        keepers.maintain(Looks.round(seen, false));
         clock.advance(Duration.ofSeconds(2));
         return keepers.status().tasks().stream()
                 .filter(task -> task.task() == KeepTask.REJOIN)
@@ -151,6 +154,16 @@ class RejoinTest {
                 .contains("\"leave\"")
                 .contains("\"join\"")
                 .doesNotContain("\"M\"");
+    }
+
+    /** Getting the token and checking the managers takes up to a quarter of a minute. */
+    @Test
+    void observeStopsALeaveThatIsBeingPrepared() {
+        rounds(Duration.ofMinutes(2), SwarmState.WORKER, limbo());
+        keepers.maintain(new Maintenance.Round(
+                Looks.look(SwarmState.WORKER, clock.nanos()), false, clock.nanos(), true, () -> tokenAsked));
+        assertThat(tokenAsked).isTrue();
+        assertThat(fallen.calls).isEmpty();
     }
 
     @Test
@@ -253,7 +266,7 @@ class RejoinTest {
 
     @Test
     void oneThatTheLeaderHasLostByAForceIsEvictedAndReturns() {
-        leadersLineage = new Lineage(1, 0);
+        leadersLineage = new StateVersion(1, 0);
         rounds(Duration.ofSeconds(122), SwarmState.WORKER, Looks.manager(2, "reachable", true));
         assertThat(fallen.calls).containsExactly("leave");
     }
