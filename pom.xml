@@ -21,6 +21,8 @@
     <module>vrrp-engine</module>
     <module>swarm-heal</module>
     <module>peer-channel</module>
+    <module>config-core</module>
+    <module>keepalived-import</module>
     <module>agent</module>
     <module>lab</module>
   </modules>
@@ -100,6 +102,16 @@
       <dependency>
         <groupId>dev.holdfast</groupId>
         <artifactId>peer-channel</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>dev.holdfast</groupId>
+        <artifactId>config-core</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>dev.holdfast</groupId>
+        <artifactId>keepalived-import</artifactId>
         <version>${project.version}</version>
       </dependency>
       <dependency>

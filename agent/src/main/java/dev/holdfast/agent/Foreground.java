@@ -1,7 +1,7 @@
 package dev.holdfast.agent;
 
 import dev.holdfast.agent.cli.ConfigSupplier;
-import dev.holdfast.agent.config.report.ConfigException;
+import dev.holdfast.config.report.ConfigException;
 import dev.holdfast.agent.service.Heartbeat;
 import dev.holdfast.agent.service.RolesLine;
 import dev.holdfast.agent.service.ServiceManager;

@@ -3,7 +3,7 @@ package dev.holdfast.agent;
 import dev.holdfast.agent.cli.Cli;
 import dev.holdfast.agent.cli.ConfigSupplier;
 import dev.holdfast.agent.cli.ExitCode;
-import dev.holdfast.agent.config.report.ConfigException;
+import dev.holdfast.config.report.ConfigException;
 import dev.holdfast.agent.log.LogSetup;
 import java.io.OutputStreamWriter;
 import java.io.PrintWriter;

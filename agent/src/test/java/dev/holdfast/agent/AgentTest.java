@@ -9,7 +9,7 @@ import com.fasterxml.jackson.databind.JsonNode;
 import dev.holdfast.agent.cli.Cli;
 import dev.holdfast.agent.cli.ExitCode;
 import dev.holdfast.agent.config.ConfigSource;
-import dev.holdfast.agent.config.report.ConfigException;
+import dev.holdfast.config.report.ConfigException;
 import dev.holdfast.agent.control.ControlClient;
 import dev.holdfast.agent.control.ControlException;
 import dev.holdfast.agent.status.StatusTable;

@@ -21,7 +21,7 @@ class ArchitectureTest {
         return Stream.of(
                 noClasses()
                         .that()
-                        .resideInAnyPackage("dev.holdfast.vrrp..", "dev.holdfast.swarm..")
+                        .resideInAnyPackage("dev.holdfast.vrrp..", "dev.holdfast.swarm..", "dev.holdfast.config..", "dev.holdfast.keepalived..")
                         .should()
                         .dependOnClassesThat()
                         .resideInAPackage("dev.holdfast.agent.."),
@@ -45,7 +45,8 @@ class ArchitectureTest {
                         .dependOnClassesThat()
                         .resideInAnyPackage("dev.holdfast.vrrp.engine..", "io.netty..", "org.slf4j.."),
                 only("com.github.dockerjava..", "dev.holdfast.swarm.docker.."),
-                only("io.netty..", "dev.holdfast.vrrp.engine.."),
+                only("dev.holdfast.keepalived..", "dev.holdfast.keepalived..", "dev.holdfast.agent.config.."),
+only("io.netty..", "dev.holdfast.vrrp.engine.."),
                 only("picocli..", "dev.holdfast.agent.cli.."),
                 only("com.typesafe.config..", "dev.holdfast.agent.config.."),
                 only("io.micrometer..", "dev.holdfast.agent.metrics.."),

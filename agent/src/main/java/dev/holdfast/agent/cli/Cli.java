@@ -1,7 +1,7 @@
 package dev.holdfast.agent.cli;
 
-import dev.holdfast.agent.config.report.ConfigException;
-import dev.holdfast.agent.config.report.Suggestions;
+import dev.holdfast.config.report.ConfigException;
+import dev.holdfast.config.report.Suggestions;
 import dev.holdfast.agent.log.LogSetup;
 import dev.holdfast.agent.status.HoldfastVersion;
 import java.io.PrintWriter;

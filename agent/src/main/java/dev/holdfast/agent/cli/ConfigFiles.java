@@ -2,7 +2,7 @@ package dev.holdfast.agent.cli;
 
 import dev.holdfast.agent.config.ConfigSource;
 import dev.holdfast.agent.config.LoadedConfig;
-import dev.holdfast.agent.config.report.ConfigException;
+import dev.holdfast.config.report.ConfigException;
 import java.nio.file.Path;
 import picocli.CommandLine.Model.ArgGroupSpec;
 import picocli.CommandLine.Model.OptionSpec;

@@ -3,8 +3,8 @@ package dev.holdfast.agent.cli;
 import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
-import dev.holdfast.agent.config.report.ConfigException;
-import dev.holdfast.agent.config.report.Fault;
+import dev.holdfast.config.report.ConfigException;
+import dev.holdfast.config.report.Fault;
 import java.io.PrintWriter;
 
 /**

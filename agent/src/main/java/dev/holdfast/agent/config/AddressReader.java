@@ -1,7 +1,7 @@
 package dev.holdfast.agent.config;
 
 import dev.holdfast.agent.config.Section.Placed;
-import dev.holdfast.agent.config.report.FaultReason;
+import dev.holdfast.config.report.FaultReason;
 import dev.holdfast.vrrp.engine.AddressOptions;
 import dev.holdfast.vrrp.engine.VipAddress;
 import dev.holdfast.vrrp.wire.IpAddress;

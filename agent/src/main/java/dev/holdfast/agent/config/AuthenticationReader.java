@@ -1,8 +1,8 @@
 package dev.holdfast.agent.config;
 
-import dev.holdfast.agent.config.report.Fault;
-import dev.holdfast.agent.config.report.FaultReason;
-import dev.holdfast.agent.config.report.WarningReason;
+import dev.holdfast.config.report.Fault;
+import dev.holdfast.config.report.FaultReason;
+import dev.holdfast.config.report.WarningReason;
 import dev.holdfast.vrrp.wire.Authentication;
 import dev.holdfast.vrrp.wire.HmacKey;
 import dev.holdfast.vrrp.wire.HmacMode;

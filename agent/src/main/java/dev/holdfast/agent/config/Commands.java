@@ -1,6 +1,6 @@
 package dev.holdfast.agent.config;
 
-import dev.holdfast.agent.config.text.ShellWords;
+import dev.holdfast.config.text.ShellWords;
 import java.util.List;
 
 /** Reads commands. */

@@ -1,9 +1,9 @@
 package dev.holdfast.agent.config;
 
-import dev.holdfast.agent.config.report.ConfigException;
-import dev.holdfast.agent.config.report.Fault;
-import dev.holdfast.agent.config.report.FaultReason;
-import dev.holdfast.agent.config.report.Position;
+import dev.holdfast.config.report.ConfigException;
+import dev.holdfast.config.report.Fault;
+import dev.holdfast.config.report.FaultReason;
+import dev.holdfast.config.report.Position;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.ByteBuffer;

@@ -1,9 +1,9 @@
 package dev.holdfast.agent.config;
 
 import dev.holdfast.agent.config.Section.Placed;
-import dev.holdfast.agent.config.report.FaultReason;
-import dev.holdfast.agent.config.report.Suggestions;
-import dev.holdfast.agent.config.report.WarningReason;
+import dev.holdfast.config.report.FaultReason;
+import dev.holdfast.config.report.Suggestions;
+import dev.holdfast.config.report.WarningReason;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;

@@ -1,6 +1,6 @@
 package dev.holdfast.agent.config;
 
-import dev.holdfast.agent.config.text.Durations;
+import dev.holdfast.config.text.Durations;
 import java.time.Duration;
 import java.util.List;
 import java.util.Locale;

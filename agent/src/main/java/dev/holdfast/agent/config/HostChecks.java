@@ -1,7 +1,7 @@
 package dev.holdfast.agent.config;
 
-import dev.holdfast.agent.config.report.ConfigWarning;
-import dev.holdfast.agent.config.report.WarningReason;
+import dev.holdfast.config.report.ConfigWarning;
+import dev.holdfast.config.report.WarningReason;
 import dev.holdfast.vrrp.engine.InstanceSpec;
 import dev.holdfast.vrrp.engine.Transport;
 import dev.holdfast.vrrp.engine.VipAddress;

@@ -1,12 +1,12 @@
 package dev.holdfast.agent.config;
 
-import dev.holdfast.agent.config.keepalived.Conversion;
-import dev.holdfast.agent.config.keepalived.Setting;
-import dev.holdfast.agent.config.report.ConfigException;
-import dev.holdfast.agent.config.report.ConfigWarning;
-import dev.holdfast.agent.config.report.Fault;
-import dev.holdfast.agent.config.report.FaultReason;
-import dev.holdfast.agent.config.report.Position;
+import dev.holdfast.keepalived.Conversion;
+import dev.holdfast.keepalived.ImportContext;
+import dev.holdfast.config.report.ConfigException;
+import dev.holdfast.config.report.ConfigWarning;
+import dev.holdfast.config.report.Fault;
+import dev.holdfast.config.report.FaultReason;
+import dev.holdfast.config.report.Position;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -65,7 +65,7 @@ public final class Importer {
 
     /** As {@link #importFile(Path)}, for a text that belongs to no file and can include none. */
     public static Imported importText(String name, String text) throws ConfigException {
-        return imported(Conversion.of(name, text, new Setting(Optional.empty(), defaultConfigId(), Optional.empty())));
+        return imported(Conversion.of(name, text, new ImportContext(Optional.empty(), defaultConfigId(), Optional.empty())));
     }
 
     /** Converts a file with what it includes, for this host: as in keepalived, scripts that it can't run don't count. */
@@ -81,11 +81,11 @@ public final class Importer {
 
     private static Conversion convert(
             Path file, String text, String configId, BiFunction<String, Optional<String>, Optional<String>> cannotRun) {
-        Optional<String> scriptUser = Optional.of(Setting.USUAL_SCRIPT_USER).filter(Host.ofThisHost()::hasUser);
+        Optional<String> scriptUser = Optional.of(ImportContext.USUAL_SCRIPT_USER).filter(Host.ofThisHost()::hasUser);
         return Conversion.of(
                 file.toString(),
                 text,
-                new Setting(Optional.of(ConfigText::read), configId, scriptUser, cannotRun, System.getenv()));
+                new ImportContext(Optional.of(ConfigText::read), configId, scriptUser, cannotRun, System.getenv()));
     }
 
     /** Converts the text of a file for this host. */

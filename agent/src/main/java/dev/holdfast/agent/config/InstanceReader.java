@@ -1,10 +1,10 @@
 package dev.holdfast.agent.config;
 
 import dev.holdfast.agent.config.Section.Placed;
-import dev.holdfast.agent.config.report.FaultReason;
-import dev.holdfast.agent.config.report.Suggestions;
-import dev.holdfast.agent.config.report.WarningReason;
-import dev.holdfast.agent.config.text.Durations;
+import dev.holdfast.config.report.FaultReason;
+import dev.holdfast.config.report.Suggestions;
+import dev.holdfast.config.report.WarningReason;
+import dev.holdfast.config.text.Durations;
 import dev.holdfast.vrrp.engine.InstanceSpec;
 import dev.holdfast.vrrp.engine.LinkAddress;
 import dev.holdfast.vrrp.engine.Routing;
@@ -48,7 +48,7 @@ final class InstanceReader {
     private final Map<LinkAddress, String> claimed = new HashMap<>();
     private final Map<Router, List<Sharer>> routers = new HashMap<>();
     private final TransportReader transports;
-    private final ConductReader conducts;
+    private final ProtocolOptionsReader protocolReader;
     private boolean notifyPriorityChanges;
     private final VirtualMacReader virtualMacs;
     private Announcements announcements = Announcements.DEFAULT;
@@ -72,7 +72,7 @@ final class InstanceReader {
         this.hookReader = hookReader;
         this.trackers = trackers;
         this.transports = new TransportReader(report);
-        this.conducts = new ConductReader(report);
+        this.protocolReader = new ProtocolOptionsReader(report);
         this.virtualMacs = new VirtualMacReader(report);
     }
 
@@ -82,7 +82,7 @@ final class InstanceReader {
         boolean realTime = vrrp.bool("real-time", true);
         notifyPriorityChanges = vrrp.bool("notify-priority-changes", false);
         transports.general(vrrp);
-        conducts.general(vrrp);
+        protocolReader.general(vrrp);
         AnnounceReader.General announce = AnnounceReader.general(vrrp.section("announce"));
         announcements = announce.announcements();
         List<InstanceConfig> instances = new ArrayList<>();
@@ -165,11 +165,11 @@ final class InstanceReader {
         boolean promoteSecondaries = section.bool("promote-secondaries", true);
         boolean followsInterface = section.bool("track-interface", true);
         Transport transport = transports.read(section, family, virtual(addresses, excluded));
-        ConductReader.Conduct conduct = conducts.read(section);
+        ProtocolOptionsReader.ProtocolOptions protocol = protocolReader.read(section);
         AuthenticationReader.Proof proof =
                 authentication.read(section.secretSection("authentication"), version, advertInterval);
-        if (conduct.checks().strict()) {
-            conducts.checkStrict(
+        if (protocol.checks().strict()) {
+            protocolReader.checkStrict(
                     section, Placed.values(addresses), priority, initialState, preemptDelay, proof.password());
         }
         Optional<VirtualMac> virtualMac = virtualMacs.read(section, name, family, virtualRouterId, transport);
@@ -207,10 +207,10 @@ final class InstanceReader {
                 .addresses(Placed.values(addresses))
                 .excludedAddresses(Placed.values(excluded))
                 .transport(transport)
-                .rivals(conduct.rivals())
-                .receiveChecks(conduct.checks())
-                .downTimerAdverts(conduct.downTimerAdverts())
-                .v3ChecksumAsV2(conduct.v3ChecksumAsV2())
+                .rivals(protocol.rivals())
+                .receiveChecks(protocol.checks())
+                .downTimerAdverts(protocol.downTimerAdverts())
+                .v3ChecksumAsV2(protocol.v3ChecksumAsV2())
                 .authentication(proof.password())
                 .hmac(proof.hmac())
                 .routing(routing)

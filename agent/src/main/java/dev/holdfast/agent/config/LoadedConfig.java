@@ -1,6 +1,6 @@
 package dev.holdfast.agent.config;
 
-import dev.holdfast.agent.config.report.ConfigWarning;
+import dev.holdfast.config.report.ConfigWarning;
 import java.util.List;
 
 /**

@@ -1,7 +1,7 @@
 package dev.holdfast.agent.config;
 
-import dev.holdfast.agent.config.report.FaultReason;
-import dev.holdfast.agent.config.report.WarningReason;
+import dev.holdfast.config.report.FaultReason;
+import dev.holdfast.config.report.WarningReason;
 import dev.holdfast.swarm.Secret;
 import dev.holdfast.swarm.managers.KeepMode;
 import dev.holdfast.swarm.managers.ManagersConfig;

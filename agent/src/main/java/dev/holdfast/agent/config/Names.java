@@ -1,6 +1,6 @@
 package dev.holdfast.agent.config;
 
-import dev.holdfast.agent.config.report.FaultReason;
+import dev.holdfast.config.report.FaultReason;
 import dev.holdfast.vrrp.wire.IpAddress;
 import dev.holdfast.vrrp.wire.IpFamily;
 import java.util.regex.Pattern;

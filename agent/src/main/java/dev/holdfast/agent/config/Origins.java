@@ -1,7 +1,7 @@
 package dev.holdfast.agent.config;
 
 import com.typesafe.config.ConfigOrigin;
-import dev.holdfast.agent.config.report.Position;
+import dev.holdfast.config.report.Position;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 

@@ -1,8 +1,8 @@
 package dev.holdfast.agent.config;
 
-import dev.holdfast.agent.config.report.Fault;
-import dev.holdfast.agent.config.report.FaultReason;
-import dev.holdfast.agent.config.report.WarningReason;
+import dev.holdfast.config.report.Fault;
+import dev.holdfast.config.report.FaultReason;
+import dev.holdfast.config.report.WarningReason;
 import dev.holdfast.peer.ClusterSecret;
 import dev.holdfast.vrrp.wire.IpAddress;
 import java.net.InetSocketAddress;

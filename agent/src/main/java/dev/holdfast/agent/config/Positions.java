@@ -1,6 +1,6 @@
 package dev.holdfast.agent.config;
 
-import dev.holdfast.agent.config.report.Position;
+import dev.holdfast.config.report.Position;
 import java.util.Map;
 import java.util.function.UnaryOperator;
 

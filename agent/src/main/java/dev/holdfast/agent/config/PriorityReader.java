@@ -1,6 +1,6 @@
 package dev.holdfast.agent.config;
 
-import dev.holdfast.agent.config.report.WarningReason;
+import dev.holdfast.config.report.WarningReason;
 import dev.holdfast.vrrp.policy.PriorityRange;
 import java.util.HashMap;
 import java.util.List;

@@ -1,11 +1,11 @@
 package dev.holdfast.agent.config;
 
-import dev.holdfast.agent.config.report.ConfigException;
-import dev.holdfast.agent.config.report.ConfigWarning;
-import dev.holdfast.agent.config.report.Fault;
-import dev.holdfast.agent.config.report.FaultReason;
-import dev.holdfast.agent.config.report.Position;
-import dev.holdfast.agent.config.report.WarningReason;
+import dev.holdfast.config.report.ConfigException;
+import dev.holdfast.config.report.ConfigWarning;
+import dev.holdfast.config.report.Fault;
+import dev.holdfast.config.report.FaultReason;
+import dev.holdfast.config.report.Position;
+import dev.holdfast.config.report.WarningReason;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashMap;

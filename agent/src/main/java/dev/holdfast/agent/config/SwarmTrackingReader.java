@@ -1,7 +1,7 @@
 package dev.holdfast.agent.config;
 
 import dev.holdfast.agent.config.SwarmTracking.Condition;
-import dev.holdfast.agent.config.report.FaultReason;
+import dev.holdfast.config.report.FaultReason;
 import java.util.Arrays;
 import java.util.HashSet;
 import java.util.List;

@@ -1,7 +1,7 @@
 package dev.holdfast.agent.config;
 
 import dev.holdfast.agent.config.ProcessConfig.ParamMatch;
-import dev.holdfast.agent.config.report.FaultReason;
+import dev.holdfast.config.report.FaultReason;
 import java.net.InetSocketAddress;
 import java.net.URI;
 import java.nio.file.InvalidPathException;

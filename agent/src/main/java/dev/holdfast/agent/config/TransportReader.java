@@ -1,8 +1,8 @@
 package dev.holdfast.agent.config;
 
 import dev.holdfast.agent.config.Section.Placed;
-import dev.holdfast.agent.config.report.FaultReason;
-import dev.holdfast.agent.config.report.WarningReason;
+import dev.holdfast.config.report.FaultReason;
+import dev.holdfast.config.report.WarningReason;
 import dev.holdfast.vrrp.engine.Transport;
 import dev.holdfast.vrrp.wire.AdvertisementCodec;
 import dev.holdfast.vrrp.wire.IpAddress;

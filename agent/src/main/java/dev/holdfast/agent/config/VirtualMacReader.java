@@ -1,6 +1,6 @@
 package dev.holdfast.agent.config;
 
-import dev.holdfast.agent.config.report.FaultReason;
+import dev.holdfast.config.report.FaultReason;
 import dev.holdfast.vrrp.engine.Transport;
 import dev.holdfast.vrrp.engine.VirtualMac;
 import dev.holdfast.vrrp.engine.VirtualMac.Transmit;

@@ -8,7 +8,7 @@ import dev.holdfast.agent.config.HostChecks;
 import dev.holdfast.agent.config.LoadedConfig;
 import dev.holdfast.agent.config.NotifyConfig;
 import dev.holdfast.agent.config.ScriptWriters;
-import dev.holdfast.agent.config.report.ConfigWarning;
+import dev.holdfast.config.report.ConfigWarning;
 import dev.holdfast.agent.status.HostProblems;
 import dev.holdfast.agent.status.Problem;
 import dev.holdfast.agent.status.ProblemKind;

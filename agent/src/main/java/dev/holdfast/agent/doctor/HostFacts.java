@@ -1,7 +1,7 @@
 package dev.holdfast.agent.doctor;
 
 import dev.holdfast.agent.config.ConfigSource;
-import dev.holdfast.agent.config.report.ConfigException;
+import dev.holdfast.config.report.ConfigException;
 import dev.holdfast.vrrp.engine.InstanceSpec;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;

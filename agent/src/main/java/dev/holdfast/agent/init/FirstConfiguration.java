@@ -1,7 +1,7 @@
 package dev.holdfast.agent.init;
 
 import com.fasterxml.jackson.databind.node.TextNode;
-import dev.holdfast.agent.config.text.Durations;
+import dev.holdfast.config.text.Durations;
 import dev.holdfast.vrrp.engine.Overheard;
 import dev.holdfast.vrrp.engine.VipAddress;
 import dev.holdfast.vrrp.wire.Authentication;

@@ -1,6 +1,6 @@
 package dev.holdfast.agent.status;
 
-import dev.holdfast.agent.config.report.ConfigWarning;
+import dev.holdfast.config.report.ConfigWarning;
 import dev.holdfast.agent.http.HttpRefusal;
 import dev.holdfast.agent.notify.NotifyTotals;
 import dev.holdfast.agent.track.Contribution;

@@ -3,7 +3,7 @@ package dev.holdfast.agent.cli;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.holdfast.agent.config.LoadedConfig;
-import dev.holdfast.agent.config.report.ConfigException;
+import dev.holdfast.config.report.ConfigException;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.io.StringWriter;

@@ -3,9 +3,9 @@ package dev.holdfast.agent.config;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.catchThrowableOfType;
 
-import dev.holdfast.agent.config.report.ConfigException;
-import dev.holdfast.agent.config.report.Fault;
-import dev.holdfast.agent.config.report.FaultReason;
+import dev.holdfast.config.report.ConfigException;
+import dev.holdfast.config.report.Fault;
+import dev.holdfast.config.report.FaultReason;
 import dev.holdfast.vrrp.engine.AddressOptions;
 import dev.holdfast.vrrp.engine.VipAddress;
 import dev.holdfast.vrrp.wire.IpAddress;

@@ -3,7 +3,7 @@ package dev.holdfast.agent.config;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import dev.holdfast.agent.config.report.ConfigException;
+import dev.holdfast.config.report.ConfigException;
 import dev.holdfast.vrrp.engine.InstanceSpec;
 import dev.holdfast.vrrp.engine.announce.Announcements;
 import java.time.Duration;

@@ -4,8 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.code_intelligence.jazzer.api.FuzzedDataProvider;
 import com.code_intelligence.jazzer.junit.FuzzTest;
-import dev.holdfast.agent.config.report.ConfigException;
-import dev.holdfast.agent.config.report.Fault;
+import dev.holdfast.config.report.ConfigException;
+import dev.holdfast.config.report.Fault;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;

@@ -4,12 +4,12 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatCode;
 import static org.assertj.core.api.Assertions.catchThrowableOfType;
 
-import dev.holdfast.agent.config.report.ConfigException;
-import dev.holdfast.agent.config.report.ConfigWarning;
-import dev.holdfast.agent.config.report.Fault;
-import dev.holdfast.agent.config.report.FaultReason;
-import dev.holdfast.agent.config.report.Position;
-import dev.holdfast.agent.config.report.WarningReason;
+import dev.holdfast.config.report.ConfigException;
+import dev.holdfast.config.report.ConfigWarning;
+import dev.holdfast.config.report.Fault;
+import dev.holdfast.config.report.FaultReason;
+import dev.holdfast.config.report.Position;
+import dev.holdfast.config.report.WarningReason;
 import dev.holdfast.swarm.Endpoint;
 import dev.holdfast.swarm.HealConfig;
 import dev.holdfast.swarm.HealMode;

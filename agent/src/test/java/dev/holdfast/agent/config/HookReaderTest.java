@@ -4,9 +4,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.catchThrowableOfType;
 import static org.assertj.core.api.Assertions.tuple;
 
-import dev.holdfast.agent.config.report.ConfigException;
-import dev.holdfast.agent.config.report.Fault;
-import dev.holdfast.agent.config.report.FaultReason;
+import dev.holdfast.config.report.ConfigException;
+import dev.holdfast.config.report.Fault;
+import dev.holdfast.config.report.FaultReason;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;

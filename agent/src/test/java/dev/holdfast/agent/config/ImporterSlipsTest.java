@@ -2,10 +2,10 @@ package dev.holdfast.agent.config;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.holdfast.agent.config.keepalived.Conversion;
-import dev.holdfast.agent.config.keepalived.Setting;
-import dev.holdfast.agent.config.report.ConfigException;
-import dev.holdfast.agent.config.report.ConfigWarning;
+import dev.holdfast.keepalived.Conversion;
+import dev.holdfast.keepalived.ImportContext;
+import dev.holdfast.config.report.ConfigException;
+import dev.holdfast.config.report.ConfigWarning;
 import dev.holdfast.vrrp.engine.InstanceSpec;
 import dev.holdfast.vrrp.engine.VipAddress;
 import java.io.IOException;
@@ -155,8 +155,8 @@ class ImporterSlipsTest {
 
     @Test
     void theEnvironmentIsLookedUp() {
-        Setting setting =
-                new Setting(Optional.empty(), "h", Optional.empty(), (_, _) -> Optional.empty(), Map.of("PRIO", "120"));
+        ImportContext setting =
+                new ImportContext(Optional.empty(), "h", Optional.empty(), (_, _) -> Optional.empty(), Map.of("PRIO", "120"));
 
         Conversion conversion =
                 Conversion.of("k.conf", BEGIN + "priority ${_ENV PRIO}\nmcast_src_ip 10.0.0.1${_ENV NO}\n}", setting);

@@ -3,13 +3,13 @@ package dev.holdfast.agent.config;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.catchThrowableOfType;
 
-import dev.holdfast.agent.config.keepalived.Conversion;
-import dev.holdfast.agent.config.keepalived.Setting;
-import dev.holdfast.agent.config.report.ConfigException;
-import dev.holdfast.agent.config.report.ConfigWarning;
-import dev.holdfast.agent.config.report.Fault;
-import dev.holdfast.agent.config.report.FaultReason;
-import dev.holdfast.agent.config.report.WarningReason;
+import dev.holdfast.keepalived.Conversion;
+import dev.holdfast.keepalived.ImportContext;
+import dev.holdfast.config.report.ConfigException;
+import dev.holdfast.config.report.ConfigWarning;
+import dev.holdfast.config.report.Fault;
+import dev.holdfast.config.report.FaultReason;
+import dev.holdfast.config.report.WarningReason;
 import dev.holdfast.vrrp.engine.InstanceSpec;
 import dev.holdfast.vrrp.engine.Transport;
 import dev.holdfast.vrrp.engine.VipAddress;
@@ -445,7 +445,7 @@ class ImporterTest {
     @Test
     void whereNobodyIsNamedTheHostsKeepalivedScriptUserRunsThem() {
         String text = "vrrp_script a {\nscript /bin/a\n}\n" + INSTANCE.formatted("notify /bin/n");
-        Setting host = new Setting(Optional.empty(), "h", Optional.of("keepalived_script"));
+        ImportContext host = new ImportContext(Optional.empty(), "h", Optional.of("keepalived_script"));
 
         assertThat(Conversion.of("k.conf", text, host).hocon().lines().filter(line -> line.contains("user = ")))
                 .containsExactly("          user = keepalived_script", "        user = keepalived_script");
@@ -458,7 +458,7 @@ class ImporterTest {
     void withScriptSecurityNothingRunsAsRootThatDoesNotSaySo() {
         String text = "global_defs {\nenable_script_security\n}\n" + INSTANCE.formatted("notify /bin/n");
 
-        assertThat(Conversion.of("k.conf", text, new Setting(Optional.empty(), "h", Optional.empty()))
+        assertThat(Conversion.of("k.conf", text, new ImportContext(Optional.empty(), "h", Optional.empty()))
                         .hocon())
                 .contains("user = keepalived_script");
     }

@@ -3,10 +3,10 @@ package dev.holdfast.agent.config;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.catchThrowableOfType;
 
-import dev.holdfast.agent.config.report.ConfigException;
-import dev.holdfast.agent.config.report.Fault;
-import dev.holdfast.agent.config.report.FaultReason;
-import dev.holdfast.agent.config.report.WarningReason;
+import dev.holdfast.config.report.ConfigException;
+import dev.holdfast.config.report.Fault;
+import dev.holdfast.config.report.FaultReason;
+import dev.holdfast.config.report.WarningReason;
 import dev.holdfast.peer.ClusterSecret;
 import java.io.IOException;
 import java.net.InetAddress;

@@ -3,8 +3,8 @@ package dev.holdfast.agent.config;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.catchThrowableOfType;
 
-import dev.holdfast.agent.config.report.ConfigException;
-import dev.holdfast.agent.config.report.FaultReason;
+import dev.holdfast.config.report.ConfigException;
+import dev.holdfast.config.report.FaultReason;
 import dev.holdfast.vrrp.engine.InstanceSpec;
 import dev.holdfast.vrrp.engine.ReceiveChecks;
 import dev.holdfast.vrrp.engine.Rivals;

@@ -2,7 +2,7 @@ package dev.holdfast.agent.config;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.holdfast.agent.config.report.ConfigException;
+import dev.holdfast.config.report.ConfigException;
 import java.time.Duration;
 import java.util.Map;
 import java.util.stream.Collectors;

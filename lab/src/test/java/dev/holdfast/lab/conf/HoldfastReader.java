@@ -10,7 +10,7 @@ import dev.holdfast.agent.config.TrackConfig;
 import dev.holdfast.agent.config.Tracked;
 import dev.holdfast.agent.config.TrackerKind;
 import dev.holdfast.agent.config.VrrpConfig;
-import dev.holdfast.agent.config.report.ConfigException;
+import dev.holdfast.config.report.ConfigException;
 import dev.holdfast.vrrp.engine.AddressOptions;
 import dev.holdfast.vrrp.engine.InstanceSpec;
 import dev.holdfast.vrrp.engine.Transport;

@@ -1,0 +1,100 @@
+package dev.holdfast.agent.config;
+
+import dev.holdfast.config.report.FaultReason;
+import dev.holdfast.vrrp.engine.ReceiveChecks;
+import dev.holdfast.vrrp.engine.Rivals;
+import dev.holdfast.vrrp.engine.VipAddress;
+import dev.holdfast.vrrp.fsm.RouterSettings;
+import dev.holdfast.vrrp.fsm.VrrpState;
+import dev.holdfast.vrrp.wire.Authentication;
+import java.time.Duration;
+import java.util.List;
+
+/** Reads how an instance deals with others: what it answers and checks, and whether it keeps strictly to the standard. */
+final class ProtocolOptionsReader {
+    private static final String STRICT = ", for strict is on";
+
+    private static final String V3_CHECKSUM_AS_V2 = "v3-checksum-as-v2";
+
+    private final Report report;
+    private boolean strict;
+    private boolean skipCheckAdvAddr;
+    private boolean lowerPrioNoAdvert = Rivals.USUAL.lowerPriorityNoAdvert();
+    private boolean higherPrioSendAdvert = Rivals.USUAL.higherPrioritySendAdvert();
+    private boolean higherPrioSendAdvertSaid;
+    private int downTimerAdverts = RouterSettings.USUAL_DOWN_TIMER_ADVERTS;
+    private boolean v3ChecksumAsV2;
+
+    /**
+     * The protocol options of an instance.
+     *
+     * @param rivals how it answers other MASTERs
+     * @param checks what it checks of adverts
+     * @param downTimerAdverts how many of them it may miss
+     * @param v3ChecksumAsV2 whether its own leave the pseudo-header out of the checksum
+     */
+    record ProtocolOptions(Rivals rivals, ReceiveChecks checks, int downTimerAdverts, boolean v3ChecksumAsV2) {}
+
+    ProtocolOptionsReader(Report report) {
+        this.report = report;
+    }
+
+    /** Reads what holds for instances that do not say otherwise. */
+    void general(Section vrrp) {
+        strict = vrrp.bool("strict", false);
+        skipCheckAdvAddr = vrrp.bool("skip-check-adv-addr", false);
+        lowerPrioNoAdvert = vrrp.bool("lower-prio-no-advert", lowerPrioNoAdvert);
+        higherPrioSendAdvertSaid = vrrp.has("higher-prio-send-advert");
+        higherPrioSendAdvert = vrrp.bool("higher-prio-send-advert", higherPrioSendAdvert);
+        downTimerAdverts = downTimerAdverts(vrrp);
+        v3ChecksumAsV2 = vrrp.bool(V3_CHECKSUM_AS_V2, false);
+    }
+
+    private int downTimerAdverts(Section section) {
+        return section.integer("down-timer-adverts", 1, RouterSettings.MAX_DOWN_TIMER_ADVERTS, downTimerAdverts);
+    }
+
+    /** Reads an instance's. */
+    ProtocolOptions read(Section section) {
+        boolean ownStrict = section.bool("strict", strict);
+        boolean skip = section.bool("skip-check-adv-addr", skipCheckAdvAddr);
+        boolean silent = section.bool("lower-prio-no-advert", lowerPrioNoAdvert);
+        // The standards know no last advert; who asks for it expressly contradicts himself.
+        boolean fallback = higherPrioSendAdvert && (!ownStrict || higherPrioSendAdvertSaid);
+        boolean last = section.bool("higher-prio-send-advert", fallback);
+        if (ownStrict && last) {
+            fault(section, "higher-prio-send-advert", "true", "false");
+        }
+        return new ProtocolOptions(
+                new Rivals(silent, last),
+                new ReceiveChecks(ownStrict, skip),
+                downTimerAdverts(section),
+                section.bool(V3_CHECKSUM_AS_V2, v3ChecksumAsV2));
+    }
+
+    /** Names what strict forbids of an instance's other keys, as keepalived's {@code vrrp_strict} does. */
+    void checkStrict(
+            Section section,
+            List<VipAddress> addresses,
+            int priority,
+            VrrpState initialState,
+            Duration preemptDelay,
+            Authentication authentication) {
+        if (addresses.isEmpty()) {
+            fault(section, "addresses", "[]", "at least one address");
+        }
+        if (initialState == VrrpState.MASTER && priority != RouterSettings.OWNER_PRIORITY) {
+            fault(section, "initial-state", "master", "backup, or priority = 255");
+        }
+        if (!preemptDelay.isZero()) {
+            fault(section, "preempt-delay", "", "0s");
+        }
+        if (authentication instanceof Authentication.Pass) {
+            fault(section, "authentication", "{...}", "no password");
+        }
+    }
+
+    private void fault(Section section, String key, String value, String accepted) {
+        report.fault(FaultReason.CONFLICT, section.path(key), value, accepted + STRICT);
+    }
+}

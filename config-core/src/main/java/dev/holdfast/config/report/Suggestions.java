@@ -1,0 +1,48 @@
+package dev.holdfast.config.report;
+
+import java.util.Collection;
+import java.util.Comparator;
+import java.util.Locale;
+import java.util.Optional;
+
+/** Guesses what a mistyped word was meant to be. */
+public final class Suggestions {
+    private Suggestions() {}
+
+    /** The known word that is a slip or two away; upper case and {@code _} for {@code -} cost nothing. */
+    public static Optional<String> closest(String word, Collection<String> known) {
+        String plain = plain(word);
+        if (plain.length() > 64) {
+            return Optional.empty();
+        }
+        return known.stream()
+                .filter(candidate -> distance(plain, plain(candidate)) <= allowed(plain, plain(candidate)))
+                .min(Comparator.comparingInt(candidate -> distance(plain, plain(candidate))));
+    }
+
+    private static int allowed(String word, String candidate) {
+        return Math.max(1, Math.max(word.length(), candidate.length()) / 3);
+    }
+
+    private static String plain(String word) {
+        return word.toLowerCase(Locale.ROOT).replace("_", "").replace("-", "");
+    }
+
+    /** The number of letters to insert, delete or replace to get from one word to the other. */
+    private static int distance(String from, String to) {
+        int[] row = new int[to.length() + 1];
+        for (int j = 0; j <= to.length(); j++) {
+            row[j] = j;
+        }
+        for (int i = 1; i <= from.length(); i++) {
+            int diagonal = row[0];
+            row[0] = i;
+            for (int j = 1; j <= to.length(); j++) {
+                int replaced = diagonal + (from.charAt(i - 1) == to.charAt(j - 1) ? 0 : 1);
+                diagonal = row[j];
+                row[j] = Math.min(replaced, Math.min(row[j], row[j - 1]) + 1);
+            }
+        }
+        return row[to.length()];
+    }
+}

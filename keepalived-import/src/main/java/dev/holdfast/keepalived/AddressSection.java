@@ -1,0 +1,259 @@
+package dev.holdfast.keepalived;
+
+import dev.holdfast.keepalived.HoconWriter.Item;
+import dev.holdfast.keepalived.Statement.Word;
+import dev.holdfast.config.report.Position;
+import dev.holdfast.vrrp.wire.IpAddress;
+import dev.holdfast.vrrp.wire.IpFamily;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.regex.Pattern;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/** The addresses of {@code virtual_ipaddress} or {@code virtual_ipaddress_excluded}, with their options. */
+final class AddressSection {
+    private static final Pattern ADDRESS = Pattern.compile("[0-9a-fA-F.:]*[.:][0-9a-fA-F.:]*(/\\d+)?,?");
+    private static final int MAX_LABEL = 15;
+
+    private static final Set<String> WITH_VALUE =
+            Set.of("dev", "brd", "broadcast", "label", "scope", "peer", "preferred_lft", "valid_lft", "track_group");
+    private static final Set<String> SCOPES = Set.of("global", "site", "link", "host", "nowhere");
+
+    private final Diagnostics diagnostics;
+    private final ValueParser values;
+    private final boolean oneFamily;
+    private final List<Entry> entries = new ArrayList<>();
+
+    /** One address; its options are keys of HOCON with their values as they are written there. */
+    private record Entry(String address, Map<String, String> options, Source source) {
+        boolean isIpv6() {
+            return address.indexOf(':') >= 0;
+        }
+
+        /** The address and its interface. */
+        String place() {
+            return address.replaceFirst("/.*", "") + " " + options.getOrDefault("device", "");
+        }
+    }
+
+    /** @param oneFamily whether the first address decides on the family of all */
+    AddressSection(Diagnostics diagnostics, ValueParser values, boolean oneFamily) {
+        this.oneFamily = oneFamily;
+        this.diagnostics = diagnostics;
+        this.values = values;
+    }
+
+    boolean isEmpty() {
+        return entries.isEmpty();
+    }
+
+    /** The addresses, without their prefixes. */
+    Stream<String> addresses() {
+        return entries.stream().map(entry -> entry.address().replaceFirst("/.*", ""));
+    }
+
+    /** Whether the first address is one of IPv6. */
+    boolean isIpv6() {
+        return !entries.isEmpty() && entries.getFirst().isIpv6();
+    }
+
+    /** What has no room in an advert of 1500 bytes is held without being in it, as in keepalived. */
+    void overflowInto(AddressSection excluded) {
+        int room = isIpv6() ? 89 : 255;
+        if (entries.size() > room) {
+            List<Entry> rest = entries.subList(room, entries.size());
+            diagnostics.meaning(
+                    rest.getFirst().source(),
+                    "this address and those below are held and not advertised, in keepalived neither: an advert has room for "
+                            + room);
+            excluded.entries.addAll(0, rest);
+            rest.clear();
+        }
+    }
+
+    /** Leaves out what is in the other list too: to hold an address twice is to hold it once. */
+    void leaveOut(AddressSection advertised) {
+        Set<String> held = advertised.entries.stream().map(Entry::place).collect(Collectors.toCollection(HashSet::new));
+        entries.removeIf(entry -> !held.add(entry.place()));
+    }
+
+    /** Reads the lines of a block, one address each. */
+    void read(List<Statement> block, String label) {
+        for (Statement line : block) {
+            if (values.hasBlock(line, label)) {
+                continue;
+            }
+            Source source = new Source(line.at(), label);
+            List<String> words = line.arguments().stream().map(Word::text).toList();
+            Optional<String> fault = skipped(line.keyword(), words);
+            if (fault.isPresent()) {
+                diagnostics.meaning(source, "nobody holds " + line.keyword() + ", in keepalived neither: " + fault.get());
+                continue;
+            }
+            Map<String, String> options = new LinkedHashMap<>();
+            entries.add(new Entry(withPrefix(line.keyword(), source), options, source));
+            options(line.at(), label, options, words);
+        }
+    }
+
+    /** Why keepalived skips an address; held here alone, it would be in our adverts alone. */
+    private Optional<String> skipped(String address, List<String> words) {
+        IpFamily family;
+        try {
+            family = IpAddress.parse(address.replaceFirst("/.*", "")).family();
+        } catch (IllegalArgumentException e) {
+            return Optional.of("it is not an address");
+        }
+        if (oneFamily && !entries.isEmpty() && isIpv6() != (family == IpFamily.IPV6)) {
+            return Optional.of("the first address is of the other family");
+        }
+        if (family == IpFamily.IPV6 && (words.contains("brd") || words.contains("broadcast"))) {
+            return Optional.of("over IPv6 there is no broadcast");
+        }
+        int label = words.indexOf("label") + 1;
+        return label > 0 && label < words.size() && words.get(label).length() > MAX_LABEL
+                ? Optional.of("a label has at most " + MAX_LABEL + " characters")
+                : Optional.empty();
+    }
+
+    private String withPrefix(String address, Source source) {
+        int max = address.indexOf(':') >= 0 ? 128 : 32;
+        int slash = address.indexOf('/');
+        if (slash < 0
+                || (address.substring(slash + 1).matches("\\d{1,3}")
+                        && Integer.parseInt(address.substring(slash + 1)) <= max)) {
+            return address;
+        }
+        diagnostics.meaning(source, address + " means /" + max + ", in keepalived too");
+        return address.substring(0, slash);
+    }
+
+    private void options(Position at, String label, Map<String, String> options, List<String> words) {
+        for (int i = 0; i < words.size(); i++) {
+            String word = words.get(i);
+            if (WITH_VALUE.contains(word) && i + 1 < words.size()) {
+                i++;
+                option(at, label, options, word, values.withoutComma(words.get(i), at, label));
+            } else {
+                flag(at, label, options, word);
+            }
+        }
+    }
+
+    private void option(Position at, String label, Map<String, String> options, String option, String value) {
+        switch (option) {
+            case "dev" -> options.put("device", value);
+            case "label" -> ipv4Option(at, label, options, "label", value);
+            case "brd", "broadcast" -> {
+                if (value.matches("[+-]") && !entries.getLast().address().matches(".*/([12]?\\d|30)")) {
+                    diagnostics.notCarried(
+                            at, label, "brd " + value + " needs a prefix of at most /30, in keepalived too");
+                } else {
+                    ipv4Option(at, label, options, "broadcast", value);
+                }
+            }
+            case "scope" -> {
+                if (SCOPES.contains(value) || (value.matches("\\d{1,3}") && Integer.parseInt(value) < 256)) {
+                    ipv4Option(at, label, options, "scope", value);
+                } else {
+                    diagnostics.notCarried(at, label, "scope " + value + " does not exist; the scope is global");
+                }
+            }
+            case "preferred_lft" -> {
+                if (value.equals("0") || value.equals("forever")) {
+                    options.put("deprecated", String.valueOf(value.equals("0")));
+                } else {
+                    leftOut(at, label, option + " " + value);
+                }
+            }
+            default -> leftOut(at, label, option + " " + value);
+        }
+    }
+
+    private void ipv4Option(Position at, String label, Map<String, String> options, String key, String value) {
+        if (entries.getLast().isIpv6()) {
+            diagnostics.notCarried(at, label, key + " is for IPv4 addresses alone, and keepalived ignores it too");
+        } else {
+            options.put(key, value);
+        }
+    }
+
+    private void flag(Position at, String label, Map<String, String> options, String flag) {
+        switch (flag) {
+            // keepalived does so for each virtual address, too, whether it is said or not.
+            case "-nodad", "nodad" -> {}
+            case "noprefixroute" -> options.put("prefix-route", "false");
+            case "no_track" -> options.put("track", "false");
+            default -> {
+                if (ADDRESS.matcher(flag).matches()) {
+                    // Held and advertised all the same, it would make keepalived refuse the adverts.
+                    diagnostics.notCarried(
+                            at,
+                            label,
+                            "nobody holds " + flag
+                                    + ": only the first address of a line counts, in keepalived too; give it a line of its own");
+                } else {
+                    leftOut(at, label, flag);
+                }
+            }
+        }
+    }
+
+    private void leftOut(Position at, String label, String option) {
+        diagnostics.notCarried(at, label, "the option " + option + " has no counterpart here");
+    }
+
+    /** @param ownInterface the instance's as HOCON has it, which is no device to name */
+    void placeOn(@Nullable String ownInterface) {
+        for (Entry entry : entries) {
+            entry.options()
+                    .computeIfPresent(
+                            "device", (_, device) -> HoconWriter.string(device).equals(ownInterface) ? null : device);
+        }
+    }
+
+    /** The items of the list in HOCON. */
+    List<Item> items() {
+        List<Item> items = new ArrayList<>();
+        Map<String, String> held = new HashMap<>();
+        for (Entry entry : entries) {
+            Map<String, String> options = new LinkedHashMap<>(entry.options());
+            options.remove("scope", "global");
+            if (!options.containsKey("device") && options.remove("track") != null) {
+                diagnostics.notCarried(
+                        entry.source().position(),
+                        entry.source().label(),
+                        "no_track without dev has no counterpart: an address that vanishes is always put back");
+            }
+            // One that is there again, perhaps with another prefix, is advertised again and held as it is.
+            String text = rendered(entry.address(), options);
+            items.add(new Item(held.computeIfAbsent(entry.place(), _ -> text), entry.source()));
+        }
+        return items;
+    }
+
+    private static String rendered(String address, Map<String, String> options) {
+        if (options.isEmpty()) {
+            return HoconWriter.quote(address);
+        }
+        return options.entrySet().stream()
+                .map(option -> ", " + option.getKey() + " = " + value(option.getKey(), option.getValue()))
+                .collect(Collectors.joining("", "{ address = " + HoconWriter.quote(address), " }"));
+    }
+
+    private static String value(String key, String text) {
+        return switch (key) {
+            case "track", "prefix-route", "deprecated" -> text;
+            case "scope" -> ValueParser.number(text).equals(text) ? text : HoconWriter.string(text);
+            default -> HoconWriter.string(text);
+        };
+    }
+}

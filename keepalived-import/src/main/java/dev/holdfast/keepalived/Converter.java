@@ -1,0 +1,369 @@
+package dev.holdfast.keepalived;
+
+import dev.holdfast.keepalived.HoconWriter.Item;
+import dev.holdfast.keepalived.Keywords.Block;
+import dev.holdfast.config.report.FaultReason;
+import dev.holdfast.config.report.Position;
+import dev.holdfast.vrrp.engine.VirtualRule;
+import dev.holdfast.vrrp.wire.IpFamily;
+import java.util.ArrayList;
+import java.util.EnumMap;
+import java.util.HashSet;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.Set;
+import java.util.SortedSet;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.function.Function;
+import java.util.regex.Pattern;
+import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
+
+/** Walks the statements of a keepalived.conf and writes the same in HOCON; what it leaves out it names. */
+final class Converter implements Definitions {
+    private static final Pattern PRIORITY = Pattern.compile("\\b(priority|preference|pref|order)\\b");
+
+    private final String file;
+    private final ImportContext context;
+    private final Diagnostics diagnostics;
+    private final ValueParser values;
+
+    private final ProtocolOptions protocol;
+    private SortedSet<Position> forOthers = new TreeSet<>();
+    private Optional<String> routerId = Optional.empty();
+    private Optional<String> vmacPrefix = Optional.empty();
+    private Optional<Item> version = Optional.empty();
+    private Optional<Item> startupDelay = Optional.empty();
+    private Optional<Item> group4 = Optional.empty();
+    private Optional<Item> group6 = Optional.empty();
+    private Optional<Item> priorityChanges = Optional.empty();
+    private Optional<Item> scriptUser;
+    private Optional<Item> scriptWriters = Optional.empty();
+    private Optional<Item> fifo = Optional.empty();
+    private final Map<String, ScriptSection> scripts = new LinkedHashMap<>();
+    private final Map<String, FileSection> files = new LinkedHashMap<>();
+    private final Map<String, ProcessSection> processes = new LinkedHashMap<>();
+    private final Map<String, InstanceSection> instances = new LinkedHashMap<>();
+    private final Map<String, GroupSection> groups = new LinkedHashMap<>();
+    private final GarpOptions garp;
+    private final List<GarpGroup> garpGroups = new ArrayList<>();
+    private final Map<IpFamily, Long> nextPriority = new EnumMap<>(IpFamily.class);
+    private final Map<Position, String> omissions = new TreeMap<>();
+
+    Converter(String file, ImportContext context) {
+        this.file = file;
+        this.context = context;
+        this.scriptUser = context.scriptUser()
+                .map(user -> new Item(HoconWriter.string(user), new Source(Position.of(file), "script_user")));
+        this.diagnostics = new Diagnostics(file);
+        this.values = new ValueParser(diagnostics);
+        this.protocol = ProtocolOptions.general(diagnostics, values);
+        this.garp = new GarpOptions(diagnostics, values);
+    }
+
+    Conversion convert(String text) {
+        Preprocessor reader = new Preprocessor(file, context, diagnostics);
+        List<Line> lines = reader.read(text);
+        forOthers = reader.forOthers();
+        List<Statement> statements = KeepalivedParser.parse(lines, diagnostics);
+        // Global definitions hold for what stands before them too.
+        for (Statement statement : statements) {
+            if (statement.keyword().equals("global_defs")) {
+                globals(statement);
+            }
+        }
+        if (scriptUser.isEmpty()) {
+            // With script security nothing runs as root that does not say so, whether the host has the other user or
+            // not.
+            scriptUser = scriptWriters.map(security -> new Item(ImportContext.USUAL_SCRIPT_USER, security.source()));
+        }
+        for (Statement statement : statements) {
+            switch (statement.keyword()) {
+                case "global_defs" -> {}
+                case "vrrp_script" ->
+                    once(
+                            scripts,
+                            statement,
+                            name -> new ScriptSection(
+                                    diagnostics, values, name, statement, this::userOf, scriptUser, context.cannotRun()));
+                case "vrrp_sync_group" ->
+                    once(
+                            groups,
+                            statement,
+                            name -> new GroupSection(diagnostics, values, name, statement, scriptUser, this));
+                case "track_file", "vrrp_track_file" ->
+                    once(files, statement, name -> new FileSection(diagnostics, values, name, statement));
+                case "vrrp_track_process" ->
+                    once(processes, statement, name -> new ProcessSection(diagnostics, values, name, statement));
+                case "vrrp_instance" ->
+                    once(
+                            instances,
+                            statement,
+                            name -> new InstanceSection(
+                                    diagnostics, values, name, statement, vmacPrefix, scriptUser, this));
+                case "garp_group" -> garpGroups.add(new GarpGroup(diagnostics, values, statement));
+                default -> leaveOut(statement);
+            }
+        }
+        HoconWriter writer = write();
+        return new Conversion(file, writer.toString(), diagnostics.faults(), diagnostics.warnings(), writer.sources());
+    }
+
+    private void leaveOut(Statement statement) {
+        String keyword = statement.keyword();
+        diagnostics.notCarried(statement.at(), keyword, Keywords.explain(Block.TOP, keyword));
+        omissions.put(statement.at(), keyword);
+        // What stands in such a block is named too, as far as it is known there.
+        for (Statement inner : Objects.requireNonNullElse(statement.block(), List.<Statement>of())) {
+            Keywords.home(keyword)
+                    .flatMap(block -> Keywords.find(block, inner.keyword()))
+                    .ifPresent(known -> diagnostics.notCarried(
+                            inner.at(), keyword + ": " + known.name(), "is left out with its block"));
+        }
+    }
+
+    private Optional<String> named(Statement statement) {
+        String keyword = statement.keyword();
+        if (statement.block() == null) {
+            diagnostics.fault(FaultReason.MISSING, statement.at(), keyword, "", "NAME and a block { ... }");
+            return Optional.empty();
+        }
+        int names = statement.arguments().size();
+        if (names == 0 || (names > 1 && !keyword.equals("vrrp_script"))) {
+            diagnostics.meaning(
+                    new Source(statement.at(), keyword),
+                    "is ignored, in keepalived too, which wants one name behind it" + notHeld(statement));
+            return Optional.empty();
+        }
+        if (names > 1) {
+            diagnostics.notCarried(statement.at(), keyword, "more than one name; those after the first are left out");
+        }
+        String said = statement.arguments().getFirst().text();
+        String name = ValueParser.name(said);
+        if (!name.equals(said)) {
+            diagnostics.notCarried(
+                    statement.at(),
+                    keyword,
+                    "the name \"" + said + "\": it is called " + name + " here, for hooks too");
+        }
+        return Optional.of(name);
+    }
+
+    private void globals(Statement globals) {
+        if (globals.block() == null) {
+            diagnostics.fault(FaultReason.MISSING, globals.at(), "global_defs", "", "a block { ... }");
+            return;
+        }
+        for (Statement statement : globals.block()) {
+            String label = "global_defs: " + statement.keyword();
+            if (protocol.read(statement, label)) {
+                continue;
+            }
+            switch (statement.keyword()) {
+                case "vrrp_mcast_group4" ->
+                    group4 = TransportOptions.group(diagnostics, values.string(statement, label), IpFamily.IPV4);
+                case "vrrp_mcast_group6" ->
+                    group6 = TransportOptions.group(diagnostics, values.string(statement, label), IpFamily.IPV6);
+                case "vrrp_version" -> version = values.number(statement, label);
+                case "vrrp_startup_delay" ->
+                    startupDelay = values.seconds(statement, label)
+                            .map(time -> ValueParser.time(time, new Source(statement.at(), label)));
+                case "vrrp_notify_priority_changes" -> priorityChanges = values.flag(statement, label);
+                case "vmac_prefix" -> vmacPrefix = values.word(statement, label);
+                case "script_user" -> scriptUser = userOf(statement, label);
+                case "enable_script_security" ->
+                    scriptWriters = Optional.of(new Item("root", new Source(statement.at(), label)));
+                // Of the two, keepalived writes its VRRP transitions into both.
+                case "vrrp_notify_fifo" -> fifo = values.string(statement, label);
+                case "notify_fifo" -> {
+                    if (fifo.isEmpty()) {
+                        fifo = values.string(statement, label);
+                    } else {
+                        diagnostics.notCarried(statement.at(), label, "there is one FIFO, that of vrrp_notify_fifo");
+                    }
+                }
+                case "router_id" -> {
+                    routerId = values.word(statement, label);
+                    diagnostics.notCarried(
+                            statement.at(),
+                            label,
+                            "is only a label in keepalived, often the same on all nodes; set holdfast.node to name this one");
+                }
+                default -> {
+                    if (announces(statement, label)) {
+                        continue;
+                    }
+                    diagnostics.notCarried(
+                            statement.at(), label, Keywords.explain(Block.GLOBAL_DEFS, statement.keyword()));
+                    omissions.put(statement.at(), statement.keyword());
+                }
+            }
+        }
+    }
+
+    private boolean announces(Statement statement, String label) {
+        String keyword = statement.keyword();
+        return keyword.startsWith("vrrp_")
+                && Keywords.find(Block.GLOBAL_DEFS, keyword).isPresent()
+                && garp.read(keyword.substring("vrrp_".length()), statement, label);
+    }
+
+    private Optional<Item> userOf(Statement statement, String label) {
+        return statement.arguments().size() == 2
+                ? Optional.of(values.user(statement, 0, label))
+                : values.string(statement, label);
+    }
+
+    /** keepalived looks a name up while it reads: what stands below is not there yet. */
+    @Override
+    public Optional<String> untracked(String keyword, String name) {
+        if (keyword.equals("track_interface")) {
+            return Optional.empty();
+        }
+        TrackerSection section = tracked(keyword, name);
+        return section == null ? Optional.of("it is not defined above this line") : section.cannotRun();
+    }
+
+    @Override
+    public String weight(String keyword, String name) {
+        TrackerSection section = tracked(keyword, name);
+        return section == null ? "0" : section.weight();
+    }
+
+    private @Nullable TrackerSection tracked(String keyword, String name) {
+        return switch (keyword) {
+            case "track_script" -> scripts.get(name);
+            case "track_file" -> files.get(name);
+            default -> processes.get(name);
+        };
+    }
+
+    @Override
+    public VirtualRule rule(String text) {
+        VirtualRule rule = VirtualRule.parse(text);
+        if (PRIORITY.matcher(text).find()) {
+            return rule;
+        }
+        long priority = nextPriority.merge(rule.family(), VirtualRule.DEFAULT_PRIORITY, (next, _) -> next - 1);
+        return VirtualRule.parse(text + " priority " + priority);
+    }
+
+    /** Of two blocks with one name keepalived skips the second, unread. */
+    private <S> void once(Map<String, S> sections, Statement block, Function<String, S> read) {
+        Optional<String> name = named(block);
+        if (name.filter(sections::containsKey).isEmpty()) {
+            name.ifPresent(found -> sections.put(found, read.apply(found)));
+            return;
+        }
+        diagnostics.meaning(
+                new Source(block.at(), block.keyword() + " " + name.get()),
+                "is ignored, in keepalived too, for there is one above" + notHeld(block));
+    }
+
+    /** Which addresses the host does not hold since an instance is ignored. */
+    private static String notHeld(Statement block) {
+        String addresses = Objects.requireNonNullElse(block.block(), List.<Statement>of()).stream()
+                .filter(line -> line.keyword().startsWith("virtual_ipaddress") && line.block() != null)
+                .flatMap(line -> Objects.requireNonNull(line.block()).stream())
+                .map(Statement::keyword)
+                .collect(Collectors.joining(", "));
+        return addresses.isEmpty() ? "" : "; it does not make this host hold " + addresses;
+    }
+
+    private HoconWriter write() {
+        scripts.values().removeIf(section -> section.cannotRun().isPresent());
+        Set<String> free = new HashSet<>(instances.keySet());
+        groups.values().removeIf(group -> !group.keepMembers(instances.keySet(), free));
+        instances.forEach((name, instance) -> {
+            if (instance.isOwner()) {
+                groups.values().stream()
+                        .filter(group -> group.has(name))
+                        .forEach(group -> group.clearWeights(name + " has priority 255, which never changes"));
+                instance.ignoreWeights("it has a weight, and priority 255 never changes");
+            } else if (groups.values().stream().anyMatch(group -> group.ignoresWeightsOf(name))) {
+                instance.ignoreWeights(
+                        "it has a weight, and in a sync group that counts with sync_group_tracking_weight alone");
+            }
+        });
+        HoconWriter writer = new HoconWriter();
+        writer.comment("Made from a keepalived.conf. Line numbers are those of the original.");
+        if (!forOthers.isEmpty()) {
+            writer.comment("Made for the host " + context.configId() + "; passed over are the lines for others: "
+                    + forOthers.stream().map(diagnostics::where).collect(Collectors.joining(", ")));
+        }
+        diagnostics.comment(writer, omissions);
+        writer.open("holdfast");
+        routerId.ifPresent(label -> {
+            writer.comment("keepalived's router_id is a label; here a node is called by its host name, unless:");
+            writer.comment("node = " + HoconWriter.quote(label));
+        });
+        writer.open("vrrp");
+        version.ifPresent(number -> writer.put("version", number));
+        startupDelay.ifPresent(time -> writer.put("startup-delay", time));
+        protocol.write(writer);
+        writeScriptWriters(writer);
+        if (group4.isPresent() || group6.isPresent()) {
+            writer.open("multicast");
+            group4.ifPresent(group -> writer.put("ipv4", group));
+            group6.ifPresent(group -> writer.put("ipv6", group));
+            writer.close();
+        }
+        priorityChanges.ifPresent(flag -> writer.put("notify-priority-changes", flag));
+        garp.write(writer);
+        if (!instances.isEmpty()) {
+            writer.open("instances");
+            String general = version.map(Item::rendered).orElse("2");
+            instances.values().forEach(section -> section.write(writer, general, protocol, garpGroups));
+            writer.close();
+        }
+        if (!groups.isEmpty()) {
+            writer.open("groups");
+            groups.values().forEach(section -> section.write(writer));
+            writer.close();
+        }
+        if (!scripts.isEmpty()) {
+            writer.open("scripts");
+            scripts.values().forEach(section -> section.write(writer));
+            writer.close();
+        }
+        if (!files.isEmpty()) {
+            writer.open("files");
+            files.values().forEach(section -> section.write(writer));
+            writer.close();
+        }
+        if (!processes.isEmpty()) {
+            writer.open("processes");
+            processes.values().forEach(section -> section.write(writer));
+            writer.close();
+        }
+        fifo.ifPresent(path -> {
+            writer.open("notify");
+            writer.put("fifo", path);
+            writer.close();
+        });
+        writer.close();
+        writer.comment(
+                "Swarm healing has no line in keepalived.conf. It is on, with the guarded policy; to turn it off:");
+        writer.comment("swarm.enabled = false");
+        writer.close();
+        return writer;
+    }
+
+    /** keepalived runs a script that anybody can change, unless it is told not to. */
+    private void writeScriptWriters(HoconWriter writer) {
+        boolean runs = !scripts.isEmpty()
+                || instances.values().stream().anyMatch(InstanceSection::hasHooks)
+                || groups.values().stream().anyMatch(GroupSection::hasHooks);
+        if (scriptWriters.isPresent()) {
+            writer.put("script-writers", scriptWriters.get());
+        } else if (runs) {
+            writer.comment("as keepalived without enable_script_security; better: root");
+            writer.put(
+                    "script-writers", new Item("everybody", new Source(Position.of(file), "enable_script_security")));
+        }
+    }
+}

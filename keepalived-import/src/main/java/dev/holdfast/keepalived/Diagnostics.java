@@ -1,0 +1,91 @@
+package dev.holdfast.keepalived;
+
+import dev.holdfast.config.report.ConfigWarning;
+import dev.holdfast.config.report.Fault;
+import dev.holdfast.config.report.FaultReason;
+import dev.holdfast.config.report.Position;
+import dev.holdfast.config.report.WarningReason;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+
+/** What is found while one keepalived.conf is converted. */
+final class Diagnostics {
+    private final String file;
+    private final List<Fault> faults = new ArrayList<>();
+    private final List<ConfigWarning> warnings = new ArrayList<>();
+
+    Diagnostics(String file) {
+        this.file = file;
+    }
+
+    void fault(FaultReason reason, Position at, String label, String value, String accepted) {
+        faults.add(new Fault(reason, at, plain(label), plain(value), accepted));
+    }
+
+    void warn(WarningReason reason, Position at, String label, String text) {
+        warnings.add(new ConfigWarning(reason, at, plain(label), plain(text)));
+    }
+
+    void notCarried(Position at, String label, String why) {
+        warn(WarningReason.NOT_CARRIED_OVER, at, label, why);
+    }
+
+    /** A line that keepalived reads otherwise than most people. */
+    void meaning(Source source, String text) {
+        warn(WarningReason.KEEPALIVED_MEANING, source.position(), source.label(), text);
+    }
+
+    /** A line that stands where there is one already. */
+    void repeated(Source source) {
+        warn(WarningReason.REPEATED, source.position(), source.label(), "is there twice; this one counts");
+    }
+
+    List<Fault> faults() {
+        return faults;
+    }
+
+    /** One line a thing: what is left out for one reason is named once, with the first of its lines. */
+    List<ConfigWarning> warnings() {
+        Map<String, List<ConfigWarning>> things = new LinkedHashMap<>();
+        for (ConfigWarning warning : warnings) {
+            boolean leftOut = warning.text().startsWith("is left out: ");
+            things.computeIfAbsent(leftOut ? warning.text() : warning.message(), _ -> new ArrayList<>())
+                    .add(warning);
+        }
+        return things.values().stream().map(Diagnostics::together).toList();
+    }
+
+    private static ConfigWarning together(List<ConfigWarning> alike) {
+        ConfigWarning first = alike.getFirst();
+        List<String> others = alike.stream()
+                .map(ConfigWarning::position)
+                .filter(position -> !position.equals(first.position()))
+                .map(position -> String.valueOf(position.line()))
+                .distinct()
+                .toList();
+        if (others.isEmpty()) {
+            return first;
+        }
+        String lines = others.size() == 1 ? "line " + others.getFirst() : "lines " + String.join(", ", others);
+        return new ConfigWarning(
+                first.reason(), first.position(), first.key(), plain(first.text() + "; likewise " + lines));
+    }
+
+    /** A place as a comment in the HOCON names it; without the file's name, if that is the one converted. */
+    String where(Position at) {
+        return at.file().equals(file) ? "line " + at.line() : "line " + at.line() + " of " + at.file();
+    }
+
+    /** What was left out, as comments. */
+    void comment(HoconWriter writer, Map<Position, String> omissions) {
+        omissions.forEach((at, keyword) -> writer.comment("Left out: " + keyword + " (" + where(at) + ")"));
+    }
+
+    /** On one line of bounded length, whatever the file holds. */
+    private static String plain(String text) {
+        String line = text.replaceAll("\\p{Cc}", "?");
+        return line.length() <= 200 ? line : line.substring(0, 200) + "...";
+    }
+}

@@ -1,0 +1,143 @@
+package dev.holdfast.keepalived;
+
+import dev.holdfast.keepalived.HoconWriter.Item;
+import dev.holdfast.keepalived.Keywords.Block;
+import dev.holdfast.keepalived.Statement.Word;
+import dev.holdfast.config.report.Position;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeMap;
+import org.jspecify.annotations.Nullable;
+
+/** One {@code vrrp_sync_group}. */
+final class GroupSection {
+    private final Diagnostics diagnostics;
+    private final ValueParser values;
+    private final String name;
+    private final Position at;
+    private final List<Item> members = new ArrayList<>();
+    private final TrackBlocks tracks;
+    private final NotifyOptions hooks;
+    private final Map<Position, String> omissions = new TreeMap<>();
+    private @Nullable Item priorityChanges;
+    private boolean weighs;
+
+    /**
+     * @param scriptUser who runs hooks that do not say it themselves
+     * @param definitions what can be tracked
+     */
+    GroupSection(
+            Diagnostics diagnostics,
+            ValueParser values,
+            String name,
+            Statement section,
+            Optional<Item> scriptUser,
+            Definitions definitions) {
+        this.diagnostics = diagnostics;
+        this.values = values;
+        this.name = name;
+        this.at = section.at();
+        this.tracks = new TrackBlocks(diagnostics, values, definitions);
+        this.hooks = new NotifyOptions(diagnostics, values, scriptUser);
+        for (Statement statement : Optional.ofNullable(section.block()).orElse(List.of())) {
+            read(statement);
+        }
+    }
+
+    boolean hasHooks() {
+        return !hooks.isEmpty();
+    }
+
+    private String label() {
+        return "vrrp_sync_group " + name;
+    }
+
+    private void read(Statement statement) {
+        String label = label() + ": " + statement.keyword();
+        if (hooks.read(statement, label) || tracks.read(statement, label)) {
+            return;
+        }
+        switch (statement.keyword()) {
+            case "group" -> members(statement, label);
+            case "notify_priority_changes" ->
+                priorityChanges = values.flag(statement, label).orElse(priorityChanges);
+            case "sync_group_tracking_weight", "global_tracking" -> weighs = true;
+            default -> {
+                diagnostics.notCarried(
+                        statement.at(), label, Keywords.explain(Block.VRRP_SYNC_GROUP, statement.keyword()));
+                omissions.put(statement.at(), statement.keyword());
+            }
+        }
+    }
+
+    /** Reads the names, of which several may stand on one line. */
+    private void members(Statement statement, String label) {
+        for (Statement entry : values.block(statement, label)) {
+            if (values.hasBlock(entry, label)) {
+                continue;
+            }
+            List<Word> words = new ArrayList<>(entry.arguments());
+            words.addFirst(new Word(entry.keyword(), false));
+            for (Word word : words) {
+                String member = ValueParser.name(values.withoutComma(word.text(), entry.at(), label));
+                members.add(new Item(HoconWriter.string(member), new Source(entry.at(), label)));
+            }
+        }
+    }
+
+    /**
+     * Leaves out members that no instance is, or that a group above has, as keepalived does.
+     *
+     * @param free the instances that no group has yet; those that this one keeps are taken out
+     * @return whether any is left
+     */
+    boolean keepMembers(Set<String> instances, Set<String> free) {
+        members.removeIf(member -> {
+            String instance = member.rendered().replace("\"", "");
+            boolean isFree = free.remove(instance);
+            if (!isFree) {
+                diagnostics.meaning(
+                        member.source(),
+                        instance + (instances.contains(instance) ? " is in a group already" : " is no instance")
+                                + " and is left out, in keepalived too");
+            }
+            return !isFree;
+        });
+        if (members.isEmpty()) {
+            diagnostics.meaning(new Source(at, label()), "has no member and is ignored, in keepalived too");
+        }
+        return !members.isEmpty();
+    }
+
+    boolean has(String instance) {
+        return members.stream().map(Item::rendered).anyMatch(HoconWriter.string(instance)::equals);
+    }
+
+    /** Whether scripts with a weight do not count for an instance, since it is a member. */
+    boolean ignoresWeightsOf(String instance) {
+        return !weighs && has(instance);
+    }
+
+    /** {@link TrackBlocks#clearWeights}. */
+    void clearWeights(String why) {
+        tracks.clearWeights(why);
+    }
+
+    void write(HoconWriter writer) {
+        writer.comment(label() + ", " + diagnostics.where(at));
+        diagnostics.comment(writer, omissions);
+        writer.open(name, new Source(at, label()));
+        if (!members.isEmpty()) {
+            writer.putList("members", members);
+        }
+        if (priorityChanges != null) {
+            writer.put("notify-priority-changes", priorityChanges);
+        }
+        tracks.write(writer, "the addresses of its members");
+        hooks.write(writer);
+        writer.close();
+    }
+}

@@ -1,0 +1,46 @@
+package dev.holdfast.keepalived;
+
+import dev.holdfast.config.report.ConfigException;
+import java.nio.file.Path;
+import java.util.Map;
+import java.util.Optional;
+import java.util.function.BiFunction;
+
+/**
+ * What the meaning of a keepalived.conf depends on besides its own text.
+ *
+ * @param files how to read what it includes; empty: nothing can be included
+ * @param configId what {@code @id} lines are held against
+ * @param scriptUser who runs scripts if the file names nobody; empty: the agent's own user
+ * @param cannotRun why the host can't run a program as a user; empty if it can, or if no host is meant
+ * @param environment what {@code ${_ENV NAME}} stands for
+ */
+public record ImportContext(
+        Optional<FileText> files,
+        String configId,
+        Optional<String> scriptUser,
+        BiFunction<String, Optional<String>, Optional<String>> cannotRun,
+        Map<String, String> environment) {
+    /** Whom keepalived takes if the file names nobody and the host has such a user. */
+    public static final String USUAL_SCRIPT_USER = "keepalived_script";
+
+    public ImportContext {
+        environment = Map.copyOf(environment);
+    }
+
+    /** For a host that can run everything, and has no environment. */
+    public ImportContext(Optional<FileText> files, String configId, Optional<String> scriptUser) {
+        this(files, configId, scriptUser, (_, _) -> Optional.empty(), Map.of());
+    }
+
+    /** Reads the text of a file. */
+    @FunctionalInterface
+    public interface FileText {
+        /**
+         * The whole text.
+         *
+         * @throws ConfigException if the file can't be read
+         */
+        String read(Path file) throws ConfigException;
+    }
+}

@@ -1,0 +1,471 @@
+package dev.holdfast.keepalived;
+
+import dev.holdfast.keepalived.HoconWriter.Item;
+import dev.holdfast.keepalived.Keywords.Block;
+import dev.holdfast.config.report.Fault;
+import dev.holdfast.config.report.FaultReason;
+import dev.holdfast.config.report.Position;
+import dev.holdfast.config.report.WarningReason;
+import dev.holdfast.vrrp.engine.VirtualRoute;
+import dev.holdfast.vrrp.wire.IpFamily;
+import java.time.Duration;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.TreeMap;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/** One {@code vrrp_instance}. */
+final class InstanceSection {
+    private static final List<String> KEYS = List.of(
+            "interface",
+            "virtual-router-id",
+            "version",
+            "priority",
+            "advert-interval",
+            "initial-state",
+            "preempt",
+            "preempt-delay",
+            "promote-secondaries",
+            "track-interface",
+            "notify-priority-changes");
+
+    private final Diagnostics diagnostics;
+    private final ValueParser values;
+    private final String name;
+    private final Position at;
+    private final Map<String, Item> settings = new HashMap<>();
+    private final AddressSection addresses;
+    private final AddressSection excluded;
+    private final RoutingSection routes;
+    private final RoutingSection rules;
+    private final TransportOptions transport;
+    private final ProtocolOptions protocol;
+    private final TrackBlocks tracks;
+    private final NotifyOptions hooks;
+    private final GarpOptions garp;
+    private final Map<Position, String> omissions = new TreeMap<>();
+    private @Nullable Duration advertInterval;
+    private @Nullable Source advertSource;
+    private @Nullable Source authentication;
+    private Optional<String> authType = Optional.empty();
+    private @Nullable Item password;
+    private @Nullable HmacSection hmac;
+    private final VirtualMacSection virtualMac;
+
+    /**
+     * @param vmacPrefix what the names of virtual MACs start with, if it is not the usual
+     * @param scriptUser who runs hooks that do not say it themselves
+     * @param definitions what can be tracked
+     */
+    InstanceSection(
+            Diagnostics diagnostics,
+            ValueParser values,
+            String name,
+            Statement section,
+            Optional<String> vmacPrefix,
+            Optional<Item> scriptUser,
+            Definitions definitions) {
+        this.diagnostics = diagnostics;
+        this.virtualMac = new VirtualMacSection(diagnostics, vmacPrefix);
+        this.values = values;
+        this.name = name;
+        this.at = section.at();
+        this.addresses = new AddressSection(diagnostics, values, true);
+        this.excluded = new AddressSection(diagnostics, values, false);
+        this.routes = new RoutingSection(diagnostics, values, "route", VirtualRoute::parse);
+        this.rules = new RoutingSection(diagnostics, values, "rule", definitions::rule);
+        this.transport = new TransportOptions(diagnostics, values);
+        this.protocol = ProtocolOptions.ofInstance(diagnostics, values);
+        this.tracks = new TrackBlocks(diagnostics, values, definitions);
+        this.hooks = new NotifyOptions(diagnostics, values, scriptUser);
+        this.garp = new GarpOptions(diagnostics, values);
+        for (Statement statement : Optional.ofNullable(section.block()).orElse(List.of())) {
+            read(statement);
+        }
+    }
+
+    boolean hasHooks() {
+        return !hooks.isEmpty();
+    }
+
+    private String label() {
+        return "vrrp_instance " + name;
+    }
+
+    private void read(Statement statement) {
+        String keyword = statement.keyword();
+        String label = label() + ": " + keyword;
+        Source source = new Source(statement.at(), label);
+        if (hooks.read(statement, label)
+                || tracks.read(statement, label)
+                || transport.read(statement, label)
+                || protocol.read(statement, label)) {
+            return;
+        }
+        switch (keyword) {
+            case "interface" -> set("interface", values.defined(statement, label));
+            case "virtual_router_id" -> set("virtual-router-id", values.number(statement, label));
+            case "priority" -> set("priority", values.number(statement, label));
+            case "version" -> values.number(statement, label).ifPresent(this::version);
+            case "state" -> values.verbatim(statement, label).ifPresent(state -> state(state, source));
+            case "advert_int" ->
+                values.seconds(statement, label).ifPresent(interval -> {
+                    repeated(advertInterval != null, source);
+                    advertInterval = interval;
+                    advertSource = source;
+                });
+            case "nopreempt" -> set("preempt", flag(statement, label, "false", source));
+            case "preempt" -> set("preempt", flag(statement, label, "true", source));
+            case "preempt_delay" ->
+                set("preempt-delay", values.seconds(statement, label).map(time -> ValueParser.time(time, source)));
+            case "virtual_ipaddress" -> addresses.read(values.block(statement, label), label);
+            case "virtual_ipaddress_excluded" -> excluded.read(values.block(statement, label), label);
+            case "virtual_routes" -> routes.read(values.block(statement, label), label);
+            case "virtual_rules" -> rules.read(values.block(statement, label), label);
+            case "promote_secondaries" -> set("promote-secondaries", flag(statement, label, "true", source));
+            case "dont_track_primary" -> set("track-interface", flag(statement, label, "false", source));
+            case "notify_priority_changes" -> set("notify-priority-changes", values.flag(statement, label));
+            case "authentication" -> authentication(statement, label, source);
+            case "use_vmac" -> virtualMac.use(statement, source);
+            case "vmac_xmit_base" -> virtualMac.transmitFromBase(source);
+            case "auth_hmac" -> {
+                repeated(hmac != null, source);
+                values.block(statement, label);
+                hmac = new HmacSection(diagnostics, values, statement, source);
+            }
+            default -> {
+                if (Keywords.find(Block.VRRP_INSTANCE, keyword).isEmpty()
+                        || !garp.read(keyword, statement, label)) {
+                    leaveOut(statement.at(), label, keyword);
+                }
+            }
+        }
+    }
+
+    /** keepalived keeps the first that it accepts, and looks at the addresses above the line. */
+    private void version(Item version) {
+        Item before = settings.get("version");
+        String why = addresses.isIpv6() && version.rendered().equals("2")
+                ? "IPv6 has version 3"
+                : before == null || before.rendered().equals(version.rendered())
+                        ? ""
+                        : before.rendered() + " stands above";
+        if (!why.isEmpty()) {
+            diagnostics.meaning(version.source(), version.rendered() + " is ignored, in keepalived too: " + why);
+            return;
+        }
+        settings.put("version", version);
+    }
+
+    private void leaveOut(Position at, String label, String keyword) {
+        diagnostics.notCarried(at, label, Keywords.explain(Block.VRRP_INSTANCE, keyword));
+        omissions.put(at, keyword);
+    }
+
+    private void state(String state, Source source) {
+        if (!state.equals("MASTER") && !state.equals("BACKUP")) {
+            diagnostics.meaning(source, state + " means BACKUP, in keepalived too, which knows only that and MASTER");
+        }
+        // Once it is MASTER, keepalived ignores a BACKUP below.
+        if (!isMaster()) {
+            settings.put("initial-state", new Item(state.equals("MASTER") ? "master" : "backup", source));
+        }
+    }
+
+    private boolean isMaster() {
+        Item state = settings.get("initial-state");
+        return state != null && state.rendered().equals("master");
+    }
+
+    /** Its addresses, as warnings name them. */
+    private String held() {
+        List<String> all =
+                Stream.concat(addresses.addresses(), excluded.addresses()).toList();
+        return switch (all.size()) {
+            case 0 -> "its addresses";
+            case 1 -> all.getFirst();
+            default -> all.getFirst() + " and " + (all.size() - 1) + " more";
+        };
+    }
+
+    private Optional<Item> flag(Statement statement, String label, String value, Source source) {
+        if (values.hasBlock(statement, label)) {
+            return Optional.empty();
+        }
+        if (!statement.arguments().isEmpty()) {
+            diagnostics.notCarried(statement.at(), label, "takes no value; what follows is left out");
+        }
+        return Optional.of(new Item(value, source));
+    }
+
+    private void set(String key, Optional<Item> item) {
+        item.ifPresent(found -> repeated(settings.put(key, found) != null, found.source()));
+    }
+
+    private void repeated(boolean before, Source source) {
+        if (before) {
+            diagnostics.warn(WarningReason.REPEATED, source.position(), source.label(), "is there twice; this one counts");
+        }
+    }
+
+    private void authentication(Statement statement, String label, Source source) {
+        repeated(authentication != null, source);
+        authentication = source;
+        for (Statement entry : values.block(statement, label)) {
+            String inner = label + ": " + entry.keyword();
+            switch (entry.keyword()) {
+                case "auth_type" -> {
+                    repeated(authType.isPresent(), new Source(entry.at(), inner));
+                    authType = values.verbatim(entry, inner);
+                }
+                case "auth_pass" ->
+                    values.verbatim(entry, inner).ifPresent(text -> {
+                        Source at = new Source(entry.at(), inner);
+                        repeated(password != null, at);
+                        password = new Item(HoconWriter.quote(text), at);
+                    });
+                default -> {
+                    // Here a word in the wrong place may well be the password.
+                    String shown = Keywords.isKnown(entry.keyword()) ? entry.keyword() : Fault.HIDDEN;
+                    diagnostics.notCarried(
+                            entry.at(), label + ": " + shown, Keywords.explain(Block.AUTHENTICATION, shown));
+                    omissions.put(entry.at(), shown);
+                }
+            }
+        }
+    }
+
+    /** {@link TrackBlocks#ignoreWeights}. */
+    void ignoreWeights(String why) {
+        tracks.ignoreWeights(why);
+    }
+
+    /** Whether its priority is 255, said or not. */
+    boolean isOwner() {
+        Item priority = settings.get("priority");
+        return priority == null ? isMaster() : priority.rendered().equals("255");
+    }
+
+    /**
+     * Writes the instance.
+     *
+     * @param generalVersion the version of an instance that names none
+     * @param globalProtocol how instances deal with others that do not say otherwise
+     * @param garpGroups intervals between announcements, by interface
+     */
+    void write(HoconWriter writer, String generalVersion, ProtocolOptions globalProtocol, List<GarpGroup> garpGroups) {
+        boolean ipv6 = addresses.isIpv6();
+        Item ownVersion = ipv6 ? versionOverIpv6(protocol.isStrict(globalProtocol)) : settings.get("version");
+        boolean three = ownVersion == null
+                ? ipv6 || generalVersion.equals("3")
+                : ownVersion.rendered().equals("3");
+        interval(three);
+        if (hmac != null && !hmac.isComplete()) {
+            hmac = null;
+        }
+        masterWithoutPriority();
+        boolean strict = protocol.isStrict(globalProtocol);
+        if (strict) {
+            obeyStrict(globalProtocol);
+        }
+        masterWithoutPreempt();
+        boolean authenticated = !strict && authenticated(three);
+        if (authenticated) {
+            protocol.notStrict(globalProtocol)
+                    .ifPresent(item -> diagnostics.fault(
+                            FaultReason.CONFLICT,
+                            item.source().position(),
+                            item.source().label(),
+                            "off",
+                            "no such line: keepalived up to 2.2.8 takes it for on and ignores the password of "
+                                    + label() + ", so that two hosts would hold " + held()));
+        }
+
+        writer.comment(label() + ", " + diagnostics.where(at));
+        diagnostics.comment(writer, omissions);
+        writer.open(name, new Source(at, label()));
+        for (String key : KEYS) {
+            Item item = settings.get(key);
+            if (item != null) {
+                writer.put(key, item);
+            }
+        }
+        Item own = settings.get("interface");
+        String device = own == null ? null : own.rendered();
+        addresses.placeOn(device);
+        excluded.placeOn(device);
+        excluded.leaveOut(addresses);
+        addresses.overflowInto(excluded);
+        writer.putList("addresses", addresses.items());
+        if (addresses.isEmpty() && excluded.isEmpty()) {
+            diagnostics.meaning(new Source(at, label()), "holds no address, in keepalived neither; a hook may move one");
+        }
+        if (!excluded.isEmpty()) {
+            writer.putList("excluded-addresses", excluded.items());
+        }
+        if (!routes.items().isEmpty()) {
+            writer.putList("routes", routes.items());
+        }
+        if (!rules.items().isEmpty()) {
+            writer.putList("rules", rules.items());
+        }
+        protocol.write(writer);
+        // Signed adverts are taken from peers alone there, too.
+        transport.write(
+                writer, ipv6 ? IpFamily.IPV6 : IpFamily.IPV4, hmac != null || protocol.hearsPeersOnly(globalProtocol));
+        Item router = settings.get("virtual-router-id");
+        virtualMac.write(writer, router == null ? "" : router.rendered(), ipv6);
+        if (hmac != null) {
+            hmac.write(writer);
+        } else if (authenticated && authentication != null) {
+            writer.open("authentication", authentication);
+            writer.put("type", new Item("pass", authentication));
+            if (password != null) {
+                writer.put("password", password);
+            }
+            writer.close();
+        }
+        if (own != null) {
+            garpGroups.forEach(group -> group.applyTo(own.rendered().replace("\"", ""), garp));
+        }
+        garp.write(writer);
+        if (device != null) {
+            tracks.leaveOut(device);
+        }
+        tracks.write(writer, held());
+        hooks.write(writer);
+        writer.close();
+    }
+
+    private @Nullable Item versionOverIpv6(boolean strict) {
+        Item version = settings.get("version");
+        if (version == null || !version.rendered().equals("2")) {
+            return version;
+        }
+        settings.remove("version");
+        if (strict) {
+            diagnostics.meaning(version.source(), "2 means 3, in keepalived too: strict mode has no version 2 over IPv6");
+        } else {
+            diagnostics.fault(
+                    FaultReason.CONFLICT,
+                    version.source().position(),
+                    version.source().label(),
+                    "2",
+                    "3. Only keepalived speaks version 2 over IPv6, and two hosts would hold " + held()
+                            + "; change it on all hosts first");
+        }
+        return null;
+    }
+
+    private void masterWithoutPriority() {
+        Item state = settings.get("initial-state");
+        if (state != null && isMaster() && !settings.containsKey("priority")) {
+            settings.put("priority", new Item("255", state.source()));
+            diagnostics.meaning(
+                    state.source(),
+                    "without a priority MASTER means 255, in keepalived too: this host takes " + held()
+                            + " from any other, and no check with a weight changes that");
+        }
+    }
+
+    private void masterWithoutPreempt() {
+        Item preempt = settings.get("preempt");
+        if (isMaster() && preempt != null && preempt.rendered().equals("false")) {
+            settings.remove("preempt");
+            diagnostics.meaning(
+                    preempt.source(),
+                    "has no effect beside state MASTER, in keepalived neither: this host takes " + held()
+                            + " back when it returns; to leave it where it is, write state BACKUP on all hosts");
+        }
+    }
+
+    /** Rounds the interval as keepalived does: to whole seconds in version 2, to hundredths in version 3. */
+    private void interval(boolean three) {
+        if (advertInterval == null || advertSource == null) {
+            return;
+        }
+        long step = three ? 10_000_000L : 1_000_000_000L;
+        long nanos = advertInterval.toNanos();
+        long most = three ? 40_950_000_000L : Long.MAX_VALUE;
+        long rounded = Math.min(Math.max(1, (nanos + step / 2) / step) * step, most);
+        if (rounded != nanos) {
+            diagnostics.warn(
+                    WarningReason.ROUNDED,
+                    advertSource.position(),
+                    advertSource.label(),
+                    "VRRPv" + (three ? "3 has hundredths of seconds, up to 40.95" : "2 has whole seconds")
+                            + "; rounded to "
+                            + ValueParser.time(Duration.ofNanos(rounded), advertSource)
+                                    .rendered());
+        }
+        settings.put("advert-interval", ValueParser.time(Duration.ofNanos(rounded), advertSource));
+    }
+
+    /** Takes back what keepalived does not allow in strict mode either. */
+    private void obeyStrict(ProtocolOptions globalProtocol) {
+        protocol.obeyStrict(globalProtocol, new Source(at, label()));
+        if (authentication != null && hmac == null) {
+            diagnostics.notCarried(
+                    authentication.position(),
+                    authentication.label(),
+                    "strict mode has no authentication, and keepalived ignores it too");
+        }
+        Item delay = settings.remove("preempt-delay");
+        if (delay != null) {
+            diagnostics.notCarried(
+                    delay.source().position(),
+                    delay.source().label(),
+                    "strict mode has no preemption delay, and keepalived resets it too");
+        }
+        Item state = settings.get("initial-state");
+        Item priority = settings.get("priority");
+        if (state != null
+                && isMaster()
+                && (priority == null || !priority.rendered().equals("255"))) {
+            diagnostics.notCarried(
+                    state.source().position(),
+                    state.source().label(),
+                    "in strict mode only the owner (priority 255) starts as MASTER, in keepalived too");
+            settings.put("initial-state", new Item("backup", state.source()));
+        }
+    }
+
+    private boolean authenticated(boolean three) {
+        if (authentication == null) {
+            return false;
+        }
+        if (hmac != null) {
+            diagnostics.notCarried(
+                    authentication.position(), authentication.label(), "auth_hmac takes its place, as in keepalived");
+            return false;
+        }
+        if (three) {
+            diagnostics.notCarried(
+                    authentication.position(),
+                    authentication.label(),
+                    "VRRPv3 has no authentication, and keepalived ignores it too");
+            return false;
+        }
+        String type = authType.orElse("none");
+        if (type.equals("AH") && password != null) {
+            diagnostics.fault(
+                    FaultReason.MALFORMED,
+                    authentication.position(),
+                    authentication.label() + ": auth_type",
+                    type,
+                    "PASS. Adverts are not signed with AH here: keepalived would refuse them, and two hosts hold "
+                            + held() + "; change it on all hosts first");
+            return false;
+        }
+        if (!type.equals("PASS") || password == null) {
+            diagnostics.meaning(
+                    authentication,
+                    "adverts are not authenticated, by keepalived neither, without auth_type PASS and an auth_pass");
+            return false;
+        }
+        return true;
+    }
+}

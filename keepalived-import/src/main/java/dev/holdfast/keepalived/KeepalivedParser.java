@@ -1,0 +1,249 @@
+package dev.holdfast.keepalived;
+
+import dev.holdfast.keepalived.Statement.Word;
+import dev.holdfast.config.report.FaultReason;
+import dev.holdfast.config.report.Position;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.Deque;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Reads the form of a keepalived.conf from the lines that {@link Preprocessor} left: one statement a line, blocks in braces on
+ * the same or the next line, quotes. Knows no keyword but those whose values are quoted in another way.
+ */
+final class KeepalivedParser {
+    private static final int MAX_DEPTH = 32;
+    private static final String NO_KEYWORD = "";
+    private static final char NONE = '\0';
+
+    private final Diagnostics diagnostics;
+    private final Node root = new Node(new Position("", 0), NO_KEYWORD, List.of());
+    private final Deque<Node> open = new ArrayDeque<>();
+
+    /** A statement that may still get a block. */
+    private static final class Node {
+        final Position at;
+        final String keyword;
+        final List<Word> arguments;
+
+        @Nullable
+        List<Node> block;
+
+        Node(Position at, String keyword, List<Word> arguments) {
+            this.at = at;
+            this.keyword = keyword;
+            this.arguments = arguments;
+        }
+
+        List<Node> openBlock() {
+            if (block == null) {
+                block = new ArrayList<>();
+            }
+            return block;
+        }
+
+        Statement toStatement() {
+            return new Statement(
+                    at,
+                    keyword,
+                    arguments,
+                    block == null ? null : block.stream().map(Node::toStatement).toList());
+        }
+    }
+
+    private KeepalivedParser(Diagnostics diagnostics) {
+        this.diagnostics = diagnostics;
+    }
+
+    /** The outermost statements; what is wrong with the form is found. */
+    static List<Statement> parse(List<Line> lines, Diagnostics diagnostics) {
+        KeepalivedParser parser = new KeepalivedParser(diagnostics);
+        parser.read(lines);
+        return parser.root.openBlock().stream().map(Node::toStatement).toList();
+    }
+
+    private void read(List<Line> lines) {
+        open.push(root);
+        for (Line line : lines) {
+            line(line.at(), line.text());
+            if (open.size() > MAX_DEPTH) {
+                fault(line.at(), "at most " + MAX_DEPTH + " blocks inside each other");
+                return;
+            }
+        }
+        open.descendingIterator().forEachRemaining(node -> {
+            if (node != root) {
+                ignored(node.at, node.keyword, "has no } and ends with the file, in keepalived too");
+            }
+        });
+    }
+
+    private void line(Position at, String line) {
+        if (!line.stripLeading().startsWith("{")) {
+            openWithoutBrace();
+        }
+        List<Word> words = new ArrayList<>();
+        StringBuilder word = new StringBuilder();
+        boolean inWord = false;
+        boolean quoted = false;
+        char quote = NONE;
+        for (int i = 0; i < line.length(); i++) {
+            char c = line.charAt(i);
+            // Scripts are quoted as in a shell, with escapes; all other values know double quotes alone.
+            boolean script =
+                    !words.isEmpty() && Keywords.takesCommand(words.getFirst().text());
+            if (c == '\\' && i + 1 < line.length() && script) {
+                inWord = true;
+                i = Escapes.read(line, i, word) - 1;
+            } else if (quote != NONE && c != quote) {
+                word.append(c);
+            } else if (quote != NONE) {
+                quote = NONE;
+                if (!script) {
+                    addWord(words, word, true, true);
+                    inWord = false;
+                    quoted = false;
+                }
+            } else if (c == '"' || (script && c == '\'')) {
+                if (!script) {
+                    // A password such as ab"cd" is two words, of which the first counts.
+                    addWord(words, word, inWord, quoted);
+                }
+                quote = c;
+                quoted = true;
+                inWord = true;
+            } else if (isBrace(c, word) || Character.isWhitespace(c)) {
+                addWord(words, word, inWord, quoted);
+                inWord = false;
+                quoted = false;
+                if (c == '{') {
+                    openBlock(at, words);
+                } else if (c == '}') {
+                    statement(at, words);
+                    openWithoutBrace();
+                    closeBlock(at);
+                }
+            } else {
+                inWord = true;
+                word.append(c);
+            }
+        }
+        if (quote == NONE) {
+            addWord(words, word, inWord, quoted);
+        } else {
+            String keyword = words.stream().map(Word::text).findFirst().orElse("");
+            boolean command = Keywords.takesCommand(keyword);
+            ignored(
+                    at,
+                    Keywords.isKnown(keyword) ? keyword : "",
+                    (command ? "is ignored" : "what stands behind the last quote is left out")
+                            + ", in keepalived too: the quote has no end");
+            if (command) {
+                return;
+            }
+        }
+        statement(at, words);
+    }
+
+    /** Those of a {@code ${NAME}} that nobody defined belong to the word. */
+    private static boolean isBrace(char c, StringBuilder word) {
+        return (c == '{' || c == '}') && !(word.length() > 0 && word.charAt(0) == '$');
+    }
+
+    private static void addWord(List<Word> words, StringBuilder word, boolean inWord, boolean quoted) {
+        if (inWord) {
+            words.add(new Word(word.toString(), quoted));
+            word.setLength(0);
+        }
+    }
+
+    private void statement(Position at, List<Word> words) {
+        if (!words.isEmpty()) {
+            add(at, words);
+        }
+    }
+
+    private Node add(Position at, List<Word> words) {
+        Node node = node(at, words);
+        Node outer = open.getFirst();
+        if (outer != root && node.keyword.equals("vrrp_instance")) {
+            // keepalived mixes the two, or has neither.
+            fault(
+                    outer.at,
+                    "a } for every {; the block that begins here has none before the vrrp_instance of line "
+                            + at.line());
+        }
+        current().add(node);
+        words.clear();
+        return node;
+    }
+
+    /** What follows a keyword that takes a block is in the block. */
+    private void openWithoutBrace() {
+        List<Node> siblings = current();
+        if (siblings.isEmpty() || siblings.getLast().block != null) {
+            return;
+        }
+        Node last = siblings.getLast();
+        if (Keywords.opensBlock(open.getFirst().keyword, last.keyword)) {
+            ignored(last.at, last.keyword, "has no {, and what follows is read as if it had one, in keepalived too");
+            last.openBlock();
+            open.push(last);
+        }
+    }
+
+    private void openBlock(Position at, List<Word> words) {
+        Node owner;
+        if (!words.isEmpty()) {
+            owner = add(at, words);
+        } else {
+            List<Node> siblings = current();
+            if (siblings.isEmpty() || siblings.getLast().block != null) {
+                ignored(at, "{", "follows no keyword and is ignored, in keepalived too");
+                return;
+            }
+            owner = siblings.getLast();
+        }
+        Node outer = open.getFirst();
+        if (Keywords.home(outer.keyword)
+                .filter(block -> Keywords.find(block, owner.keyword).isEmpty())
+                .isPresent()) {
+            ignored(
+                    owner.at,
+                    outer.keyword + ": " + owner.keyword,
+                    "is unknown there, so the } behind it ends " + outer.keyword
+                            + " and what follows it is left out, in keepalived too");
+            return;
+        }
+        owner.openBlock();
+        open.push(owner);
+    }
+
+    private void closeBlock(Position at) {
+        if (open.peek() == root) {
+            ignored(at, "}", "is one too many and is ignored, in keepalived too");
+        } else {
+            open.pop();
+        }
+    }
+
+    private List<Node> current() {
+        Node node = open.peek();
+        return node == null ? root.openBlock() : node.openBlock();
+    }
+
+    private static Node node(Position at, List<Word> words) {
+        return new Node(at, words.getFirst().text(), List.copyOf(words.subList(1, words.size())));
+    }
+
+    private void ignored(Position at, String label, String text) {
+        diagnostics.meaning(new Source(at, label), text);
+    }
+
+    // The line itself is never shown: it may hold a password.
+    private void fault(Position at, String accepted) {
+        diagnostics.fault(FaultReason.SYNTAX, at, "", "", accepted);
+    }
+}

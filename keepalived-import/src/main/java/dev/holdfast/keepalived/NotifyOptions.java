@@ -1,0 +1,60 @@
+package dev.holdfast.keepalived;
+
+import dev.holdfast.keepalived.HoconWriter.Item;
+import dev.holdfast.config.report.WarningReason;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+
+/** The {@code notify} lines of an instance or a sync group. */
+final class NotifyOptions {
+    private static final List<String> KEYS = List.of("any", "master", "backup", "fault", "stop");
+
+    private final Diagnostics diagnostics;
+    private final ValueParser values;
+    private final Optional<Item> user;
+    private final Map<String, Item> hooks = new HashMap<>();
+
+    /** @param user who runs those that do not say it themselves */
+    NotifyOptions(Diagnostics diagnostics, ValueParser values, Optional<Item> user) {
+        this.diagnostics = diagnostics;
+        this.values = values;
+        this.user = user;
+    }
+
+    /** Reads one of them; false if the statement is none. */
+    boolean read(Statement statement, String label) {
+        String keyword = statement.keyword();
+        String key = keyword.equals("notify") ? "any" : keyword.replaceFirst("^notify_", "");
+        if (!keyword.startsWith("notify") || !KEYS.contains(key)) {
+            return false;
+        }
+        if (hooks.containsKey(key)) {
+            // The other way round than for all other keywords, as in keepalived.
+            diagnostics.warn(WarningReason.REPEATED, statement.at(), label, "is there twice; the first one counts");
+        } else {
+            values.hook(statement, label).ifPresent(command -> hooks.put(key, command));
+        }
+        return true;
+    }
+
+    boolean isEmpty() {
+        return hooks.isEmpty();
+    }
+
+    void write(HoconWriter writer) {
+        if (hooks.isEmpty()) {
+            return;
+        }
+        writer.open("notify");
+        user.ifPresent(name -> writer.put("user", name));
+        for (String key : KEYS) {
+            Item command = hooks.get(key);
+            if (command != null) {
+                writer.putList(key, List.of(command));
+            }
+        }
+        writer.close();
+    }
+}

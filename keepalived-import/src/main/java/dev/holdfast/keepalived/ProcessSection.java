@@ -1,0 +1,64 @@
+package dev.holdfast.keepalived;
+
+import dev.holdfast.keepalived.HoconWriter.Item;
+import dev.holdfast.keepalived.Keywords.Block;
+import dev.holdfast.config.report.FaultReason;
+import java.util.List;
+import java.util.Locale;
+import java.util.Optional;
+import java.util.stream.Collectors;
+
+/** One {@code vrrp_track_process}. */
+final class ProcessSection extends TrackerSection {
+    private static final List<String> KEYS = List.of(
+            "process",
+            "full-command",
+            "param-match",
+            "quorum",
+            "quorum-max",
+            "delay",
+            "fork-delay",
+            "terminate-delay",
+            "weight",
+            "reverse");
+
+    ProcessSection(Diagnostics diagnostics, ValueParser values, String name, Statement section) {
+        super(diagnostics, values, Block.VRRP_TRACK_PROCESS, name, section, KEYS);
+        readAll(section);
+    }
+
+    @Override
+    boolean read(Statement statement, String inner, Source source) {
+        switch (statement.keyword()) {
+            case "process" -> process(statement, inner, source);
+            case "param_match" ->
+                set(
+                        "param-match",
+                        values.word(statement, inner)
+                                .map(word -> new Item(HoconWriter.string(word.toLowerCase(Locale.ROOT)), source)));
+            case "quorum" -> set("quorum", values.number(statement, inner));
+            case "quorum_max" -> set("quorum-max", values.number(statement, inner));
+            case "delay" -> set("delay", time(statement, inner));
+            case "fork_delay" -> set("fork-delay", time(statement, inner));
+            case "terminate_delay" -> set("terminate-delay", time(statement, inner));
+            case "full_command" -> set("full-command", Optional.of(new Item("true", source)));
+            case "weight" -> weigh(statement, inner);
+            default -> {
+                return false;
+            }
+        }
+        return true;
+    }
+
+    /** A quoted string is one word, blanks and all. */
+    private void process(Statement statement, String inner, Source source) {
+        if (statement.arguments().isEmpty()) {
+            diagnostics.fault(FaultReason.MISSING, statement.at(), inner, "", "the name of a process");
+            return;
+        }
+        String words = statement.arguments().stream()
+                .map(word -> HoconWriter.quote(word.text()))
+                .collect(Collectors.joining(", ", "[", "]"));
+        set("process", Optional.of(new Item(words, source)));
+    }
+}

@@ -1,0 +1,125 @@
+package dev.holdfast.keepalived;
+
+import dev.holdfast.keepalived.HoconWriter.Item;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+
+/** How an instance, or each of them, deals with others: {@code strict_mode} and the like. */
+final class ProtocolOptions {
+    private static final String DOWN_TIMER = "down-timer-adverts";
+    private static final String CHECKSUM = "v3-checksum-as-v2";
+    private static final List<String> KEYS = List.of(
+            "strict", "skip-check-adv-addr", "lower-prio-no-advert", "higher-prio-send-advert", DOWN_TIMER, CHECKSUM);
+    /** A key of {@code unicast}, which is written there. */
+    private static final String PEERS_ONLY = "peers-only";
+
+    private static final Map<String, String> GENERAL = Map.of(
+            "vrrp_check_unicast_src", PEERS_ONLY,
+            "v3_checksum_as_v2", CHECKSUM,
+            "vrrp_strict", "strict",
+            "vrrp_skip_check_adv_addr", "skip-check-adv-addr",
+            "vrrp_lower_prio_no_advert", "lower-prio-no-advert",
+            "vrrp_higher_prio_send_advert", "higher-prio-send-advert",
+            "vrrp_down_timer_adverts", DOWN_TIMER);
+    private static final Map<String, String> OF_INSTANCE = Map.of(
+            "check_unicast_src", PEERS_ONLY,
+            "v3_checksum_as_v2", CHECKSUM,
+            "strict_mode", "strict",
+            "skip_check_adv_addr", "skip-check-adv-addr",
+            "lower_prio_no_advert", "lower-prio-no-advert",
+            "higher_prio_send_advert", "higher-prio-send-advert",
+            "down_timer_adverts", DOWN_TIMER);
+
+    private final Diagnostics diagnostics;
+    private final ValueParser values;
+    private final Map<String, String> keywords;
+    private final Map<String, Item> settings = new HashMap<>();
+
+    private ProtocolOptions(Diagnostics diagnostics, ValueParser values, Map<String, String> keywords) {
+        this.diagnostics = diagnostics;
+        this.values = values;
+        this.keywords = keywords;
+    }
+
+    /** For {@code global_defs}. */
+    static ProtocolOptions general(Diagnostics diagnostics, ValueParser values) {
+        return new ProtocolOptions(diagnostics, values, GENERAL);
+    }
+
+    /** For an instance. */
+    static ProtocolOptions ofInstance(Diagnostics diagnostics, ValueParser values) {
+        return new ProtocolOptions(diagnostics, values, OF_INSTANCE);
+    }
+
+    /** Reads one of them; false if the statement is none. */
+    boolean read(Statement statement, String label) {
+        String key = keywords.get(statement.keyword());
+        if (key == null) {
+            return false;
+        }
+        Optional<Item> value = key.equals(DOWN_TIMER) ? values.number(statement, label) : values.flag(statement, label);
+        value.ifPresent(item -> {
+            if (settings.put(key, item) != null) {
+                diagnostics.repeated(item.source());
+            }
+        });
+        return true;
+    }
+
+    /** Whether an instance is strict, by what it says or what all do. */
+    boolean isStrict(ProtocolOptions general) {
+        return is("strict", general);
+    }
+
+    /** The line {@code vrrp_strict off}, if that is why an instance is not strict. */
+    Optional<Item> notStrict(ProtocolOptions general) {
+        return settings.containsKey("strict") ? Optional.empty() : Optional.ofNullable(general.settings.get("strict"));
+    }
+
+    /** Whether an instance by unicast hears its peers alone. */
+    boolean hearsPeersOnly(ProtocolOptions general) {
+        return is(PEERS_ONLY, general);
+    }
+
+    private boolean is(String key, ProtocolOptions general) {
+        Item own = settings.getOrDefault(key, general.settings.get(key));
+        return own != null && own.rendered().equals("true");
+    }
+
+    /** What strict mode does to an instance's own lines, as in keepalived: it resets what it does not allow. */
+    void obeyStrict(ProtocolOptions general, Source instance) {
+        reset("higher-prio-send-advert", "false", general, instance);
+        reset(DOWN_TIMER, "3", general, instance);
+        // There it follows from strict mode.
+        settings.put(
+                "lower-prio-no-advert",
+                new Item(
+                        "true",
+                        settings.containsKey("lower-prio-no-advert")
+                                ? settings.get("lower-prio-no-advert").source()
+                                : instance));
+    }
+
+    private void reset(String key, String value, ProtocolOptions general, Source instance) {
+        Item said = settings.getOrDefault(key, general.settings.get(key));
+        if (said != null && !said.rendered().equals(value)) {
+            Source source = settings.containsKey(key) ? said.source() : instance;
+            diagnostics.notCarried(
+                    source.position(),
+                    source.label(),
+                    "strict mode allows no " + key.replace('-', '_') + ", and keepalived resets it too");
+            settings.put(key, new Item(value, source));
+        }
+    }
+
+    void write(HoconWriter writer) {
+        for (String key : KEYS) {
+            Item item = settings.get(key);
+            if (item != null) {
+                writer.put(key, item);
+            }
+        }
+    }
+}

@@ -1,0 +1,123 @@
+package dev.holdfast.keepalived;
+
+import dev.holdfast.keepalived.HoconWriter.Item;
+import dev.holdfast.keepalived.Statement.Word;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.function.Function;
+
+/** The lines of {@code virtual_routes} or {@code virtual_rules}: each one becomes a text, or is left out and named. */
+final class RoutingSection {
+    /** What only tunes a route or labels it, so that it may be missing. */
+    private static final Set<String> DROPPED = Set.of(
+            "protocol",
+            "hoplimit",
+            "rtt",
+            "rttvar",
+            "reordering",
+            "window",
+            "cwnd",
+            "ssthresh",
+            "realms",
+            "rto_min",
+            "initcwnd",
+            "initrwnd",
+            "features",
+            "quickack",
+            "congctl",
+            "pref",
+            "fastopen_no_cookie",
+            "track_group");
+
+    private final Diagnostics diagnostics;
+    private final ValueParser values;
+    private final String kind;
+    private final Function<String, ?> parse;
+    private final List<Item> items = new ArrayList<>();
+
+    /**
+     * @param kind what one is called, {@code route} or {@code rule}
+     * @param parse reads one, or throws IllegalArgumentException with the reason; what it gives prints itself
+     */
+    RoutingSection(Diagnostics diagnostics, ValueParser values, String kind, Function<String, ?> parse) {
+        this.diagnostics = diagnostics;
+        this.values = values;
+        this.kind = kind;
+        this.parse = parse;
+    }
+
+    void read(List<Statement> block, String label) {
+        for (Statement line : block) {
+            if (!values.hasBlock(line, label)) {
+                line(line, label).ifPresent(items::add);
+            }
+        }
+    }
+
+    private Optional<Item> line(Statement line, String label) {
+        List<String> words = new ArrayList<>();
+        words.add(line.keyword());
+        line.arguments().stream().map(Word::text).forEach(words::add);
+        List<String> kept = new ArrayList<>();
+        boolean hops = false;
+        for (int i = 0; i < words.size(); i++) {
+            String word = words.get(i);
+            boolean valued = i + 1 < words.size();
+            if (word.matches("inet6?") && i > 0 && words.get(i - 1).matches("via|gw|or")) {
+                // The address says it too.
+                continue;
+            }
+            if (word.equals("nexthop") && !hops) {
+                hops = true;
+            } else if (hops && word.equals("weight") && valued) {
+                i++;
+            } else if (word.equals("nexthop") || (word.equals("or") && valued)) {
+                diagnostics.notCarried(
+                        line.at(), label, "this route goes by its first gateway alone, not by others in turn");
+                if (hops) {
+                    break;
+                }
+                i += words.get(i + 1).matches("inet6?") ? 2 : 1;
+            } else if (word.equals("no_track")) {
+                diagnostics.notCarried(
+                        line.at(),
+                        label,
+                        "no_track has no counterpart: a " + kind + " that vanishes is always put back");
+            } else if (word.equals("append")) {
+                diagnostics.notCarried(
+                        line.at(), label, "append has no counterpart: the " + kind + " comes before others");
+            } else if (isDropped(word) && valued) {
+                i += words.get(i + 1).equals("lock") && i + 2 < words.size() ? 2 : 1;
+                diagnostics.notCarried(
+                        line.at(),
+                        label,
+                        "the option " + word + " has no counterpart here; the " + kind + " is made without it");
+            } else if (word.equals("lock") && !kept.isEmpty()) {
+                diagnostics.notCarried(line.at(), label, "lock has no counterpart here");
+            } else {
+                kept.add(word);
+            }
+        }
+        try {
+            String text = String.valueOf(parse.apply(String.join(" ", kept)));
+            return Optional.of(new Item(HoconWriter.quote(text), new Source(line.at(), label)));
+        } catch (IllegalArgumentException e) {
+            diagnostics.notCarried(line.at(), label, "this " + kind + " is left out: " + e.getMessage());
+            return Optional.empty();
+        }
+    }
+
+    /** A rule that labels its packets with realms still matches the same packets; its other options choose them. */
+    private boolean isDropped(String word) {
+        return kind.equals("route")
+                ? DROPPED.contains(word)
+                : Set.of("protocol", "realms", "track_group").contains(word);
+    }
+
+    /** The items of the list in HOCON. */
+    List<Item> items() {
+        return items;
+    }
+}

@@ -1,0 +1,175 @@
+package dev.holdfast.keepalived;
+
+import dev.holdfast.keepalived.HoconWriter.Item;
+import dev.holdfast.keepalived.Statement.Word;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+
+/** The {@code track_} blocks of an instance or a sync group. */
+final class TrackBlocks {
+    private final Diagnostics diagnostics;
+    private final ValueParser values;
+    private final Definitions definitions;
+    private final List<Ignored> ignored = new ArrayList<>();
+    private final List<Reference> scripts = new ArrayList<>();
+    private final List<Reference> interfaces = new ArrayList<>();
+    private final List<Reference> files = new ArrayList<>();
+    private final List<Reference> processes = new ArrayList<>();
+
+    /** One tracked thing. */
+    private record Reference(String name, Optional<String> weight, Optional<Boolean> reverse, Source source) {}
+
+    /** One that keepalived does not track. */
+    private record Ignored(String name, String why, Source source) {}
+
+    TrackBlocks(Diagnostics diagnostics, ValueParser values, Definitions definitions) {
+        this.definitions = definitions;
+        this.diagnostics = diagnostics;
+        this.values = values;
+    }
+
+    /** Reads one of them; false if the statement is none that is carried over. */
+    boolean read(Statement statement, String label) {
+        switch (statement.keyword()) {
+            case "track_script" -> references(statement, label, scripts);
+            case "track_interface" -> references(statement, label, interfaces);
+            case "track_file" -> references(statement, label, files);
+            case "track_process" -> references(statement, label, processes);
+            default -> {
+                return false;
+            }
+        }
+        return true;
+    }
+
+    /** Whether nothing is tracked. */
+    boolean isEmpty() {
+        return scripts.isEmpty() && interfaces.isEmpty() && files.isEmpty() && processes.isEmpty();
+    }
+
+    /**
+     * Leaves out scripts and files with a weight, which keepalived ignores in some instances. A file's usual weight, 1, means
+     * there that any number but 0 is a fault. Interfaces and processes keep theirs.
+     */
+    void ignoreWeights(String why) {
+        files.replaceAll(file -> weight("track_file", file).equals("1")
+                ? new Reference(file.name(), Optional.of("0"), file.reverse(), file.source())
+                : file);
+        scripts.removeIf(script -> isIgnored("track_script", script, why));
+        files.removeIf(file -> isIgnored("track_file", file, why));
+    }
+
+    /** Makes each failure a fault, as keepalived does with what a group tracks beside a member whose priority never changes. */
+    void clearWeights(String why) {
+        clearWeights("track_script", scripts, why);
+        clearWeights("track_interface", interfaces, why);
+        clearWeights("track_file", files, why);
+        clearWeights("track_process", processes, why);
+    }
+
+    private void clearWeights(String keyword, List<Reference> references, String why) {
+        references.replaceAll(reference -> {
+            if (weight(keyword, reference).equals("0")) {
+                return reference;
+            }
+            diagnostics.meaning(
+                    reference.source(),
+                    reference.name() + " has no weight here, in keepalived neither, and its failure is a fault: "
+                            + why);
+            return new Reference(reference.name(), Optional.of("0"), reference.reverse(), reference.source());
+        });
+    }
+
+    private boolean isIgnored(String keyword, Reference reference, String why) {
+        boolean weighs = !weight(keyword, reference).equals("0");
+        if (weighs) {
+            ignored.add(new Ignored(reference.name(), why, reference.source()));
+        }
+        return weighs;
+    }
+
+    private String weight(String keyword, Reference reference) {
+        return reference.weight().orElseGet(() -> definitions.weight(keyword, reference.name()));
+    }
+
+    /** Leaves out the instance's own interface: it is followed anyhow, and keepalived ignores a weight of it. */
+    void leaveOut(String ownInterface) {
+        interfaces.removeIf(reference -> {
+            boolean own = HoconWriter.string(reference.name()).equals(ownInterface);
+            if (own) {
+                diagnostics.notCarried(
+                        reference.source().position(),
+                        reference.source().label(),
+                        "the instance's own interface is followed anyhow, without a weight, as in keepalived");
+            }
+            return own;
+        });
+    }
+
+    /** Reads the lines of a block: a name, and {@code weight NUMBER [reverse]} if it has its own. */
+    private void references(Statement statement, String label, List<Reference> into) {
+        for (Statement entry : values.block(statement, label)) {
+            if (values.hasBlock(entry, label)) {
+                continue;
+            }
+            Source source = new Source(entry.at(), label);
+            // No interface ends with a comma, and names in this file do.
+            String name = statement.keyword().equals("track_interface")
+                    ? values.withoutComma(entry.keyword(), entry.at(), label)
+                    : ValueParser.name(entry.keyword());
+            List<String> words = entry.arguments().stream().map(Word::text).toList();
+            Optional<String> why = definitions.untracked(statement.keyword(), name);
+            if (why.isPresent()) {
+                ignored.add(new Ignored(name, why.get(), source));
+            } else if (!words.isEmpty()
+                    && (words.size() == 1 || !words.getFirst().equals("weight"))) {
+                ignored.add(new Ignored(name, "\"" + String.join(" ", words) + "\" behind it is no weight", source));
+            } else if (into.stream().anyMatch(other -> other.name().equals(name))) {
+                diagnostics.meaning(source, name + " is there twice, and the first line counts, as in keepalived");
+            } else {
+                into.add(new Reference(
+                        name,
+                        words.stream().skip(1).findFirst().flatMap(weight -> values.weight(weight, 254, source)),
+                        words.stream().skip(2).findFirst().map(word -> word.equals("reverse")),
+                        source));
+            }
+        }
+    }
+
+    /** @param held the addresses of those who track, as warnings name them */
+    void write(HoconWriter writer, String held) {
+        for (Ignored reference : ignored) {
+            diagnostics.meaning(
+                    reference.source(),
+                    reference.name() + " can't take " + held + " from this host, as in keepalived: " + reference.why());
+        }
+        if (isEmpty()) {
+            return;
+        }
+        writer.open("track");
+        write(writer, "scripts", scripts);
+        write(writer, "interfaces", interfaces);
+        write(writer, "files", files);
+        write(writer, "processes", processes);
+        writer.close();
+    }
+
+    private static void write(HoconWriter writer, String key, List<Reference> references) {
+        if (references.isEmpty()) {
+            return;
+        }
+        List<Item> items = new ArrayList<>();
+        for (Reference reference : references) {
+            String target = HoconWriter.string(reference.name());
+            String options =
+                    reference.weight().map(weight -> ", weight = " + weight).orElse("")
+                            + reference
+                                    .reverse()
+                                    .map(reverse -> ", reverse = " + reverse)
+                                    .orElse("");
+            items.add(new Item(options.isEmpty() ? target : "{ name = " + target + options + " }", reference.source()));
+        }
+        writer.putList(key, items);
+    }
+}

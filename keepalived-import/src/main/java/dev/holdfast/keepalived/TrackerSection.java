@@ -1,0 +1,118 @@
+package dev.holdfast.keepalived;
+
+import dev.holdfast.keepalived.HoconWriter.Item;
+import dev.holdfast.keepalived.Keywords.Block;
+import dev.holdfast.keepalived.Statement.Word;
+import dev.holdfast.config.report.Position;
+import dev.holdfast.config.report.WarningReason;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.TreeMap;
+
+/** A named block of something that instances track: what its keywords come to, and how it is written. */
+abstract sealed class TrackerSection permits ScriptSection, FileSection, ProcessSection {
+    final Diagnostics diagnostics;
+    final ValueParser values;
+    private final Block block;
+    private final String label;
+    private final String name;
+    private final Position at;
+    private final List<String> keys;
+    private final Map<String, Item> settings = new TreeMap<>();
+    private final Map<Position, String> omissions = new TreeMap<>();
+
+    /**
+     * @param block where its keywords are at home
+     * @param name what the user calls it
+     * @param keys what it may come to, in the order in which it is written
+     */
+    TrackerSection(Diagnostics diagnostics, ValueParser values, Block block, String name, Statement section, List<String> keys) {
+        this.diagnostics = diagnostics;
+        this.values = values;
+        this.block = block;
+        this.label = section.keyword() + " " + name;
+        this.name = name;
+        this.at = section.at();
+        this.keys = keys;
+    }
+
+    /** To be called once by the constructor of each kind. */
+    final void readAll(Statement section) {
+        for (Statement statement : Optional.ofNullable(section.block()).orElse(List.of())) {
+            String inner = label + ": " + statement.keyword();
+            if (!read(statement, inner, new Source(statement.at(), inner))) {
+                diagnostics.notCarried(statement.at(), inner, Keywords.explain(block, statement.keyword()));
+                omissions.put(statement.at(), statement.keyword());
+            }
+        }
+    }
+
+    /** Reads one keyword; false if it has no counterpart. */
+    abstract boolean read(Statement statement, String inner, Source source);
+
+    /** Why keepalived does without it; empty if it does not. */
+    Optional<String> cannotRun() {
+        return Optional.empty();
+    }
+
+    final void set(String key, Optional<Item> item) {
+        item.filter(found -> settings.put(key, found) != null)
+                .ifPresent(found -> diagnostics.warn(
+                        WarningReason.REPEATED,
+                        found.source().position(),
+                        found.source().label(),
+                        "is there twice; this one counts"));
+    }
+
+    final Optional<Item> get(String key) {
+        return Optional.ofNullable(settings.get(key));
+    }
+
+    /** The weight that it has where nobody names another. */
+    String weight() {
+        return get("weight").map(Item::rendered).orElse("0");
+    }
+
+    final void setIfAbsent(String key, Item item) {
+        settings.putIfAbsent(key, item);
+    }
+
+    final Source source() {
+        return new Source(at, label);
+    }
+
+    /** Sets the weight, which {@code reverse} may follow. */
+    final void weigh(Statement statement, String inner) {
+        Source source = new Source(statement.at(), inner);
+        List<String> words = statement.arguments().stream().map(Word::text).toList();
+        if (words.isEmpty()) {
+            values.number(statement, inner);
+            return;
+        }
+        // Here keepalived takes any number, and a priority ends at 254.
+        set(
+                "weight",
+                values.weight(words.getFirst(), Integer.MAX_VALUE, source).map(number -> new Item(number, source)));
+        if (words.contains("reverse")) {
+            setIfAbsent("reverse", new Item("true", source));
+        }
+    }
+
+    final Optional<Item> time(Statement statement, String inner) {
+        return values.seconds(statement, inner).map(time -> ValueParser.time(time, new Source(statement.at(), inner)));
+    }
+
+    final void write(HoconWriter writer) {
+        writer.comment(label + ", " + diagnostics.where(at));
+        diagnostics.comment(writer, omissions);
+        writer.open(name, source());
+        for (String key : keys) {
+            Item item = settings.get(key);
+            if (item != null) {
+                writer.put(key, item);
+            }
+        }
+        writer.close();
+    }
+}

@@ -1,0 +1,231 @@
+package dev.holdfast.keepalived;
+
+import dev.holdfast.keepalived.HoconWriter.Item;
+import dev.holdfast.keepalived.Statement.Word;
+import dev.holdfast.config.report.FaultReason;
+import dev.holdfast.config.report.WarningReason;
+import dev.holdfast.vrrp.wire.IpAddress;
+import dev.holdfast.vrrp.wire.IpFamily;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.regex.Pattern;
+import org.jspecify.annotations.Nullable;
+
+/** How an instance's adverts travel: the {@code unicast_} and {@code mcast_} lines. */
+final class TransportOptions {
+    private static final Set<String> PEER_OPTIONS = Set.of("min_ttl", "max_ttl");
+
+    /** What keepalived overlooks behind the address of a host, most often its prefix. */
+    private static final Pattern TAIL = Pattern.compile("[-/].*");
+
+    private final Diagnostics diagnostics;
+    private final ValueParser values;
+    private final List<Peer> peers = new ArrayList<>();
+    private @Nullable Source unicast;
+    private @Nullable Source faultWithoutPeers;
+    /** keepalived has one, under either name; the last line counts. */
+    private @Nullable Item source;
+
+    private @Nullable Item group;
+    private @Nullable Item ttl;
+    private @Nullable Item oldChecksum;
+
+    /** A peer with its {@code min_ttl} and {@code max_ttl}. */
+    private record Peer(String address, Map<String, String> limits, Source source) {}
+
+    TransportOptions(Diagnostics diagnostics, ValueParser values) {
+        this.diagnostics = diagnostics;
+        this.values = values;
+    }
+
+    /** Reads one of them; false if the statement is none. */
+    boolean read(Statement statement, String label) {
+        switch (statement.keyword()) {
+            case "unicast_src_ip", "mcast_src_ip" ->
+                source = source(statement, label).orElse(source);
+            case "mcast_dst_ip" -> group = values.string(statement, label).orElse(group);
+            case "unicast_ttl" -> ttl = values.number(statement, label).orElse(ttl);
+            case "unicast_peer" -> {
+                unicast = new Source(statement.at(), label);
+                peers(statement, label);
+            }
+            case "old_unicast_checksum" -> {
+                // "never" is what we do anyhow, and another word is ignored there.
+                if (statement.arguments().isEmpty()) {
+                    oldChecksum = new Item("true", new Source(statement.at(), label));
+                }
+            }
+            case "unicast_fault_no_peer" -> faultWithoutPeers = new Source(statement.at(), label);
+            default -> {
+                return false;
+            }
+        }
+        return true;
+    }
+
+    private Optional<Item> source(Statement statement, String label) {
+        return values.string(statement, label)
+                .map(item -> new Item(
+                        HoconWriter.string(
+                                TAIL.matcher(item.rendered().replace("\"", "")).replaceFirst("")),
+                        item.source()));
+    }
+
+    /** Reads the peers with their options, one a line. */
+    private void peers(Statement statement, String label) {
+        for (Statement entry : values.block(statement, label)) {
+            if (values.hasBlock(entry, label)) {
+                continue;
+            }
+            Map<String, String> limits = new HashMap<>();
+            List<Word> words = entry.arguments();
+            for (int i = 0; i < words.size(); i += 2) {
+                String word = words.get(i).text();
+                if (!PEER_OPTIONS.contains(word) || i + 1 == words.size()) {
+                    diagnostics.notCarried(
+                            entry.at(),
+                            label,
+                            "only the first word of a line is a peer, in keepalived too; " + word
+                                    + " and what follows it are left out");
+                    break;
+                }
+                limits.put(word, values.withoutComma(words.get(i + 1).text(), entry.at(), label));
+            }
+            peers.add(new Peer(TAIL.matcher(entry.keyword()).replaceFirst(""), limits, new Source(entry.at(), label)));
+        }
+    }
+
+    private boolean isUnusable(Peer peer, IpFamily family) {
+        if (isLiteral(peer.address(), family)) {
+            return false;
+        }
+        diagnostics.meaning(
+                peer.source(),
+                peer.address()
+                        + " gets no adverts, from keepalived neither: it is no literal address of the same family");
+        return true;
+    }
+
+    /** False for a host name, which keepalived does not look up, or a slip. */
+    private static boolean isLiteral(String address, IpFamily family) {
+        try {
+            return IpAddress.parse(address).family() == family;
+        } catch (IllegalArgumentException e) {
+            return false;
+        }
+    }
+
+    /** The group if it is one of the link and the family; else it is reported. */
+    static Optional<Item> group(Diagnostics diagnostics, Optional<Item> group, IpFamily family) {
+        Optional<Item> usable = group.filter(item -> {
+            String address = item.rendered().replace("\"", "");
+            return isLiteral(address, family)
+                    && IpAddress.parse(address).isMulticast()
+                    && (family == IpFamily.IPV4 || address.matches("(?i)ff.2:.*"));
+        });
+        if (usable.isEmpty()) {
+            group.ifPresent(item -> diagnostics.meaning(
+                    item.source(),
+                    item.rendered()
+                            + " is ignored, in keepalived too: it is no multicast group of the link and the family"));
+        }
+        return usable;
+    }
+
+    /**
+     * Writes how adverts travel.
+     *
+     * @param family that of the virtual addresses
+     * @param peersOnly whether only peers are heard, if no limit of a peer says so
+     */
+    void write(HoconWriter writer, IpFamily family, boolean peersOnly) {
+        peers.removeIf(peer -> isUnusable(peer, family));
+        if (peers.isEmpty() && faultWithoutPeers != null) {
+            diagnostics.fault(
+                    FaultReason.MISSING,
+                    faultWithoutPeers.position(),
+                    faultWithoutPeers.label(),
+                    "",
+                    "a usable peer in unicast_peer, without which keepalived never holds the addresses");
+        } else if (peers.isEmpty() && unicast != null) {
+            diagnostics.warn(
+                    WarningReason.NO_PEERS,
+                    unicast.position(),
+                    unicast.label(),
+                    "there is no usable peer, so adverts are multicast, as in keepalived");
+            unicast = null;
+        }
+        if (source != null && !isLiteral(source.rendered().replace("\"", ""), family)) {
+            diagnostics.meaning(
+                    source.source(),
+                    source.rendered() + " is ignored, in keepalived too: it is no literal address of the same family");
+            source = null;
+        }
+        group = group(diagnostics, Optional.ofNullable(group), family).orElse(null);
+        if (unicast != null) {
+            // One list for all hosts names this one too; keepalived sends to itself, and hears nothing new.
+            Set<String> seen = new HashSet<>(source == null ? Set.of() : Set.of(source.rendered()));
+            peers.removeIf(peer -> !seen.add(HoconWriter.string(peer.address())));
+            lost(group, "unicast has no group, and keepalived ignores it too");
+            writer.open("unicast", unicast);
+            if (source != null) {
+                writer.put("source", source);
+            }
+            writer.putList("peers", peers.stream().map(this::rendered).toList());
+            if (ttl != null) {
+                writer.put("ttl", ttl);
+            }
+            if (oldChecksum != null) {
+                writer.put("old-checksum", oldChecksum);
+            }
+            // keepalived hears anybody: hosts that don't list each other still have one MASTER.
+            if (!peersOnly && peers.stream().allMatch(peer -> peer.limits().isEmpty())) {
+                writer.put("peers-only", new Item("false", unicast));
+            }
+            writer.close();
+            return;
+        }
+        lost(ttl, "without unicast_peer adverts are multicast, with the TTL 255");
+        if (source != null && source.source().label().endsWith("unicast_src_ip")) {
+            lost(source, "without unicast_peer adverts are multicast, as in keepalived; this is their source");
+        }
+        if (source != null || group != null) {
+            writer.open("multicast");
+            if (source != null) {
+                writer.put("source", source);
+            }
+            if (group != null) {
+                writer.put("group", group);
+            }
+            writer.close();
+        }
+    }
+
+    private void lost(@Nullable Item item, String why) {
+        if (item != null) {
+            diagnostics.notCarried(item.source().position(), item.source().label(), why);
+        }
+    }
+
+    private Item rendered(Peer peer) {
+        Map<String, String> limits = peer.limits();
+        // keepalived looks at a peer's TTL only if it is told to, and sends over IPv6 with a hop limit of 64.
+        if (limits.isEmpty()) {
+            limits = Map.of("min_ttl", "0");
+        }
+        String text = "{ address = " + HoconWriter.quote(peer.address()) + limit("min-ttl", limits.get("min_ttl"))
+                + limit("max-ttl", limits.get("max_ttl")) + " }";
+        return new Item(text, peer.source());
+    }
+
+    private static String limit(String key, @Nullable String value) {
+        return Optional.ofNullable(value)
+                .map(text -> ", " + key + " = " + ValueParser.number(text))
+                .orElse("");
+    }
+}

@@ -1,0 +1,333 @@
+package dev.holdfast.keepalived;
+
+import dev.holdfast.keepalived.HoconWriter.Item;
+import dev.holdfast.keepalived.Statement.Word;
+import dev.holdfast.config.report.FaultReason;
+import dev.holdfast.config.report.Position;
+import dev.holdfast.config.report.WarningReason;
+import dev.holdfast.config.text.Durations;
+import dev.holdfast.config.text.ShellWords;
+import java.math.BigDecimal;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import java.util.stream.Collectors;
+
+/** Turns the values of keepalived.conf into those of HOCON. What it can't judge it hands on, for the loader to judge. */
+final class ValueParser {
+    private static final Set<String> SHELL_OPERATORS =
+            Set.of("|", "||", "&&", ";", "&", ">", ">>", "<", "2>&1", "2>", "&>");
+
+    private static final Set<String> TRUE = Set.of("true", "on", "yes");
+    private static final Set<String> FALSE = Set.of("false", "off", "no");
+
+    private static final Pattern WHOLE = Pattern.compile("(-?\\d{1,9})(.*)");
+    private static final Pattern DECIMAL = Pattern.compile("(-?\\d{1,9}(?:\\.\\d{1,6})?)(.*)");
+
+    private static final Range ANNOUNCEMENTS = new Range("0", "999999999", true, "");
+
+    /** What keepalived does with numbers that it does not accept: it goes on, and never takes the nearest limit. */
+    private static final Map<String, Range> RANGES = Map.ofEntries(
+            Map.entry("priority", new Range("1", "255", false, "100")),
+            Map.entry("version", new Range("2", "3", true, "")),
+            Map.entry("advert_int", new Range("0.01", "255", false, "1")),
+            Map.entry("preempt_delay", new Range("0", "1000", false, "0")),
+            Map.entry("unicast_ttl", new Range("1", "255", false, "")),
+            Map.entry("down_timer_adverts", new Range("1", "100", true, "")),
+            Map.entry("garp_master_delay", ANNOUNCEMENTS),
+            Map.entry("garp_master_repeat", ANNOUNCEMENTS),
+            Map.entry("garp_master_refresh", ANNOUNCEMENTS),
+            Map.entry("garp_master_refresh_repeat", ANNOUNCEMENTS),
+            Map.entry("garp_lower_prio_delay", ANNOUNCEMENTS),
+            Map.entry("garp_lower_prio_repeat", ANNOUNCEMENTS),
+            Map.entry("garp_interval", new Range("0", "4294", true, "")),
+            Map.entry("gna_interval", new Range("0", "4294", true, "")),
+            // Before 2.3.2 it has no fractions, and takes 0.5 for 1.
+            Map.entry("interval", new Range("0.01", "4294", true, "1")),
+            Map.entry("timeout", new Range("0.01", "4294", true, "")),
+            Map.entry("rise", new Range("1", "999999999", true, "1")),
+            Map.entry("fall", new Range("1", "999999999", true, "1")));
+
+    private static final int MAX_WEIGHT = 253;
+    private static final int MAX_NAME = 64;
+
+    /**
+     * What keepalived accepts of a number.
+     *
+     * @param tail whether it overlooks what follows the digits
+     * @param otherwise what it takes instead of what it does not accept; empty: it ignores the line
+     */
+    private record Range(String min, String max, boolean tail, String otherwise) {
+        String counts(String text, Pattern form) {
+            // Where it overlooks a tail, it takes a word for 0.
+            Matcher number = form.matcher(tail && !text.matches("-?\\d.*") ? "0" + text : text);
+            if (number.matches() && (tail || number.group(2).isEmpty())) {
+                BigDecimal value = new BigDecimal(number.group(1));
+                if (value.compareTo(new BigDecimal(min)) >= 0 && value.compareTo(new BigDecimal(max)) <= 0) {
+                    return value.toPlainString();
+                }
+            }
+            return otherwise;
+        }
+    }
+
+    private final Diagnostics diagnostics;
+
+    ValueParser(Diagnostics diagnostics) {
+        this.diagnostics = diagnostics;
+    }
+
+    /** A name as it may stand in log lines and metrics: keepalived knows names with blanks. */
+    static String name(String said) {
+        String name = said.replaceAll("[\\s\\p{Cc}\"'\\\\{}]", "_");
+        return name.substring(0, Math.min(name.length(), MAX_NAME));
+    }
+
+    /** The one word after a keyword, without a trailing comma; empty and reported if there is none. */
+    Optional<String> word(Statement statement, String label) {
+        Optional<String> word = verbatim(statement, label);
+        return word.map(
+                text -> statement.arguments().getFirst().quoted() ? text : withoutComma(text, statement.at(), label));
+    }
+
+    /** The one word after a keyword as it stands there. */
+    Optional<String> verbatim(Statement statement, String label) {
+        if (hasBlock(statement, label)) {
+            return Optional.empty();
+        }
+        if (statement.arguments().isEmpty()) {
+            diagnostics.fault(FaultReason.MISSING, statement.at(), label, "", "a value on the same line");
+            return Optional.empty();
+        }
+        if (statement.arguments().size() > 1) {
+            diagnostics.notCarried(statement.at(), label, "more than one value; those after the first are left out");
+        }
+        return Optional.of(statement.arguments().getFirst().text());
+    }
+
+    /** Whether there is a block where none belongs, which is reported. */
+    boolean hasBlock(Statement statement, String label) {
+        if (statement.block() == null) {
+            return false;
+        }
+        diagnostics.fault(FaultReason.WRONG_TYPE, statement.at(), label, "{...}", "a value, not a block");
+        return true;
+    }
+
+    /** The statements of a block; none, and reported, if there is no block. */
+    List<Statement> block(Statement statement, String label) {
+        if (statement.block() == null) {
+            diagnostics.fault(FaultReason.MISSING, statement.at(), label, "", "a block { ... }");
+            return List.of();
+        }
+        if (!statement.arguments().isEmpty()) {
+            diagnostics.notCarried(statement.at(), label, "what stands before the { is left out");
+        }
+        return statement.block();
+    }
+
+    /** keepalived's {@code [<BOOL>]}: alone it means on; what is neither on nor off is reported. */
+    Optional<Item> flag(Statement statement, String label) {
+        Source source = new Source(statement.at(), label);
+        if (statement.arguments().isEmpty()) {
+            return hasBlock(statement, label) ? Optional.empty() : Optional.of(new Item("true", source));
+        }
+        Optional<String> word = verbatim(statement, label);
+        if (word.filter(text -> TRUE.contains(text) || FALSE.contains(text)).isEmpty()) {
+            word.ifPresent(
+                    text -> diagnostics.meaning(
+                            source,
+                            text
+                                    + " is ignored with its keyword, in keepalived too, which knows true, on, yes, false, off and no"));
+            return Optional.empty();
+        }
+        return word.map(text -> new Item(Boolean.toString(TRUE.contains(text)), source));
+    }
+
+    /** Drops a comma that people put after a value, and says so. */
+    String withoutComma(String text, Position at, String label) {
+        if (text.length() > 1 && text.endsWith(",")) {
+            diagnostics.warn(WarningReason.TRAILING_COMMA, at, label, "the comma after the value is dropped");
+            return text.substring(0, text.length() - 1);
+        }
+        return text;
+    }
+
+    Optional<Item> string(Statement statement, String label) {
+        return word(statement, label)
+                .map(text -> new Item(HoconWriter.string(text), new Source(statement.at(), label)));
+    }
+
+    /** A name, which a variable that nobody defined can't be: it would be waited for for ever. */
+    Optional<Item> defined(Statement statement, String label) {
+        Optional<Item> item = string(statement, label);
+        if (item.isPresent() && item.get().rendered().startsWith("\"$")) {
+            diagnostics.fault(
+                    FaultReason.MALFORMED,
+                    statement.at(),
+                    label,
+                    statement.arguments().getFirst().text(),
+                    "a variable that is defined above, as in $IF=eth0");
+            return Optional.empty();
+        }
+        return item;
+    }
+
+    /** The number that counts in keepalived; where it is not in the table, what stands there. */
+    private Optional<String> counted(Statement statement, String label, Pattern form) {
+        Range range = RANGES.get(statement.keyword().replaceFirst("^vrrp_", ""));
+        return range == null
+                ? word(statement, label)
+                : verbatim(statement, label)
+                        .flatMap(text -> counted(range, text, form, new Source(statement.at(), label)));
+    }
+
+    private Optional<String> counted(Range range, String text, Pattern form, Source source) {
+        String counts = range.counts(text, form);
+        if (!counts.equals(text)) {
+            diagnostics.meaning(
+                    source,
+                    text + (counts.isEmpty() ? " is ignored" : " means " + counts)
+                            + ", in keepalived too, which accepts " + range.min() + " to " + range.max());
+        }
+        return Optional.of(counts).filter(number -> !number.isEmpty());
+    }
+
+    /**
+     * The number of a weight.
+     *
+     * @param max the largest that keepalived accepts there; the line counts without one that is larger
+     */
+    Optional<String> weight(String text, int max, Source source) {
+        return counted(new Range(String.valueOf(-max), String.valueOf(max), true, ""), text, WHOLE, source)
+                .map(number -> String.valueOf(Math.clamp(new BigDecimal(number).longValue(), -MAX_WEIGHT, MAX_WEIGHT)));
+    }
+
+    Optional<Item> number(Statement statement, String label) {
+        return counted(statement, label, WHOLE).map(text -> new Item(number(text), new Source(statement.at(), label)));
+    }
+
+    /** A whole number bare, anything else as a string that the loader refuses under its own name. */
+    static String number(String text) {
+        return text.matches("-?(0|[1-9]\\d{0,8})") ? text : HoconWriter.quote(text);
+    }
+
+    /** A number of seconds, fractions allowed; empty and reported if it is none. */
+    Optional<Duration> seconds(Statement statement, String label) {
+        Optional<String> word = counted(statement, label, DECIMAL);
+        if (word.isPresent() && !word.get().matches("\\d{1,7}(\\.\\d{1,6})?")) {
+            diagnostics.fault(
+                    FaultReason.MALFORMED, statement.at(), label, word.get(), "a number of seconds, such as 1 or 0.1");
+            return Optional.empty();
+        }
+        return word.map(
+                text -> Duration.ofNanos(new BigDecimal(text).movePointRight(9).longValueExact()));
+    }
+
+    static Item time(Duration time, Source source) {
+        return new Item(Durations.format(time), source);
+    }
+
+    /** The command of {@code script}: its first word, which is all of it if it stands in quotes. */
+    Optional<Item> script(Statement statement, String label) {
+        if (hasBlock(statement, label)) {
+            return Optional.empty();
+        }
+        List<String> words = statement.arguments().stream().map(Word::text).toList();
+        if (words.size() > 1) {
+            diagnostics.meaning(
+                    new Source(statement.at(), label),
+                    words.getFirst() + " runs without \"" + String.join(" ", words.subList(1, words.size()))
+                            + "\", in keepalived too: put the whole command in quotes");
+        }
+        return command(words.isEmpty() ? "" : words.getFirst(), statement.at(), label);
+    }
+
+    /** The command of a {@code notify} line: its first word, and the user who may follow. */
+    Optional<Item> hook(Statement statement, String label) {
+        if (hasBlock(statement, label)) {
+            return Optional.empty();
+        }
+        String line = statement.arguments().isEmpty()
+                ? ""
+                : statement.arguments().getFirst().text();
+        Optional<String> slip = slip(line);
+        if (slip.isPresent()) {
+            diagnostics.meaning(new Source(statement.at(), label), "does not run, in keepalived neither: " + slip.get());
+            return Optional.empty();
+        }
+        Optional<Item> command = command(line, statement.at(), label);
+        // A path alone needs no list of words.
+        Optional<Item> plain = line.matches("/[\\w./-]+")
+                ? command.map(item -> new Item(HoconWriter.quote(line), item.source()))
+                : command;
+        if (statement.arguments().size() < 2) {
+            return plain;
+        }
+        if (!statement.arguments().get(1).text().matches("[A-Za-z0-9_][A-Za-z0-9_.-]{0,31}\\$?")) {
+            diagnostics.meaning(
+                    new Source(statement.at(), label),
+                    "does not run, in keepalived neither: the second word is its user; quote the whole command");
+            return Optional.empty();
+        }
+        Item user = user(statement, 1, label);
+        return plain.map(item ->
+                new Item("{ command = " + item.rendered() + ", user = " + user.rendered() + " }", item.source()));
+    }
+
+    /** Why nobody can run a hook. */
+    private static Optional<String> slip(String line) {
+        try {
+            ShellWords.split(line);
+        } catch (IllegalArgumentException e) {
+            return Optional.of(String.valueOf(e.getMessage()));
+        }
+        return line.matches("\\.{1,2}/.*") ? Optional.of("its path does not begin with /") : Optional.empty();
+    }
+
+    /** The user of a script, which stands at {@code index} and may have a group behind it. */
+    Item user(Statement statement, int index, String label) {
+        if (statement.arguments().size() > index + 1) {
+            diagnostics.notCarried(statement.at(), label, "the group after the user is left out; it is the user's own");
+        }
+        return new Item(HoconWriter.string(statement.arguments().get(index).text()), new Source(statement.at(), label));
+    }
+
+    private Optional<Item> command(String line, Position at, String label) {
+        List<String> words;
+        try {
+            words = ShellWords.split(line);
+        } catch (IllegalArgumentException e) {
+            diagnostics.fault(FaultReason.MALFORMED, at, label, "", "a command line; " + e.getMessage());
+            return Optional.empty();
+        }
+        if (words.isEmpty()) {
+            diagnostics.fault(FaultReason.MISSING, at, label, "", "a command");
+            return Optional.empty();
+        }
+        boolean shell = words.stream().anyMatch(ValueParser::isShellOperator);
+        List<String> argv = new ArrayList<>();
+        if (shell) {
+            diagnostics.warn(
+                    WarningReason.SHELL_SCRIPT, at, label, "the command uses shell operators, so /bin/sh -c runs it");
+            argv.addAll(List.of("/bin/sh", "-c", line));
+        } else {
+            if (words.getFirst().indexOf('/') < 0) {
+                // keepalived looks such a name up on the path; env does that, whatever the host.
+                argv.add("/usr/bin/env");
+            }
+            argv.addAll(words);
+        }
+        String rendered = argv.stream().map(HoconWriter::quote).collect(Collectors.joining(", ", "[", "]"));
+        return Optional.of(new Item(rendered, new Source(at, label)));
+    }
+
+    private static boolean isShellOperator(String word) {
+        return SHELL_OPERATORS.contains(word) || word.matches("(\\d?>|<|\\|).*|[^;]+;|.*(\\$\\(|`|\\*).*");
+    }
+}
