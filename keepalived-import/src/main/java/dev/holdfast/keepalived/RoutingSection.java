@@ -12,7 +12,7 @@ import java.util.function.Function;
 final class RoutingSection {
     /** What only tunes a route or labels it, so that it may be missing. */
     private static final Set<String> DROPPED = Set.of(
-            "protocol",
+            "protocol", "proto",
             "hoplimit",
             "rtt",
             "rttvar",
@@ -61,7 +61,7 @@ final class RoutingSection {
         words.add(line.keyword());
         line.arguments().stream().map(Word::text).forEach(words::add);
         List<String> kept = new ArrayList<>();
-        boolean hops = false;
+        
         for (int i = 0; i < words.size(); i++) {
             String word = words.get(i);
             boolean valued = i + 1 < words.size();
@@ -69,18 +69,7 @@ final class RoutingSection {
                 // The address says it too.
                 continue;
             }
-            if (word.equals("nexthop") && !hops) {
-                hops = true;
-            } else if (hops && word.equals("weight") && valued) {
-                i++;
-            } else if (word.equals("nexthop") || (word.equals("or") && valued)) {
-                diagnostics.notCarried(
-                        line.at(), label, "this route goes by its first gateway alone, not by others in turn");
-                if (hops) {
-                    break;
-                }
-                i += words.get(i + 1).matches("inet6?") ? 2 : 1;
-            } else if (word.equals("no_track")) {
+            if (word.equals("no_track")) {
                 diagnostics.notCarried(
                         line.at(),
                         label,
@@ -101,7 +90,7 @@ final class RoutingSection {
             }
         }
         try {
-            String text = String.valueOf(parse.apply(String.join(" ", kept)));
+            String text = String.valueOf(parse.apply(withNextHops(String.join(" ", kept))));
             return Optional.of(new Item(HoconWriter.quote(text), new Source(line.at(), label)));
         } catch (IllegalArgumentException e) {
             diagnostics.notCarried(line.at(), label, "this " + kind + " is left out: " + e.getMessage());
@@ -109,7 +98,12 @@ final class RoutingSection {
         }
     }
 
-    /** A rule that labels its packets with realms still matches the same packets; its other options choose them. */
+    /** Rewrites the old form {@code via A or B}. keepalived ignores a third gateway. */
+private static String withNextHops(String route) {
+return route.replaceFirst("(?:via|gw) (\\S+)(.*?) or (\\S+)(?: or \\S+)*+(.*)", "$2$4 nexthop via $1 nexthop via $3");
+}
+
+/** A rule that labels its packets with realms still matches the same packets; its other options choose them. */
     private boolean isDropped(String word) {
         return kind.equals("route")
                 ? DROPPED.contains(word)

@@ -68,7 +68,7 @@ public final class HostChecks {
         List<VirtualRoute> routes = spec.routing().routes();
         for (int i = 0; i < routes.size(); i++) {
             String item = key + ".routes[" + i + "]";
-            routes.get(i).device().ifPresent(device -> networkInterface(item, device));
+            routes.get(i).devices().distinct().forEach(device -> networkInterface(item, device));
         }
         String sourceKey =
                 key + (spec.transport() instanceof Transport.Unicast ? ".unicast.source" : ".multicast.source");

@@ -124,10 +124,10 @@ class ImporterSlipsTest {
     @ParameterizedTest
     @CsvSource(delimiter = '|', textBlock = """
             default via inet6 fd00::1 dev eth0                                        | default via fd00::1 dev eth0 inet6
-            10.1.0.0/24 via 10.0.0.1 or 10.0.0.2 dev eth0                             | 10.1.0.0/24 via 10.0.0.1 dev eth0
-            10.1.0.0/24 nexthop via 10.0.0.1 weight 1 nexthop via inet 10.0.0.2       | 10.1.0.0/24 via 10.0.0.1
+            10.1.0.0/24 via 10.0.0.1 or 10.0.0.2 dev eth0                             | 10.1.0.0/24 nexthop via 10.0.0.1 dev eth0 nexthop via 10.0.0.2 dev eth0
+            10.1.0.0/24 nexthop via 10.0.0.1 weight 1 nexthop via inet 10.0.0.2       | 10.1.0.0/24 nexthop via 10.0.0.1 nexthop via 10.0.0.2
             """)
-    void ofSeveralGatewaysTheFirstCounts(String line, String route) throws ConfigException {
+    void aRouteKeepsAllItsGateways(String line, String route) throws ConfigException {
         assertThat(load(BEGIN + "virtual_routes {\n" + line + "\n}\n}")
                         .config()
                         .vrrp()

@@ -7,6 +7,7 @@ import dev.holdfast.vrrp.engine.netlink.RuleEntry;
 import java.util.ArrayList;
 import java.util.LinkedHashSet;
 import java.util.List;
+import java.util.Optional;
 import java.util.Set;
 
 /**
@@ -61,8 +62,8 @@ final class RoutingKeeper {
     }
 
     private int add(VirtualRoute route) {
-        int ifindex = ifindexOf(route);
-        return ifindex < 0 ? -Errno.ENODEV.number() : tables.add(route.entry(ifindex));
+        boolean missing = route.devices().anyMatch(name -> network.link(name) == null);
+return missing ? -Errno.ENODEV.number() : tables.add(route.entry(this::ifindexOf));
     }
 
     private void added(Object what, int result, Outcome outcome) {
@@ -85,9 +86,9 @@ final class RoutingKeeper {
         }
         unwanted.rules().reversed().forEach(rule -> removed(rule, tables.remove(rule.entry()), outcome));
         for (VirtualRoute route : unwanted.routes().reversed()) {
-            int ifindex = ifindexOf(route);
-            // With its interface the route is gone, too.
-            removed(route, ifindex < 0 ? 0 : tables.remove(route.entry(ifindex)), outcome);
+            // A route goes with its interface. An IPv6 multipath route keeps its other hops, so it is still removed.
+boolean gone = route.device().isPresent() && ifindexOf(route.device()) == 0;
+removed(route, gone ? 0 : tables.remove(route.entry(this::ifindexOf)), outcome);
         }
         unclear = !outcome.failed().isEmpty();
         return outcome;
@@ -121,12 +122,8 @@ final class RoutingKeeper {
         return outcome;
     }
 
-    /** The interface that a route names; 0 if it names none, -1 while there is none of that name. */
-    private int ifindexOf(VirtualRoute route) {
-        if (route.device().isEmpty()) {
-            return 0;
-        }
-        Link link = network.link(route.device().get());
-        return link == null ? -1 : link.index();
+    /** The index of an interface; 0 if none is named or it does not exist. */
+private int ifindexOf(Optional<String> device) {
+return device.map(network::link).map(Link::index).orElse(0);
     }
 }

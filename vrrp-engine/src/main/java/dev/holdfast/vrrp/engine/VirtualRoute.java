@@ -4,6 +4,10 @@ import dev.holdfast.vrrp.engine.netlink.RouteEntry;
 import dev.holdfast.vrrp.wire.IpAddress;
 import dev.holdfast.vrrp.wire.IpFamily;
 import java.util.Locale;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.function.ToIntFunction;
+import java.util.stream.Stream;
 import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.OptionalLong;
@@ -23,6 +27,7 @@ import java.util.OptionalLong;
  * @param onlink whether the gateway is on the link even if no address of this host says so
  * @param mtu of the way, in bytes
  * @param advmss the segment size that TCP asks for, in bytes
+ * @param nextHops the paths of a multipath route, which has no gateway or device of its own
  */
 public record VirtualRoute(
         Type type,
@@ -35,7 +40,7 @@ public record VirtualRoute(
         OptionalInt scope,
         boolean onlink,
         OptionalInt mtu,
-        OptionalInt advmss) {
+        OptionalInt advmss, List<NextHop> nextHops) {
     /** What becomes of the packets. */
     public enum Type {
         /** They go to the gateway, or straight to the device. */
@@ -64,12 +69,16 @@ public record VirtualRoute(
     private static final int SCOPE_LINK = 253;
     private static final int LEAST_MTU = 68;
     private static final int GREATEST_MTU = 65_535;
+private static final int MAX_NEXT_HOPS = 16;
 
     public VirtualRoute {
-        if (type != Type.UNICAST && (gateway.isPresent() || device.isPresent() || source.isPresent() || onlink)) {
+nextHops = List.copyOf(nextHops);
+if (nextHops.size() > MAX_NEXT_HOPS) { throw new IllegalArgumentException("a route has at most " + MAX_NEXT_HOPS + " next hops"); }
+if (gateway.isPresent() && !nextHops.isEmpty()) { throw new IllegalArgumentException("a route has either via or nexthop"); }
+        if (type != Type.UNICAST && (gateway.isPresent() || device.isPresent() || source.isPresent() || onlink || !nextHops.isEmpty())) {
             throw new IllegalArgumentException("a route of type " + type.word() + " has no via, dev, src or onlink");
         }
-        if (type == Type.UNICAST && gateway.isEmpty() && device.isEmpty()) {
+        if (type == Type.UNICAST && gateway.isEmpty() && device.isEmpty() && nextHops.isEmpty()) {
             throw new IllegalArgumentException("the route to " + destination + " needs via ADDRESS or dev INTERFACE");
         }
         if (onlink && (gateway.isEmpty() || device.isEmpty())) {
@@ -90,11 +99,12 @@ public record VirtualRoute(
         private boolean onlink;
         private OptionalInt mtu = OptionalInt.empty();
         private OptionalInt advmss = OptionalInt.empty();
+private final List<NextHop> nextHops = new ArrayList<>();
     }
 
     /**
      * Reads {@code [TYPE] [to] PREFIX|default [via ADDRESS] [dev INTERFACE] [src ADDRESS] [table TABLE] [metric N] [scope
-     * SCOPE] [onlink] [mtu N] [advmss N] [inet|inet6]}; the words of keepalived for the same are taken as well.
+     * SCOPE] [onlink] [mtu N] [advmss N] [inet|inet6] [nexthop ...]...}; the words of keepalived for the same are taken as well.
      *
      * @throws IllegalArgumentException saying what is wrong
      */
@@ -108,13 +118,13 @@ public record VirtualRoute(
                 break;
             }
         }
-        boolean first = true;
+        
         boolean destined = false;
         while (words.hasNext()) {
-            // The destination may stand behind "src ADDRESS", and then "to" before it may be missing.
+            // The destination may follow other options, with or without "to".
             boolean bare = words.peek().equals("default")
                     || words.peek().matches("[0-9a-fA-F.:]*[.:\\d][0-9a-fA-F.:]*(/\\d+)?");
-            if (bare && !destined && (first || draft.source.isPresent())) {
+            if (bare && !destined ) {
                 draft.destination = words.prefix("to");
                 destined = true;
             } else {
@@ -122,7 +132,7 @@ public record VirtualRoute(
                 destined |= option.equals("to");
                 read(words, option, draft);
             }
-            first = false;
+            
         }
         if (!destined) {
             throw words.wrong("a route begins with its destination, PREFIX or default");
@@ -131,14 +141,14 @@ public record VirtualRoute(
                 draft.type,
                 draft.destination.orElse(IpPrefix.all(words.family())),
                 draft.gateway,
-                draft.device,
+                draft.device.filter(_ -> draft.nextHops.isEmpty()),
                 draft.source,
                 draft.table,
                 draft.metric,
                 draft.scope,
                 draft.onlink,
                 draft.mtu,
-                draft.advmss);
+                draft.advmss, draft.nextHops);
     }
 
     private static void read(RoutingWords words, String option, Draft draft) {
@@ -180,31 +190,33 @@ public record VirtualRoute(
                 words.once(option);
                 draft.advmss = OptionalInt.of(words.number(option, 1, GREATEST_MTU));
             }
-            case "inet" -> words.isFamily(IpFamily.IPV4);
+            case "nexthop" -> draft.nextHops.add(NextHop.read(words, draft.device));
+case "inet" -> words.isFamily(IpFamily.IPV4);
             case "inet6" -> words.isFamily(IpFamily.IPV6);
             default ->
                 throw words.wrong(option
                         + " is not understood; [TYPE] PREFIX or default, then via, dev, src, table, metric, scope, onlink,"
-                        + " mtu, advmss, inet6");
+                        + " mtu, advmss, inet6, nexthop");
         }
     }
 
-    /** As the kernel wants it; {@code ifindex} is that of the device, 0 if the route names none. */
-    RouteEntry entry(int ifindex) {
-        boolean direct = type == Type.UNICAST && gateway.isEmpty() && destination.family() == IpFamily.IPV4;
+    /** The interfaces that the route names. */
+public Stream<String> devices() { return Stream.concat(device.stream(), nextHops.stream().flatMap(hop -> hop.device().stream())); }
+
+/** As the kernel wants it; {@code ifindex} gives the index of a device, and 0 for none. */
+RouteEntry entry(ToIntFunction<Optional<String>> ifindex) {
+boolean direct = type == Type.UNICAST && gateway.isEmpty() && nextHops.isEmpty() && destination.family() == IpFamily.IPV4;
         return new RouteEntry(
                 type.number,
                 destination.address(),
                 destination.length(),
-                gateway,
-                ifindex,
+                gateway, ifindex.applyAsInt(device),
                 source,
                 table,
                 metric,
                 scope.orElse(direct ? SCOPE_LINK : SCOPE_GLOBAL),
                 onlink,
-                mtu,
-                advmss);
+                mtu, advmss, nextHops.stream().map(hop -> new RouteEntry.Hop(hop.gateway(), ifindex.applyAsInt(hop.device()), hop.weight(), hop.onlink())).toList());
     }
 
     @Override
@@ -230,6 +242,7 @@ public record VirtualRoute(
         if (destination.isAll() && destination.family() == IpFamily.IPV6) {
             text.append(" inet6");
         }
-        return text.toString();
+        nextHops.forEach(hop -> text.append(' ').append(hop));
+return text.toString();
     }
 }

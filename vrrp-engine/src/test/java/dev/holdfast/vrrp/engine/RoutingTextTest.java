@@ -25,6 +25,7 @@ class RoutingTextTest {
             default via fe80::1 dev eth0                             | default via fe80::1 dev eth0 inet6
             inet6 to default dev eth0                                | default dev eth0 inet6
             fd00:1::/64 dev eth0 metric 0x10                         | fd00:1::/64 dev eth0 metric 16
+            default nexthop via fd00::1 weight 1 nexthop via fd00::2 | default inet6 nexthop via fd00::1 nexthop via fd00::2
             """)
     void aRouteIsReadAndWritten(String text, String canonical) {
         VirtualRoute route = VirtualRoute.parse(text);
@@ -54,7 +55,11 @@ class RoutingTextTest {
             default dev abcdefghijklmnop                | network interface
             default dev ..                              | network interface
             blackhole default via 10.0.0.1              | has no via
-            default via 10.0.0.1 nexthop via 10.0.0.2   | nexthop is not understood
+            default via 10.0.0.1 nexthop via 10.0.0.2   | either via or nexthop
+            default nexthop weight 2                    | nexthop needs via
+            default nexthop via 10.0.0.1 weight 257     | 1..256
+            default nexthop via 10.0.0.1 table 7        | before the first nexthop
+            blackhole default nexthop via 10.0.0.1      | has no via
             """)
     void aWrongRouteIsRefusedWithWhy(String text, String why) {
         assertThatIllegalArgumentException()

@@ -21,7 +21,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class RouteCodec {
     /** A request is never longer. */
-    public static final int MAX_REQUEST = 512;
+    public static final int MAX_REQUEST = 1024;
 
     static final int HEADER = 16;
 

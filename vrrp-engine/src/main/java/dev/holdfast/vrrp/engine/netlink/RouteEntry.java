@@ -1,6 +1,7 @@
 package dev.holdfast.vrrp.engine.netlink;
 
 import dev.holdfast.vrrp.wire.IpAddress;
+import java.util.List;
 import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.OptionalLong;
@@ -20,6 +21,7 @@ import java.util.OptionalLong;
  * @param onlink whether the gateway is on the link whatever the addresses there are
  * @param mtu RTAX_MTU
  * @param advmss RTAX_ADVMSS
+ * @param hops RTA_MULTIPATH
  */
 public record RouteEntry(
         int type,
@@ -33,4 +35,7 @@ public record RouteEntry(
         int scope,
         boolean onlink,
         OptionalInt mtu,
-        OptionalInt advmss) {}
+        OptionalInt advmss, List<Hop> hops) {
+/** One {@code rtnexthop}; its weight is 1..256. */
+public record Hop(Optional<IpAddress> gateway, int ifindex, int weight, boolean onlink) {}
+}

@@ -14,6 +14,7 @@ import org.jspecify.annotations.Nullable;
  * <pre>
  * rtmsg:        u8 family | u8 destination length | u8 source length | u8 tos | u8 table | u8 protocol | u8 scope | u8 type | u32 flags
  * fib_rule_hdr: u8 family | u8 destination length | u8 source length | u8 tos | u8 table | u8 | u8 | u8 action | u32 flags
+ * rtnexthop:    u16 length | u8 flags | u8 weight - 1 | u32 ifindex | attributes
  * </pre>
  */
 final class RoutingCodec {
@@ -35,6 +36,7 @@ final class RoutingCodec {
     private static final int RTA_PRIORITY = 6;
     private static final int RTA_PREFSRC = 7;
     private static final int RTA_METRICS = 8;
+private static final int RTA_MULTIPATH = 9;
     private static final int RTA_TABLE = 15;
     private static final int RTAX_MTU = 2;
     private static final int RTAX_ADVMSS = 8;
@@ -103,10 +105,25 @@ final class RoutingCodec {
         route.source().ifPresent(source -> address(out, RTA_PREFSRC, source));
         route.metric().ifPresent(metric -> number(out, RTA_PRIORITY, (int) metric));
         metrics(out, route);
+hops(out, route);
         RouteCodec.finish(out, start);
     }
 
-    private static void metrics(ByteBuffer out, RouteEntry route) {
+    private static void hops(ByteBuffer out, RouteEntry route) {
+if (route.hops().isEmpty()) { return; }
+int start = out.position();
+RouteCodec.attribute(out, RTA_MULTIPATH, 0);
+for (RouteEntry.Hop hop : route.hops()) {
+int hopStart = out.position();
+out.putShort((short) 0).put((byte) (hop.onlink() ? RTNH_F_ONLINK : 0));
+out.put((byte) (hop.weight() - 1)).putInt(hop.ifindex());
+hop.gateway().ifPresent(gateway -> address(out, RTA_GATEWAY, gateway));
+out.putShort(hopStart, (short) (out.position() - hopStart));
+}
+out.putShort(start, (short) (out.position() - start));
+}
+
+private static void metrics(ByteBuffer out, RouteEntry route) {
         if (route.mtu().isEmpty() && route.advmss().isEmpty()) {
             return;
         }
