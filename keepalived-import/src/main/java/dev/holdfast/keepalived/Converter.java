@@ -31,6 +31,7 @@ final class Converter implements Definitions {
     private final ImportContext context;
     private final Diagnostics diagnostics;
     private final ValueParser values;
+private final RoutingTableNames tables;
 
     private final ProtocolOptions protocol;
     private SortedSet<Position> forOthers = new TreeSet<>();
@@ -60,7 +61,8 @@ final class Converter implements Definitions {
         this.scriptUser = context.scriptUser()
                 .map(user -> new Item(HoconWriter.string(user), new Source(Position.of(file), "script_user")));
         this.diagnostics = new Diagnostics(file);
-        this.values = new ValueParser(diagnostics);
+        this.tables = new RoutingTableNames(context);
+this.values = new ValueParser(diagnostics);
         this.protocol = ProtocolOptions.general(diagnostics, values);
         this.garp = new GarpOptions(diagnostics, values);
     }
@@ -106,14 +108,29 @@ final class Converter implements Definitions {
                             name -> new InstanceSection(
                                     diagnostics, values, name, statement, vmacPrefix, scriptUser, this));
                 case "garp_group" -> garpGroups.add(new GarpGroup(diagnostics, values, statement));
-                default -> leaveOut(statement);
+                case "static_ipaddress", "static_routes", "static_rules" -> leaveOutStatic(statement);
+default -> leaveOut(statement);
             }
         }
         HoconWriter writer = write();
         return new Conversion(file, writer.toString(), diagnostics.faults(), diagnostics.warnings(), writer.sources());
     }
 
-    private void leaveOut(Statement statement) {
+    /** keepalived removes these when it stops, so the user must know before switching. */
+private void leaveOutStatic(Statement block) {
+List<String> entries = Objects.requireNonNullElse(block.block(), List.<Statement>of()).stream().map(Statement::text).toList();
+omissions.put(block.at(), block.keyword());
+diagnostics.meaning(new Source(block.at(), block.keyword()), "is left out, so this host loses these when keepalived stops; move them to its network configuration: " + String.join(", ", entries));
+if (block.keyword().equals("static_rules")) {
+for (String entry : entries) {
+try { rule(entry); } catch (IllegalArgumentException e) {
+// Only a valid rule uses up one of the automatic priorities.
+}
+}
+}
+}
+
+private void leaveOut(Statement statement) {
         String keyword = statement.keyword();
         diagnostics.notCarried(statement.at(), keyword, Keywords.explain(Block.TOP, keyword));
         omissions.put(statement.at(), keyword);
@@ -160,7 +177,11 @@ final class Converter implements Definitions {
         }
         for (Statement statement : globals.block()) {
             String label = "global_defs: " + statement.keyword();
-            if (protocol.read(statement, label)) {
+            if (statement.text().matches("router_id|script_user")) {
+diagnostics.notCarried(statement.at(), label, "has no value and is ignored, as in keepalived");
+continue;
+}
+if (protocol.read(statement, label)) {
                 continue;
             }
             switch (statement.keyword()) {
@@ -252,7 +273,10 @@ final class Converter implements Definitions {
         return VirtualRule.parse(text + " priority " + priority);
     }
 
-    /** Of two blocks with one name keepalived skips the second, unread. */
+    @Override
+public String table(String name) { return name.matches("\\d+") ? name : tables.number(name); }
+
+/** Of two blocks with one name keepalived skips the second, unread. */
     private <S> void once(Map<String, S> sections, Statement block, Function<String, S> read) {
         Optional<String> name = named(block);
         if (name.filter(sections::containsKey).isEmpty()) {
@@ -276,6 +300,8 @@ final class Converter implements Definitions {
 
     private HoconWriter write() {
         scripts.values().removeIf(section -> section.cannotRun().isPresent());
+files.values().removeIf(section -> section.cannotRun().isPresent());
+processes.values().removeIf(section -> section.cannotRun().isPresent());
         Set<String> free = new HashSet<>(instances.keySet());
         groups.values().removeIf(group -> !group.keepMembers(instances.keySet(), free));
         instances.forEach((name, instance) -> {

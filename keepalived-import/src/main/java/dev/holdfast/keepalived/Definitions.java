@@ -22,4 +22,7 @@ interface Definitions {
      * @throws IllegalArgumentException saying what is wrong
      */
     VirtualRule rule(String text);
+
+/** The number that the host gives a named routing table; otherwise the name itself. */
+String table(String name);
 }

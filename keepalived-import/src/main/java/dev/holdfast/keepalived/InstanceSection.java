@@ -75,8 +75,8 @@ final class InstanceSection {
         this.at = section.at();
         this.addresses = new AddressSection(diagnostics, values, true);
         this.excluded = new AddressSection(diagnostics, values, false);
-        this.routes = new RoutingSection(diagnostics, values, "route", VirtualRoute::parse);
-        this.rules = new RoutingSection(diagnostics, values, "rule", definitions::rule);
+        this.routes = new RoutingSection(diagnostics, values, definitions, "route", VirtualRoute::parse);
+        this.rules = new RoutingSection(diagnostics, values, definitions, "rule", definitions::rule);
         this.transport = new TransportOptions(diagnostics, values);
         this.protocol = ProtocolOptions.ofInstance(diagnostics, values);
         this.tracks = new TrackBlocks(diagnostics, values, definitions);
@@ -315,7 +315,7 @@ final class InstanceSection {
         protocol.write(writer);
         // Signed adverts are taken from peers alone there, too.
         transport.write(
-                writer, ipv6 ? IpFamily.IPV6 : IpFamily.IPV4, hmac != null || protocol.hearsPeersOnly(globalProtocol));
+                writer, ipv6 ? IpFamily.IPV6 : IpFamily.IPV4, Stream.concat(addresses.addresses(), excluded.addresses()).toList(), hmac != null || protocol.hearsPeersOnly(globalProtocol));
         Item router = settings.get("virtual-router-id");
         virtualMac.write(writer, router == null ? "" : router.rendered(), ipv6);
         if (hmac != null) {

@@ -217,7 +217,11 @@ final class KeepalivedParser {
                             + " and what follows it is left out, in keepalived too");
             return;
         }
-        owner.openBlock();
+        if (Keywords.home(outer.keyword).isPresent() && !Keywords.opensBlock(outer.keyword, owner.keyword)) {
+ignored(owner.at, outer.keyword + ": " + owner.keyword, "takes no block; the { is ignored, as in keepalived");
+return;
+}
+owner.openBlock();
         open.push(owner);
     }
 

@@ -91,7 +91,7 @@ public final class Keywords {
             "notify-priority-changes; the FIFO's lines and the event socket's are keepalived's";
     private static final String NO_BFD = "there is no BFD; adverts of 10 ms and more are possible with version 3";
     private static final String NO_TABLE_NAMES =
-            "tables are main, local, default or a number; no file of names is read";
+            "table names are read from /etc/iproute2";
     private static final String NO_STATIC = "static addresses are the network configuration's";
     private static final String GENERAL = "the same without vrrp_, with - for _";
     private static final String SAME = "the same, with - for _";
@@ -453,8 +453,7 @@ public final class Keywords {
         part(
                 all,
                 VRRP_INSTANCE,
-                "routes, with via, dev, src, table, metric, scope, onlink, mtu, advmss and their types; of several gateways "
-                        + "the first; not with vrf, tos, encap or named tables; what only tunes a route is left out and named",
+                "routes, with via, nexthop, or, dev, src, table, metric, scope, onlink, mtu, advmss and the route types; a route with vrf, tos or encap is left out; tuning options are dropped with a warning",
                 "virtual_routes");
         part(
                 all,

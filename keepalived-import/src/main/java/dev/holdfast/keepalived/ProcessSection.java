@@ -28,6 +28,9 @@ final class ProcessSection extends TrackerSection {
     }
 
     @Override
+Optional<String> cannotRun() { return get("process").isPresent() ? Optional.empty() : Optional.of("it names no process"); }
+
+@Override
     boolean read(Statement statement, String inner, Source source) {
         switch (statement.keyword()) {
             case "process" -> process(statement, inner, source);

@@ -4,6 +4,8 @@ import dev.holdfast.keepalived.HoconWriter.Item;
 import dev.holdfast.keepalived.Statement.Word;
 import java.util.ArrayList;
 import java.util.List;
+import dev.holdfast.vrrp.engine.IpPrefix;
+import dev.holdfast.vrrp.engine.VipAddress;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.Function;
@@ -12,7 +14,7 @@ import java.util.function.Function;
 final class RoutingSection {
     /** What only tunes a route or labels it, so that it may be missing. */
     private static final Set<String> DROPPED = Set.of(
-            "protocol", "proto",
+            "protocol", 
             "hoplimit",
             "rtt",
             "rttvar",
@@ -33,7 +35,8 @@ final class RoutingSection {
 
     private final Diagnostics diagnostics;
     private final ValueParser values;
-    private final String kind;
+    private final Definitions definitions;
+private final String kind;
     private final Function<String, ?> parse;
     private final List<Item> items = new ArrayList<>();
 
@@ -41,10 +44,11 @@ final class RoutingSection {
      * @param kind what one is called, {@code route} or {@code rule}
      * @param parse reads one, or throws IllegalArgumentException with the reason; what it gives prints itself
      */
-    RoutingSection(Diagnostics diagnostics, ValueParser values, String kind, Function<String, ?> parse) {
+    RoutingSection(Diagnostics diagnostics, ValueParser values, Definitions definitions, String kind, Function<String, ?> parse) {
         this.diagnostics = diagnostics;
         this.values = values;
-        this.kind = kind;
+        this.definitions = definitions;
+this.kind = kind;
         this.parse = parse;
     }
 
@@ -85,9 +89,10 @@ final class RoutingSection {
                         "the option " + word + " has no counterpart here; the " + kind + " is made without it");
             } else if (word.equals("lock") && !kept.isEmpty()) {
                 diagnostics.notCarried(line.at(), label, "lock has no counterpart here");
-            } else {
-                kept.add(word);
-            }
+            } else if (word.matches("table|lookup") && valued) {
+i++;
+kept.addAll(List.of(word, definitions.table(words.get(i))));
+} else { kept.add(word.equals("default6") ? "::/0" : kind.equals("rule") ? network(word) : word); }
         }
         try {
             String text = String.valueOf(parse.apply(withNextHops(String.join(" ", kept))));
@@ -98,7 +103,12 @@ final class RoutingSection {
         }
     }
 
-    /** Rewrites the old form {@code via A or B}. keepalived ignores a third gateway. */
+    /** The kernel ignores the host bits in a rule such as {@code from 10.0.0.70/24}. Other words stay as they are. */
+private static String network(String word) {
+try { return IpPrefix.around(VipAddress.parse(word)).toString(); } catch (IllegalArgumentException e) { return word; }
+}
+
+/** Rewrites the old form {@code via A or B}. keepalived ignores a third gateway. */
 private static String withNextHops(String route) {
 return route.replaceFirst("(?:via|gw) (\\S+)(.*?) or (\\S+)(?: or \\S+)*+(.*)", "$2$4 nexthop via $1 nexthop via $3");
 }

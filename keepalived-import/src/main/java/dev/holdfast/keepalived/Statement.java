@@ -2,6 +2,7 @@ package dev.holdfast.keepalived;
 
 import dev.holdfast.config.report.Position;
 import java.util.List;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -22,7 +23,10 @@ record Statement(
         block = block == null ? null : List.copyOf(block);
     }
 
-    /**
+    /** The words of the line, without quotes. */
+String text() { return arguments.stream().map(word -> " " + word.text()).collect(Collectors.joining("", keyword, "")); }
+
+/**
      * One word.
      *
      * @param text without the quotes

@@ -143,7 +143,7 @@ final class TransportOptions {
      * @param family that of the virtual addresses
      * @param peersOnly whether only peers are heard, if no limit of a peer says so
      */
-    void write(HoconWriter writer, IpFamily family, boolean peersOnly) {
+    void write(HoconWriter writer, IpFamily family, List<String> virtual, boolean peersOnly) {
         peers.removeIf(peer -> isUnusable(peer, family));
         if (peers.isEmpty() && faultWithoutPeers != null) {
             diagnostics.fault(
@@ -171,7 +171,8 @@ final class TransportOptions {
             // One list for all hosts names this one too; keepalived sends to itself, and hears nothing new.
             Set<String> seen = new HashSet<>(source == null ? Set.of() : Set.of(source.rendered()));
             peers.removeIf(peer -> !seen.add(HoconWriter.string(peer.address())));
-            lost(group, "unicast has no group, and keepalived ignores it too");
+            peers.removeIf(peer -> isLocal(peer, virtual));
+lost(group, "unicast has no group, and keepalived ignores it too");
             writer.open("unicast", unicast);
             if (source != null) {
                 writer.put("source", source);
@@ -206,7 +207,15 @@ final class TransportOptions {
         }
     }
 
-    private void lost(@Nullable Item item, String why) {
+    /** Only the MASTER sends, so adverts to a virtual or loopback address never leave the host. */
+private boolean isLocal(Peer peer, List<String> virtual) {
+IpAddress address = IpAddress.parse(peer.address());
+boolean local = address.toInetAddress().isLoopbackAddress() || virtual.stream().map(IpAddress::parse).anyMatch(address::equals);
+if (local) { diagnostics.meaning(peer.source(), address + " is the MASTER itself and is ignored; list the other hosts' own addresses"); }
+return local;
+}
+
+private void lost(@Nullable Item item, String why) {
         if (item != null) {
             diagnostics.notCarried(item.source().position(), item.source().label(), why);
         }

@@ -20,8 +20,13 @@ import java.util.stream.Collectors;
 
 /** Turns the values of keepalived.conf into those of HOCON. What it can't judge it hands on, for the loader to judge. */
 final class ValueParser {
-    private static final Set<String> SHELL_OPERATORS =
-            Set.of("|", "||", "&&", ";", "&", ">", ">>", "<", "2>&1", "2>", "&>");
+    /** Pipes, lists, redirections, substitutions and globs. The ? and the ampersand of a URL do not count. */
+private static final Pattern SHELL_SYNTAX = Pattern.compile("[|;<>`*]|\\$\\(|&&|&(\\s|$)|\\s/\\S*[?\\[]");
+
+/** Debian's /bin/sh misreads these: a check that redirects both outputs in this way would always pass. */
+private static final Pattern BASH_SYNTAX = Pattern.compile("&>|/dev/(tcp|udp)/|\\[\\[ ");
+
+private static final Pattern QUOTED = Pattern.compile("'[^']*'|\"[^\"]*\"|\\\\.");
 
     private static final Set<String> TRUE = Set.of("true", "on", "yes");
     private static final Set<String> FALSE = Set.of("false", "off", "no");
@@ -45,7 +50,8 @@ final class ValueParser {
             Map.entry("garp_master_refresh_repeat", ANNOUNCEMENTS),
             Map.entry("garp_lower_prio_delay", ANNOUNCEMENTS),
             Map.entry("garp_lower_prio_repeat", ANNOUNCEMENTS),
-            Map.entry("garp_interval", new Range("0", "4294", true, "")),
+            Map.entry("startup_delay", new Range("0", "4294", true, "")),
+Map.entry("garp_interval", new Range("0", "4294", true, "")),
             Map.entry("gna_interval", new Range("0", "4294", true, "")),
             // Before 2.3.2 it has no fractions, and takes 0.5 for 1.
             Map.entry("interval", new Range("0.01", "4294", true, "1")),
@@ -63,7 +69,8 @@ final class ValueParser {
      * @param otherwise what it takes instead of what it does not accept; empty: it ignores the line
      */
     private record Range(String min, String max, boolean tail, String otherwise) {
-        String counts(String text, Pattern form) {
+        String counts(String written, Pattern form) {
+String text = written.replaceFirst("^\\+", "").replaceFirst("^\\.", "0.");
             // Where it overlooks a tail, it takes a word for 0.
             Matcher number = form.matcher(tail && !text.matches("-?\\d.*") ? "0" + text : text);
             if (number.matches() && (tail || number.group(2).isEmpty())) {
@@ -189,7 +196,7 @@ final class ValueParser {
 
     private Optional<String> counted(Range range, String text, Pattern form, Source source) {
         String counts = range.counts(text, form);
-        if (!counts.equals(text)) {
+        if (!counts.equals(text) && !text.equals("+" + counts)) {
             diagnostics.meaning(
                     source,
                     text + (counts.isEmpty() ? " is ignored" : " means " + counts)
@@ -245,7 +252,8 @@ final class ValueParser {
                     words.getFirst() + " runs without \"" + String.join(" ", words.subList(1, words.size()))
                             + "\", in keepalived too: put the whole command in quotes");
         }
-        return command(words.isEmpty() ? "" : words.getFirst(), statement.at(), label);
+        if (words.isEmpty() || words.getFirst().isBlank()) { return Optional.empty(); }
+return command(words.getFirst(), statement.at(), label);
     }
 
     /** The command of a {@code notify} line: its first word, and the user who may follow. */
@@ -287,7 +295,7 @@ final class ValueParser {
         } catch (IllegalArgumentException e) {
             return Optional.of(String.valueOf(e.getMessage()));
         }
-        return line.matches("\\.{1,2}/.*") ? Optional.of("its path does not begin with /") : Optional.empty();
+        return line.matches("[\\w.~-]+/.*") ? Optional.of("its path does not begin with /") : Optional.empty();
     }
 
     /** The user of a script, which stands at {@code index} and may have a group behind it. */
@@ -310,12 +318,12 @@ final class ValueParser {
             diagnostics.fault(FaultReason.MISSING, at, label, "", "a command");
             return Optional.empty();
         }
-        boolean shell = words.stream().anyMatch(ValueParser::isShellOperator);
+        String unquoted = QUOTED.matcher(line).replaceAll("_");
         List<String> argv = new ArrayList<>();
-        if (shell) {
-            diagnostics.warn(
-                    WarningReason.SHELL_SCRIPT, at, label, "the command uses shell operators, so /bin/sh -c runs it");
-            argv.addAll(List.of("/bin/sh", "-c", line));
+        if (SHELL_SYNTAX.matcher(unquoted).find()) {
+String shell = BASH_SYNTAX.matcher(unquoted).find() ? "/bin/bash" : "/bin/sh";
+diagnostics.warn(WarningReason.SHELL_SCRIPT, at, label, "the command uses shell operators, so " + shell + " -c runs it; keepalived 2 passes them on as arguments, so test it");
+argv.addAll(List.of(shell, "-c", line));
         } else {
             if (words.getFirst().indexOf('/') < 0) {
                 // keepalived looks such a name up on the path; env does that, whatever the host.
@@ -327,7 +335,5 @@ final class ValueParser {
         return Optional.of(new Item(rendered, new Source(at, label)));
     }
 
-    private static boolean isShellOperator(String word) {
-        return SHELL_OPERATORS.contains(word) || word.matches("(\\d?>|<|\\|).*|[^;]+;|.*(\\$\\(|`|\\*).*");
-    }
+    
 }

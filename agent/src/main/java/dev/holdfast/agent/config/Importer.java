@@ -7,6 +7,7 @@ import dev.holdfast.config.report.ConfigWarning;
 import dev.holdfast.config.report.Fault;
 import dev.holdfast.config.report.FaultReason;
 import dev.holdfast.config.report.Position;
+import dev.holdfast.config.report.WarningReason;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -153,7 +154,7 @@ public final class Importer {
         // What becomes of addresses comes first.
         warnings.sort(
                 Comparator.comparing((ConfigWarning warning) -> warning.text().startsWith("is left out: "))
-                        .thenComparing(ConfigWarning::position));
+                        .thenComparing(warning -> warning.reason() != WarningReason.KEEPALIVED_MEANING).thenComparing(ConfigWarning::position));
         return warnings;
     }
 

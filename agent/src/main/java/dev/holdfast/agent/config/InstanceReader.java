@@ -278,7 +278,7 @@ final class InstanceReader {
                     vip.path(),
                     vip.value().toString(),
                     "each address once; " + (other.equals(section.path()) ? "this instance" : other)
-                            + " has it already");
+                            + " has it already, so two hosts could hold it at once");
         }
     }
 

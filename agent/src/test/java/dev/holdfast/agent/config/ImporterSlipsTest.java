@@ -139,7 +139,35 @@ class ImporterSlipsTest {
                 .hasToString(route);
     }
 
-    @Test
+    @ParameterizedTest
+@CsvSource(delimiter = '@', quoteCharacter = '"', textBlock = """
+            /bin/ps ax|grep -q web          @ /bin/sh
+            /bin/a;/bin/b                   @ /bin/sh
+            /bin/kill -0 $(cat /run/a.pid)  @ /bin/sh
+            /bin/kill -0 `cat /run/a.pid`   @ /bin/sh
+            /bin/ls /run/web?.pid           @ /bin/sh
+            /bin/pidof web &>/dev/null      @ /bin/bash
+            </dev/tcp/127.0.0.1/80          @ /bin/bash
+            /bin/curl http://a/?b=1&c=2     @ /bin/curl
+            /bin/pgrep -f 'a.*|b'           @ /bin/pgrep
+            """)
+void aCommandGetsTheShellThatItsSyntaxNeeds(String line, String program) throws ConfigException {
+assertThat(load("vrrp_script c {\nscript \"" + line + "\"\n}\n" + BEGIN + "}").config().vrrp().scripts().getFirst().command().argv()).startsWith(program);
+}
+
+@Test
+void rulesMayHaveNamedTablesAndHostBits() {
+String rules = "virtual_rules {\nfrom 10.0.0.70/24 table isp\nto fd00:0:0:1::70/48 lookup isp\n}\n}";
+ImportContext host = new ImportContext(Optional.of(_ -> "#7 isp\n200\tisp\n"), "host", Optional.empty());
+assertThat(Conversion.of("k.conf", BEGIN + rules, host).hocon()).contains("from 10.0.0.0/24 table 200", "to fd00::/48 table 200");
+}
+
+@Test
+void theFirstWarningNamesStaticAddressesThatTheHostLoses() throws ConfigException {
+assertThat(load("global_defs {\nrouter_id a\n}\n" + BEGIN + "}\nstatic_ipaddress {\n10.0.0.5/24 dev eth0\n}").warnings().getFirst().text()).contains("loses", "10.0.0.5/24 dev eth0");
+}
+
+@Test
     void theChecksumIsAsConfigured() throws ConfigException {
         assertThat(load("global_defs {\nv3_checksum_as_v2\n}\n" + BEGIN + "}\n"
                                 + BEGIN.replace("VI_1", "VI_2")

@@ -500,7 +500,7 @@ class ImporterTest {
     @ParameterizedTest
     @CsvSource(delimiter = '|', textBlock = """
             priority                      | 5 | priority            |           | MISSING      | a value
-            priority {;}                  | 5 | priority            | {...}     | WRONG_TYPE   | not a block
+            virtual_routes {default {;};}                  | 5 | virtual_routes            | {...}     | WRONG_TYPE   | not a block
             virtual_router_id 256         | 5 | virtual_router_id   | 256       | OUT_OF_RANGE | 1..255
             interface a/b                 | 5 | interface           | a/b       | MALFORMED    | 1..15 characters
             unicast_src_ip 10.0.0.70;unicast_peer {;10.0.0.9;} | 5 | unicast_src_ip | 10.0.0.70 | CONFLICT | address of this host

@@ -9,6 +9,7 @@ import java.util.HashSet;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.stream.Collectors;
@@ -20,12 +21,15 @@ final class Comparison {
     private final Path folder;
     private final KeepalivedReader keepalived;
 
-    Comparison(Path folder) {
+    Comparison(Path folder, List<String> moreInterfaces) {
         this.folder = folder;
-        keepalived = new KeepalivedReader(folder);
+        keepalived = new KeepalivedReader(folder, moreInterfaces);
     }
 
-    /** Everything that differs and is not among the {@link KnownDifferences}. */
+    /** Why keepalived does not run a file; empty if it does. */
+Optional<String> keepalivedRefusal(String text) { return keepalived.read(write(text)).refusal(); }
+
+/** Everything that differs and is not among the {@link KnownDifferences}. */
     List<Difference> of(String text) {
         Path conf = write(text);
         Reading theirs = keepalived.read(conf);

@@ -2,6 +2,9 @@ package dev.holdfast.lab.conf;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import static org.assertj.core.api.Assumptions.assumeThat;
+import java.nio.charset.StandardCharsets;
+import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -17,7 +20,8 @@ import org.junit.jupiter.params.provider.MethodSource;
 /** Whatever keepalived runs means the same to Holdfast, setting by setting, but for the {@link KnownDifferences}. */
 @Tag("e2e")
 class KeepalivedConfTest {
-    private static final long FIRST = Long.getLong("holdfast.simulation.seed", 1);
+    private static final String FOLDER = "holdfast.keepalived.folder";
+private static final long FIRST = Long.getLong("holdfast.simulation.seed", 1);
     private static final int COUNT = Integer.getInteger("holdfast.simulation.schedules", 25);
 
     @TempDir
@@ -27,7 +31,7 @@ class KeepalivedConfTest {
 
     @BeforeEach
     void prepare() {
-        comparison = new Comparison(folder);
+        comparison = new Comparison(folder, List.of());
     }
 
     static List<Path> habits() throws IOException {
@@ -40,8 +44,24 @@ class KeepalivedConfTest {
     @MethodSource("habits")
     void filesAsPeopleWriteThem(Path file) throws IOException {
         String text = Files.readString(file);
-        assertThat(comparison.of(text)).as(text).isEmpty();
+        assertThat(comparison.keepalivedRefusal(text)).isEmpty();
+assertThat(comparison.of(text)).as(text).isEmpty();
     }
+
+static List<Path> foreign() throws IOException {
+try (Stream<Path> files = Files.list(Path.of(System.getProperty(FOLDER)))) { return files.filter(Files::isRegularFile).sorted().toList(); }
+}
+
+/** Compares your own files. One that keepalived does not run is reported as skipped. */
+@ParameterizedTest
+@MethodSource("foreign")
+@EnabledIfSystemProperty(named = FOLDER, matches = ".+")
+void filesOfAFolder(Path file) throws IOException {
+String text = ForeignConf.withStubs(new String(Files.readAllBytes(file), StandardCharsets.UTF_8));
+Comparison onItsHost = new Comparison(folder, ForeignConf.interfaces(text));
+assumeThat(onItsHost.keepalivedRefusal(text)).isEmpty();
+assertThat(onItsHost.of(text)).as("%s", file).isEmpty();
+}
 
     @Test
     void randomFiles() {

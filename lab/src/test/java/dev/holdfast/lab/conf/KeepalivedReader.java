@@ -12,6 +12,8 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
+import dev.holdfast.vrrp.engine.IpPrefix;
+import dev.holdfast.vrrp.engine.VipAddress;
 import java.util.Map;
 import java.util.function.Function;
 import java.util.regex.Matcher;
@@ -34,7 +36,10 @@ final class KeepalivedReader {
     private static final String START = """
             set -e
             rm -f *.pid
-            ip -batch links
+            ip -force -batch links || true
+            mount --bind "$PWD" "$PWD"
+            mount -o remount,bind,ro /
+            mount -t tmpfs none /run
             exec timeout 20 stdbuf -oL "$@"
             """;
     private static final Pattern LOGGED = Pattern.compile("\\w{3} \\w{3} [ \\d]\\d [\\d:]{8} \\d{4}: (.*)");
@@ -45,11 +50,14 @@ final class KeepalivedReader {
     private final Path folder;
     private final List<String> command;
 
-    /** @param folder for its files */
-    KeepalivedReader(Path folder) {
+    /**
+ * @param folder for its files; the root file system is read-only for it
+ * @param more interfaces that exist besides {@link #INTERFACES}
+ */
+KeepalivedReader(Path folder, List<String> more) {
         this.folder = folder;
         command = new ArrayList<>(
-                List.of("unshare", "--net", "--pid", "--fork", "--kill-child", "sh", "-c", START, "keepalived"));
+                List.of("unshare", "--net", "--mount", "--pid", "--fork", "--kill-child", "sh", "-c", START, "keepalived"));
         command.addAll(Keepalived.command(folder, "read"));
         command.addAll(List.of("--dump-conf", "--config-id=" + CONFIG_ID));
         StringBuilder links = new StringBuilder("link set lo up\n");
@@ -60,7 +68,8 @@ final class KeepalivedReader {
             links.append("addr add 10.%d.0.200/16 dev %s\n".formatted(i, INTERFACES.get(i)));
             links.append("link set %s up\n".formatted(INTERFACES.get(i)));
         }
-        try {
+        more.stream().filter(name -> !INTERFACES.contains(name)).forEach(name -> links.append("link add name %s up type veth\n".formatted(name)));
+try {
             Files.writeString(folder.resolve("links"), links);
         } catch (IOException e) {
             throw new LabException("cannot write into " + folder, e);
@@ -188,10 +197,11 @@ final class KeepalivedReader {
                 source.matches("\\S*[.:].* \\(from configuration\\)") ? source.replaceFirst(" .*", "") : "own");
         if (unicast) {
             // What it sends to itself harms nobody.
+List<String> own = Stream.of(List.of(source, "127.0.0.1"), block.items("Virtual IP"), block.items("Virtual IP Excluded")).flatMap(List::stream).map(address -> address.replaceFirst("[(/ ].*", "") + " ").toList();
             all.put(
                     "peers",
                     sorted(block.items("Unicast Peer").stream()
-                            .filter(peer -> !peer.startsWith(source.replaceFirst("[( ].*", "") + " "))
+                            .filter(peer -> own.stream().noneMatch(peer::startsWith))
                             .distinct()
                             .toList()));
             all.put("peers only", peersOnly ? "yes" : block.value("Check unicast src"));
@@ -263,8 +273,9 @@ final class KeepalivedReader {
     }
 
     private static Map<String, String> script(Block block) {
-        String interval = block.value("Interval");
-        String timeout = block.value("Timeout");
+        // Whole seconds, because only newer versions have fractions.
+String interval = block.value("Interval").replaceFirst("^0\\.", "1.").replaceFirst("\\.\\d+", "");
+String timeout = block.value("Timeout").replaceFirst("^0\\.", "1.").replaceFirst("\\.\\d+", "");
         return Map.of(
                 "command",
                 block.value("Command") + ", uid:gid " + block.value("Script uid:gid"),
@@ -310,7 +321,8 @@ final class KeepalivedReader {
         return inOrder(text, VirtualRoute::parse);
     }
 
-    private static String rule(String line) {
+    private static String rule(String logged) {
+String line = Pattern.compile("(?<=from |to )\\S+/\\d+").matcher(logged).replaceAll(prefix -> IpPrefix.around(VipAddress.parse(prefix.group())).toString());
         return inOrder(
                 line.replaceAll(" (protocol \\d+|tos 0x0|no_track)\\b", "").replace("from all ", ""),
                 VirtualRule::parse);

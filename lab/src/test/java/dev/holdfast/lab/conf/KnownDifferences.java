@@ -39,19 +39,21 @@ final class KnownDifferences {
                     "keepalived fails to find a hook without a path for another user than root"),
             new Known(
                     "(excluded |)addresses|virtual MAC",
-                    (_, text) -> text.contains("use_vmac"),
+                    (d, text) -> text.contains("use_vmac") && withoutLinks(d.keepalived()).equals(withoutLinks(d.holdfast())),
                     "the link of a virtual MAC has another name over IPv6, and holds excluded addresses of both families"),
-            new Known(
+            new Known("password", (d, _) -> d.keepalived().equals("********") && !d.holdfast().equals("none"), "keepalived 2.4 does not log it"),
+new Known("command|hook .*", (d, _) -> d.keepalived().matches(".*[|;<>&`*$].*") && d.holdfast().matches("'/usr/bin/(ba)?sh' '-c' .*"), "a shell runs a command with shell operators, and a warning says so"),
+new Known(
                     "promote secondaries",
                     (d, _) -> d.holdfast().equals("enabled"),
                     "an address that goes must not take others with it"),
             new Known(
                     "skips known sender",
-                    (_, text) -> text.matches("(?s).*skip_check_adv_addr\\s+(?!true|yes|on)\\S.*"),
+                    (_, text) -> text.matches("(?s).*skip_check_adv_addr\\h+(?!true|yes|on)\\w.*"),
                     "keepalived 2.2 takes any word for yes"),
             new Known(
                     ".*",
-                    (_, text) -> text.matches("(?s).*\\bvrrp_strict[ \\t]+\\S.*"),
+                    (_, text) -> text.matches("(?s).*\\bvrrp_strict\\h+(?!true|yes|on)\\w.*"),
                     "from 2.3 on the word behind it counts"));
 
     /** What is refused although keepalived runs it, for it would leave an address to nobody or to two hosts. */
@@ -60,12 +62,14 @@ final class KnownDifferences {
                     "keepalived mixes two instances, and has the addresses of both on one",
             "Only keepalived speaks version 2 over IPv6", "two hosts would hold them",
             "a value, not a block", "a { too many ends a block too early there, and most of an instance may be lost",
-            "unicast_peer = ", "a peer is a virtual address, and whoever holds it sends to itself",
+            "so two hosts could hold it at once", "two instances have the same address",
             "auth_type = AH", "two hosts would hold them",
             "an address of this host, of the family of the virtual ones and none of them",
                     "it can't be sent from before it is held");
 
     private KnownDifferences() {}
+
+private static String withoutLinks(String setting) { return setting.replaceAll("^vrrp\\S+| dev \\S+", ""); }
 
     /** Whether the same interfaces are a fault while they are down, but for those that have a weight here. */
     private static boolean countsAllTheSame(Difference difference, String text) {
