@@ -65,21 +65,21 @@ final class AddressSection {
         return !entries.isEmpty() && entries.getFirst().isIpv6();
     }
 
-    /** What has no room in an advert of 1500 bytes is held without being in it, as in keepalived. */
+    /** Addresses that do not fit into a 1500-byte advert become excluded addresses, as in keepalived. */
     void overflowInto(AddressSection excluded) {
         int room = isIpv6() ? 89 : 255;
         if (entries.size() > room) {
             List<Entry> rest = entries.subList(room, entries.size());
             diagnostics.meaning(
                     rest.getFirst().source(),
-                    "this address and those below are held and not advertised, in keepalived neither: an advert has room for "
+                    "this address and those below are held and not advertised, as in keepalived: an advert has room for "
                             + room);
             excluded.entries.addAll(0, rest);
             rest.clear();
         }
     }
 
-    /** Leaves out what is in the other list too: to hold an address twice is to hold it once. */
+    /** Removes duplicates, and addresses that are already advertised. */
     void leaveOut(AddressSection advertised) {
         Set<String> held = advertised.entries.stream().map(Entry::place).collect(Collectors.toCollection(HashSet::new));
         entries.removeIf(entry -> !held.add(entry.place()));
@@ -95,7 +95,7 @@ final class AddressSection {
             List<String> words = line.arguments().stream().map(Word::text).toList();
             Optional<String> fault = skipped(line.keyword(), words);
             if (fault.isPresent()) {
-                diagnostics.meaning(source, "nobody holds " + line.keyword() + ", in keepalived neither: " + fault.get());
+                diagnostics.meaning(source, "nobody holds " + line.keyword() + ", as in keepalived: " + fault.get());
                 continue;
             }
             Map<String, String> options = new LinkedHashMap<>();
@@ -104,7 +104,7 @@ final class AddressSection {
         }
     }
 
-    /** Why keepalived skips an address; held here alone, it would be in our adverts alone. */
+    /** Why keepalived skips an address. We must skip it too, or the adverts would differ. */
     private Optional<String> skipped(String address, List<String> words) {
         IpFamily family;
         try {
@@ -119,7 +119,7 @@ if (oneFamily && !entries.isEmpty() && isIpv6() != (family == IpFamily.IPV6)) {
             return Optional.of("the first address is of the other family");
         }
         if (family == IpFamily.IPV6 && (words.contains("brd") || words.contains("broadcast"))) {
-            return Optional.of("over IPv6 there is no broadcast");
+            return Optional.of("IPv6 has no broadcast address");
         }
         int label = words.indexOf("label") + 1;
         return label > 0 && label < words.size() && words.get(label).length() > MAX_LABEL
@@ -135,7 +135,7 @@ if (oneFamily && !entries.isEmpty() && isIpv6() != (family == IpFamily.IPV6)) {
                         && Integer.parseInt(address.substring(slash + 1)) <= max)) {
             return address;
         }
-        diagnostics.meaning(source, address + " means /" + max + ", in keepalived too");
+        diagnostics.meaning(source, address + " means /" + max + ", as in keepalived");
         return address.substring(0, slash);
     }
 
@@ -158,7 +158,7 @@ if (oneFamily && !entries.isEmpty() && isIpv6() != (family == IpFamily.IPV6)) {
             case "brd", "broadcast" -> {
                 if (value.matches("[+-]") && !entries.getLast().address().matches(".*/([12]?\\d|30)")) {
                     diagnostics.notCarried(
-                            at, label, "brd " + value + " needs a prefix of at most /30, in keepalived too");
+                            at, label, "brd " + value + " needs a prefix of at most /30, as in keepalived");
                 } else {
                     ipv4Option(at, label, options, "broadcast", value);
                 }
@@ -183,7 +183,7 @@ if (oneFamily && !entries.isEmpty() && isIpv6() != (family == IpFamily.IPV6)) {
 
     private void ipv4Option(Position at, String label, Map<String, String> options, String key, String value) {
         if (entries.getLast().isIpv6()) {
-            diagnostics.notCarried(at, label, key + " is for IPv4 addresses alone, and keepalived ignores it too");
+            diagnostics.notCarried(at, label, key + " applies only to IPv4 addresses, and keepalived ignores it too");
         } else {
             options.put(key, value);
         }
@@ -191,18 +191,18 @@ if (oneFamily && !entries.isEmpty() && isIpv6() != (family == IpFamily.IPV6)) {
 
     private void flag(Position at, String label, Map<String, String> options, String flag) {
         switch (flag) {
-            // keepalived does so for each virtual address, too, whether it is said or not.
+            // Duplicate address detection is always off, as in keepalived.
             case "-nodad", "nodad" -> {}
             case "noprefixroute" -> options.put("prefix-route", "false");
             case "no_track" -> options.put("track", "false");
             default -> {
                 if (ADDRESS.matcher(flag).matches()) {
-                    // Held and advertised all the same, it would make keepalived refuse the adverts.
+                    // If we advertised it, keepalived would reject our adverts.
                     diagnostics.notCarried(
                             at,
                             label,
                             "nobody holds " + flag
-                                    + ": only the first address of a line counts, in keepalived too; give it a line of its own");
+                                    + ": only the first address of a line counts, as in keepalived; give it a line of its own");
                 } else {
                     leftOut(at, label, flag);
                 }
@@ -211,10 +211,10 @@ if (oneFamily && !entries.isEmpty() && isIpv6() != (family == IpFamily.IPV6)) {
     }
 
     private void leftOut(Position at, String label, String option) {
-        diagnostics.notCarried(at, label, "the option " + option + " has no counterpart here");
+        diagnostics.notCarried(at, label, "the option " + option + " is not supported");
     }
 
-    /** @param ownInterface the instance's as HOCON has it, which is no device to name */
+    /** Drops {@code dev} where it names the instance's own interface, given in HOCON form. */
     void placeOn(@Nullable String ownInterface) {
         for (Entry entry : entries) {
             entry.options()
@@ -234,9 +234,9 @@ if (oneFamily && !entries.isEmpty() && isIpv6() != (family == IpFamily.IPV6)) {
                 diagnostics.notCarried(
                         entry.source().position(),
                         entry.source().label(),
-                        "no_track without dev has no counterpart: an address that vanishes is always put back");
+                        "no_track without dev is not supported: an address that vanishes is always put back");
             }
-            // One that is there again, perhaps with another prefix, is advertised again and held as it is.
+            // A repeated address is advertised again, with the options of its first line.
             String text = rendered(entry.address(), options);
             items.add(new Item(held.computeIfAbsent(entry.place(), _ -> text), entry.source()));
         }

@@ -10,7 +10,7 @@ import java.util.Map;
  * A keepalived.conf in HOCON.
  *
  * @param file what the keepalived.conf is called
- * @param hocon the text; worth nothing if there are faults
+ * @param hocon the converted text; not usable if there are faults
  * @param faults what could not be understood
  * @param warnings what was not carried over, and what was put right
  * @param sources where the keys of the HOCON come from
@@ -44,7 +44,7 @@ public record Conversion(
         return new Converter(file, context).convert(text);
     }
 
-    /** Where a key of the HOCON stands in the keepalived.conf: itself, or what it is missing from. */
+    /** The position of a HOCON key in keepalived.conf, or of its enclosing block if it is missing. */
     public Position position(String key) {
         Source source = sources.get(nearest(key));
         return source == null ? Position.of(file) : source.position();

@@ -23,7 +23,7 @@ import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
-/** Walks the statements of a keepalived.conf and writes the same in HOCON; what it leaves out it names. */
+/** Converts the statements of a keepalived.conf to HOCON, and warns about each one that it leaves out. */
 final class Converter implements Definitions {
     private static final Pattern PRIORITY = Pattern.compile("\\b(priority|preference|pref|order)\\b");
 
@@ -72,7 +72,7 @@ this.values = new ValueParser(diagnostics);
         List<Line> lines = reader.read(text);
         forOthers = reader.forOthers();
         List<Statement> statements = KeepalivedParser.parse(lines, diagnostics);
-        // Global definitions hold for what stands before them too.
+        // Global definitions also apply to the blocks above them.
         for (Statement statement : statements) {
             if (statement.keyword().equals("global_defs")) {
                 globals(statement);
@@ -134,7 +134,7 @@ private void leaveOut(Statement statement) {
         String keyword = statement.keyword();
         diagnostics.notCarried(statement.at(), keyword, Keywords.explain(Block.TOP, keyword));
         omissions.put(statement.at(), keyword);
-        // What stands in such a block is named too, as far as it is known there.
+        // Also warn about the known keywords inside the block.
         for (Statement inner : Objects.requireNonNullElse(statement.block(), List.<Statement>of())) {
             Keywords.home(keyword)
                     .flatMap(block -> Keywords.find(block, inner.keyword()))
@@ -153,7 +153,7 @@ private void leaveOut(Statement statement) {
         if (names == 0 || (names > 1 && !keyword.equals("vrrp_script"))) {
             diagnostics.meaning(
                     new Source(statement.at(), keyword),
-                    "is ignored, in keepalived too, which wants one name behind it" + notHeld(statement));
+                    "is ignored, as in keepalived: it needs exactly one name" + notHeld(statement));
             return Optional.empty();
         }
         if (names > 1) {
@@ -198,7 +198,7 @@ if (protocol.read(statement, label)) {
                 case "script_user" -> scriptUser = userOf(statement, label);
                 case "enable_script_security" ->
                     scriptWriters = Optional.of(new Item("root", new Source(statement.at(), label)));
-                // Of the two, keepalived writes its VRRP transitions into both.
+                // keepalived writes VRRP transitions to both FIFOs.
                 case "vrrp_notify_fifo" -> fifo = values.string(statement, label);
                 case "notify_fifo" -> {
                     if (fifo.isEmpty()) {
@@ -239,7 +239,7 @@ if (protocol.read(statement, label)) {
                 : values.string(statement, label);
     }
 
-    /** keepalived looks a name up while it reads: what stands below is not there yet. */
+    /** keepalived resolves names while it reads, so it does not find later definitions. */
     @Override
     public Optional<String> untracked(String keyword, String name) {
         if (keyword.equals("track_interface")) {
@@ -276,7 +276,7 @@ if (protocol.read(statement, label)) {
     @Override
 public String table(String name) { return name.matches("\\d+") ? name : tables.number(name); }
 
-/** Of two blocks with one name keepalived skips the second, unread. */
+/** keepalived skips a second block with the same name. */
     private <S> void once(Map<String, S> sections, Statement block, Function<String, S> read) {
         Optional<String> name = named(block);
         if (name.filter(sections::containsKey).isEmpty()) {
@@ -285,7 +285,7 @@ public String table(String name) { return name.matches("\\d+") ? name : tables.n
         }
         diagnostics.meaning(
                 new Source(block.at(), block.keyword() + " " + name.get()),
-                "is ignored, in keepalived too, for there is one above" + notHeld(block));
+                "is ignored, as in keepalived: an earlier block has this name" + notHeld(block));
     }
 
     /** Which addresses the host does not hold since an instance is ignored. */
@@ -295,7 +295,7 @@ public String table(String name) { return name.matches("\\d+") ? name : tables.n
                 .flatMap(line -> Objects.requireNonNull(line.block()).stream())
                 .map(Statement::keyword)
                 .collect(Collectors.joining(", "));
-        return addresses.isEmpty() ? "" : "; it does not make this host hold " + addresses;
+        return addresses.isEmpty() ? "" : "; this host will not hold " + addresses;
     }
 
     private HoconWriter write() {
@@ -312,13 +312,13 @@ processes.values().removeIf(section -> section.cannotRun().isPresent());
                 instance.ignoreWeights("it has a weight, and priority 255 never changes");
             } else if (groups.values().stream().anyMatch(group -> group.ignoresWeightsOf(name))) {
                 instance.ignoreWeights(
-                        "it has a weight, and in a sync group that counts with sync_group_tracking_weight alone");
+                        "it has a weight, and in a sync group weights need sync_group_tracking_weight");
             }
         });
         HoconWriter writer = new HoconWriter();
         writer.comment("Made from a keepalived.conf. Line numbers are those of the original.");
         if (!forOthers.isEmpty()) {
-            writer.comment("Made for the host " + context.configId() + "; passed over are the lines for others: "
+            writer.comment("Made for the host " + context.configId() + "; skipped lines for other hosts: "
                     + forOthers.stream().map(diagnostics::where).collect(Collectors.joining(", ")));
         }
         diagnostics.comment(writer, omissions);

@@ -12,7 +12,7 @@ interface Definitions {
      */
     Optional<String> untracked(String keyword, String name);
 
-    /** The weight that it has where a reference to it names none: a whole number. */
+    /** The default weight, used when a reference gives none. */
     String weight(String keyword, String name);
 
     /**

@@ -10,7 +10,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 
-/** What is found while one keepalived.conf is converted. */
+/** Collects the errors and warnings of one conversion. */
 final class Diagnostics {
     private final String file;
     private final List<Fault> faults = new ArrayList<>();
@@ -32,21 +32,21 @@ final class Diagnostics {
         warn(WarningReason.NOT_CARRIED_OVER, at, label, why);
     }
 
-    /** A line that keepalived reads otherwise than most people. */
+    /** Warns about a line whose effect would surprise its author. */
     void meaning(Source source, String text) {
         warn(WarningReason.KEEPALIVED_MEANING, source.position(), source.label(), text);
     }
 
-    /** A line that stands where there is one already. */
+    /** Warns about a repeated line. */
     void repeated(Source source) {
-        warn(WarningReason.REPEATED, source.position(), source.label(), "is there twice; this one counts");
+        warn(WarningReason.REPEATED, source.position(), source.label(), "is set twice; this line is used");
     }
 
     List<Fault> faults() {
         return faults;
     }
 
-    /** One line a thing: what is left out for one reason is named once, with the first of its lines. */
+    /** The warnings. Keywords that are left out for the same reason share one. */
     List<ConfigWarning> warnings() {
         Map<String, List<ConfigWarning>> things = new LinkedHashMap<>();
         for (ConfigWarning warning : warnings) {
@@ -70,10 +70,10 @@ final class Diagnostics {
         }
         String lines = others.size() == 1 ? "line " + others.getFirst() : "lines " + String.join(", ", others);
         return new ConfigWarning(
-                first.reason(), first.position(), first.key(), plain(first.text() + "; likewise " + lines));
+                first.reason(), first.position(), first.key(), plain(first.text() + "; also " + lines));
     }
 
-    /** A place as a comment in the HOCON names it; without the file's name, if that is the one converted. */
+    /** A position for a HOCON comment. It names the file only if that is an included one. */
     String where(Position at) {
         return at.file().equals(file) ? "line " + at.line() : "line " + at.line() + " of " + at.file();
     }

@@ -24,7 +24,7 @@ final class GarpGroup {
                         entry.arguments().stream().map(Word::text).forEach(interfaces::add);
                     }
                     diagnostics.notCarried(
-                            statement.at(), label, "each interface keeps to the intervals by itself, not all together");
+                            statement.at(), label, "the intervals apply to each interface separately");
                 }
                 case "garp_interval", "gna_interval" -> intervals.read(statement.keyword(), statement, label);
                 default ->

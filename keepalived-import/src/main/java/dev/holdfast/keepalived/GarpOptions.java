@@ -49,10 +49,10 @@ final class GarpOptions {
     }
 
     /**
-     * Takes in a statement if it is about announcements.
+     * Reads a statement if it is about announcements.
      *
      * @param name the keyword without the {@code vrrp_} that it has in global_defs
-     * @return whether it was
+     * @return whether the statement was read
      */
     boolean read(String name, Statement statement, String label) {
         switch (name) {
@@ -83,7 +83,7 @@ final class GarpOptions {
         }
     }
 
-    /** keepalived takes 0 for 1, but for rivals, where it means never. */
+    /** keepalived reads 0 as 1, except for the lower-priority count, where it means never. */
     private Item atLeastOnce(String key, Item item) {
         if (!item.rendered().equals("0") || key.startsWith("lower-priority")) {
             return item;
@@ -95,11 +95,11 @@ final class GarpOptions {
     private void set(String key, Item item) {
         if (settings.put(key, item) != null) {
             Source source = item.source();
-            diagnostics.warn(WarningReason.REPEATED, source.position(), source.label(), "is there twice; this one counts");
+            diagnostics.warn(WarningReason.REPEATED, source.position(), source.label(), "is set twice; this line is used");
         }
     }
 
-    /** {@code vrrp_min_garp}: each address once, and never again; what is said otherwise counts. */
+    /** {@code vrrp_min_garp} announces each address once. Explicit settings override it. */
     private void least(Statement statement, String label) {
         if (values.hasBlock(statement, label)) {
             return;
@@ -133,7 +133,7 @@ final class GarpOptions {
         }
     }
 
-    /** Writes the block, if there is anything to say. */
+    /** Writes the block unless it is empty. */
     void write(HoconWriter writer) {
         extra.filter(wanted -> refresh.filter(r -> !r.isZero() && r.compareTo(wanted.every()) <= 0)
                         .isEmpty())

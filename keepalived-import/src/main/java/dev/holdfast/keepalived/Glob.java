@@ -75,7 +75,7 @@ final class Glob {
         List<Path> found = new ArrayList<>();
         // An empty path stands for the working directory.
         Path listed = folder.toString().isEmpty() ? Path.of(".") : folder;
-        // To open anything else than a folder may wait for ever: a FIFO has to be opened on its other side, too.
+        // Open only folders: opening a FIFO can block forever.
         if (!Files.isDirectory(listed)) {
             return found;
         }
@@ -93,7 +93,7 @@ final class Glob {
                 }
             }
         } catch (IOException | DirectoryIteratorException | PatternSyntaxException e) {
-            // As for the shell: what can't be listed holds no file, and such a pattern means none.
+            // As in a shell, an unreadable folder or an invalid pattern matches nothing.
             return List.of();
         }
         found.sort(null);

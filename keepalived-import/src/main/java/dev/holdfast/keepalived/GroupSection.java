@@ -26,7 +26,7 @@ final class GroupSection {
     private boolean weighs;
 
     /**
-     * @param scriptUser who runs hooks that do not say it themselves
+     * @param scriptUser the default user of hooks
      * @param definitions what can be tracked
      */
     GroupSection(
@@ -89,7 +89,7 @@ final class GroupSection {
     }
 
     /**
-     * Leaves out members that no instance is, or that a group above has, as keepalived does.
+     * Drops members that do not exist or belong to an earlier group, as keepalived does.
      *
      * @param free the instances that no group has yet; those that this one keeps are taken out
      * @return whether any is left
@@ -101,13 +101,13 @@ final class GroupSection {
             if (!isFree) {
                 diagnostics.meaning(
                         member.source(),
-                        instance + (instances.contains(instance) ? " is in a group already" : " is no instance")
-                                + " and is left out, in keepalived too");
+                        instance + (instances.contains(instance) ? " is in a group already" : " is not an instance")
+                                + " and is left out, as in keepalived");
             }
             return !isFree;
         });
         if (members.isEmpty()) {
-            diagnostics.meaning(new Source(at, label()), "has no member and is ignored, in keepalived too");
+            diagnostics.meaning(new Source(at, label()), "has no member and is ignored, as in keepalived");
         }
         return !members.isEmpty();
     }

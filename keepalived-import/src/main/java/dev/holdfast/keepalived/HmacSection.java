@@ -62,7 +62,7 @@ final class HmacSection {
                         WarningReason.REPEATED,
                         found.source().position(),
                         found.source().label(),
-                        "is there twice; this one counts");
+                        "is set twice; this line is used");
             }
         });
     }
@@ -78,7 +78,7 @@ final class HmacSection {
                 ? "{ file = " + HoconWriter.quote(value.substring(FILE.length())) + " }"
                 : "{ secret = " + HoconWriter.quote(value) + " }";
         if (keys.put(words.getFirst(), new Item(rendered, at)) != null) {
-            diagnostics.warn(WarningReason.REPEATED, at.position(), at.label(), "is there twice; this one counts");
+            diagnostics.warn(WarningReason.REPEATED, at.position(), at.label(), "is set twice; this line is used");
         }
     }
 

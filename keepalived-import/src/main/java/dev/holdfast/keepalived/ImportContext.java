@@ -10,7 +10,7 @@ import java.util.function.BiFunction;
  * What the meaning of a keepalived.conf depends on besides its own text.
  *
  * @param files how to read what it includes; empty: nothing can be included
- * @param configId what {@code @id} lines are held against
+ * @param configId the name that {@code @id} lines are compared with
  * @param scriptUser who runs scripts if the file names nobody; empty: the agent's own user
  * @param cannotRun why the host can't run a program as a user; empty if it can, or if no host is meant
  * @param environment what {@code ${_ENV NAME}} stands for
@@ -21,7 +21,7 @@ public record ImportContext(
         Optional<String> scriptUser,
         BiFunction<String, Optional<String>, Optional<String>> cannotRun,
         Map<String, String> environment) {
-    /** Whom keepalived takes if the file names nobody and the host has such a user. */
+    /** keepalived's default script user, if it exists on the host. */
     public static final String USUAL_SCRIPT_USER = "keepalived_script";
 
     public ImportContext {

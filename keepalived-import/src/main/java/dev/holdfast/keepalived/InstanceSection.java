@@ -57,7 +57,7 @@ final class InstanceSection {
 
     /**
      * @param vmacPrefix what the names of virtual MACs start with, if it is not the usual
-     * @param scriptUser who runs hooks that do not say it themselves
+     * @param scriptUser the default user of hooks
      * @param definitions what can be tracked
      */
     InstanceSection(
@@ -152,9 +152,9 @@ final class InstanceSection {
                 ? "IPv6 has version 3"
                 : before == null || before.rendered().equals(version.rendered())
                         ? ""
-                        : before.rendered() + " stands above";
+                        : before.rendered() + " is set above";
         if (!why.isEmpty()) {
-            diagnostics.meaning(version.source(), version.rendered() + " is ignored, in keepalived too: " + why);
+            diagnostics.meaning(version.source(), version.rendered() + " is ignored, as in keepalived: " + why);
             return;
         }
         settings.put("version", version);
@@ -167,7 +167,7 @@ final class InstanceSection {
 
     private void state(String state, Source source) {
         if (!state.equals("MASTER") && !state.equals("BACKUP")) {
-            diagnostics.meaning(source, state + " means BACKUP, in keepalived too, which knows only that and MASTER");
+            diagnostics.meaning(source, state + " means BACKUP, as in keepalived, which accepts only MASTER and BACKUP");
         }
         // Once it is MASTER, keepalived ignores a BACKUP below.
         if (!isMaster()) {
@@ -207,7 +207,7 @@ final class InstanceSection {
 
     private void repeated(boolean before, Source source) {
         if (before) {
-            diagnostics.warn(WarningReason.REPEATED, source.position(), source.label(), "is there twice; this one counts");
+            diagnostics.warn(WarningReason.REPEATED, source.position(), source.label(), "is set twice; this line is used");
         }
     }
 
@@ -243,7 +243,7 @@ final class InstanceSection {
         tracks.ignoreWeights(why);
     }
 
-    /** Whether its priority is 255, said or not. */
+    /** Whether its priority is 255, explicitly or through {@code state MASTER}. */
     boolean isOwner() {
         Item priority = settings.get("priority");
         return priority == null ? isMaster() : priority.rendered().equals("255");
@@ -253,7 +253,7 @@ final class InstanceSection {
      * Writes the instance.
      *
      * @param generalVersion the version of an instance that names none
-     * @param globalProtocol how instances deal with others that do not say otherwise
+     * @param globalProtocol the protocol options of {@code global_defs}
      * @param garpGroups intervals between announcements, by interface
      */
     void write(HoconWriter writer, String generalVersion, ProtocolOptions globalProtocol, List<GarpGroup> garpGroups) {
@@ -280,7 +280,7 @@ final class InstanceSection {
                             item.source().position(),
                             item.source().label(),
                             "off",
-                            "no such line: keepalived up to 2.2.8 takes it for on and ignores the password of "
+                            "no such line: keepalived up to 2.2.8 reads it as on and ignores the password of "
                                     + label() + ", so that two hosts would hold " + held()));
         }
 
@@ -301,7 +301,7 @@ final class InstanceSection {
         addresses.overflowInto(excluded);
         writer.putList("addresses", addresses.items());
         if (addresses.isEmpty() && excluded.isEmpty()) {
-            diagnostics.meaning(new Source(at, label()), "holds no address, in keepalived neither; a hook may move one");
+            diagnostics.meaning(new Source(at, label()), "holds no address, as in keepalived; a hook may move one");
         }
         if (!excluded.isEmpty()) {
             writer.putList("excluded-addresses", excluded.items());
@@ -313,7 +313,7 @@ final class InstanceSection {
             writer.putList("rules", rules.items());
         }
         protocol.write(writer);
-        // Signed adverts are taken from peers alone there, too.
+        // keepalived accepts signed adverts only from peers.
         transport.write(
                 writer, ipv6 ? IpFamily.IPV6 : IpFamily.IPV4, Stream.concat(addresses.addresses(), excluded.addresses()).toList(), hmac != null || protocol.hearsPeersOnly(globalProtocol));
         Item router = settings.get("virtual-router-id");
@@ -347,7 +347,7 @@ final class InstanceSection {
         }
         settings.remove("version");
         if (strict) {
-            diagnostics.meaning(version.source(), "2 means 3, in keepalived too: strict mode has no version 2 over IPv6");
+            diagnostics.meaning(version.source(), "2 means 3, as in keepalived: strict mode has no version 2 over IPv6");
         } else {
             diagnostics.fault(
                     FaultReason.CONFLICT,
@@ -366,7 +366,7 @@ final class InstanceSection {
             settings.put("priority", new Item("255", state.source()));
             diagnostics.meaning(
                     state.source(),
-                    "without a priority MASTER means 255, in keepalived too: this host takes " + held()
+                    "without a priority MASTER means 255, as in keepalived: this host takes " + held()
                             + " from any other, and no check with a weight changes that");
         }
     }
@@ -377,7 +377,7 @@ final class InstanceSection {
             settings.remove("preempt");
             diagnostics.meaning(
                     preempt.source(),
-                    "has no effect beside state MASTER, in keepalived neither: this host takes " + held()
+                    "has no effect with state MASTER, as in keepalived: this host takes " + held()
                             + " back when it returns; to leave it where it is, write state BACKUP on all hosts");
         }
     }
@@ -404,7 +404,7 @@ final class InstanceSection {
         settings.put("advert-interval", ValueParser.time(Duration.ofNanos(rounded), advertSource));
     }
 
-    /** Takes back what keepalived does not allow in strict mode either. */
+    /** Resets the settings that keepalived forbids in strict mode. */
     private void obeyStrict(ProtocolOptions globalProtocol) {
         protocol.obeyStrict(globalProtocol, new Source(at, label()));
         if (authentication != null && hmac == null) {
@@ -428,7 +428,7 @@ final class InstanceSection {
             diagnostics.notCarried(
                     state.source().position(),
                     state.source().label(),
-                    "in strict mode only the owner (priority 255) starts as MASTER, in keepalived too");
+                    "in strict mode only the owner (priority 255) starts as MASTER, as in keepalived");
             settings.put("initial-state", new Item("backup", state.source()));
         }
     }
@@ -456,14 +456,14 @@ final class InstanceSection {
                     authentication.position(),
                     authentication.label() + ": auth_type",
                     type,
-                    "PASS. Adverts are not signed with AH here: keepalived would refuse them, and two hosts hold "
+                    "PASS. Holdfast does not support AH: keepalived would reject its adverts, and two hosts would hold "
                             + held() + "; change it on all hosts first");
             return false;
         }
         if (!type.equals("PASS") || password == null) {
             diagnostics.meaning(
                     authentication,
-                    "adverts are not authenticated, by keepalived neither, without auth_type PASS and an auth_pass");
+                    "adverts are not authenticated, as in keepalived, without auth_type PASS and an auth_pass");
             return false;
         }
         return true;

@@ -57,7 +57,7 @@ final class KeepalivedParser {
         this.diagnostics = diagnostics;
     }
 
-    /** The outermost statements; what is wrong with the form is found. */
+    /** Returns the top-level statements and reports syntax errors. */
     static List<Statement> parse(List<Line> lines, Diagnostics diagnostics) {
         KeepalivedParser parser = new KeepalivedParser(diagnostics);
         parser.read(lines);
@@ -75,7 +75,7 @@ final class KeepalivedParser {
         }
         open.descendingIterator().forEachRemaining(node -> {
             if (node != root) {
-                ignored(node.at, node.keyword, "has no } and ends with the file, in keepalived too");
+                ignored(node.at, node.keyword, "has no } and ends with the file, as in keepalived");
             }
         });
     }
@@ -138,8 +138,8 @@ final class KeepalivedParser {
             ignored(
                     at,
                     Keywords.isKnown(keyword) ? keyword : "",
-                    (command ? "is ignored" : "what stands behind the last quote is left out")
-                            + ", in keepalived too: the quote has no end");
+                    (command ? "is ignored" : "the text after the last quote is left out")
+                            + ", as in keepalived: the quote is not closed");
             if (command) {
                 return;
             }
@@ -147,7 +147,7 @@ final class KeepalivedParser {
         statement(at, words);
     }
 
-    /** Those of a {@code ${NAME}} that nobody defined belong to the word. */
+    /** The braces of an undefined {@code ${NAME}} are part of the word. */
     private static boolean isBrace(char c, StringBuilder word) {
         return (c == '{' || c == '}') && !(word.length() > 0 && word.charAt(0) == '$');
     }
@@ -169,7 +169,7 @@ final class KeepalivedParser {
         Node node = node(at, words);
         Node outer = open.getFirst();
         if (outer != root && node.keyword.equals("vrrp_instance")) {
-            // keepalived mixes the two, or has neither.
+            // keepalived would merge the two instances or lose both.
             fault(
                     outer.at,
                     "a } for every {; the block that begins here has none before the vrrp_instance of line "
@@ -188,7 +188,7 @@ final class KeepalivedParser {
         }
         Node last = siblings.getLast();
         if (Keywords.opensBlock(open.getFirst().keyword, last.keyword)) {
-            ignored(last.at, last.keyword, "has no {, and what follows is read as if it had one, in keepalived too");
+            ignored(last.at, last.keyword, "has no {, and what follows is read as if it had one, as in keepalived");
             last.openBlock();
             open.push(last);
         }
@@ -201,7 +201,7 @@ final class KeepalivedParser {
         } else {
             List<Node> siblings = current();
             if (siblings.isEmpty() || siblings.getLast().block != null) {
-                ignored(at, "{", "follows no keyword and is ignored, in keepalived too");
+                ignored(at, "{", "follows no keyword and is ignored, as in keepalived");
                 return;
             }
             owner = siblings.getLast();
@@ -213,8 +213,8 @@ final class KeepalivedParser {
             ignored(
                     owner.at,
                     outer.keyword + ": " + owner.keyword,
-                    "is unknown there, so the } behind it ends " + outer.keyword
-                            + " and what follows it is left out, in keepalived too");
+                    "is unknown there, so its } ends " + outer.keyword
+                            + " and what follows it is left out, as in keepalived");
             return;
         }
         if (Keywords.home(outer.keyword).isPresent() && !Keywords.opensBlock(outer.keyword, owner.keyword)) {
@@ -227,7 +227,7 @@ owner.openBlock();
 
     private void closeBlock(Position at) {
         if (open.peek() == root) {
-            ignored(at, "}", "is one too many and is ignored, in keepalived too");
+            ignored(at, "}", "is one too many and is ignored, as in keepalived");
         } else {
             open.pop();
         }

@@ -72,27 +72,27 @@ public final class Keywords {
     private static final Set<String> INCLUDES =
             Set.of("include", "includer", "includem", "includew", "includeb", "includea");
     private static final String LVS =
-            "balancing load (LVS) is not its task; keepalived --check goes on with that part alone";
+            "Holdfast does no load balancing (LVS); run keepalived --check to keep that part";
     private static final String EXTRA_IF =
             "announce.refresh, which announces each address on the interface that holds it";
     private static final String SCHEDULING =
             "scheduling is set in the service's unit (Nice=, CPUAffinity=, LimitRTTIME=)";
     private static final String NO_VMAC_ADDR = "all addresses of an instance are on its one virtual MAC";
-    private static final String NO_MAIL = "no mail is sent; a notify hook or an alert on the metrics can";
+    private static final String NO_MAIL = "no mail is sent; use a notify hook or an alert on the metrics";
     private static final String NO_FIREWALL = "no firewall rule is ever made";
     private static final String ONE_PROCESS = "the agent is one process, and its name is fixed";
-    private static final String NO_SNMP = "there is no SNMP and no D-Bus; /metrics and /api/v1/status say the same";
+    private static final String NO_SNMP = "there is no SNMP and no D-Bus; use /metrics or /api/v1/status";
     private static final String BUFFERS = "socket buffers can't be configured";
     private static final String DUMPS = "holdfast status --json shows the state";
     private static final String RELOAD = "a reload happens on HUP, at once, and a wrong file changes nothing";
-    private static final String PEERS_ONLY = "unicast.peers-only; without it anybody is heard, as there";
-    private static final String HOOKS = "the hook of that name (notify: any) and its user; the group is the user's own";
+    private static final String PEERS_ONLY = "unicast.peers-only; without it adverts from any sender are accepted";
+    private static final String HOOKS = "the hook of that name (notify: any) and its user; the user's primary group is used";
     private static final String PRIORITY_CHANGES =
-            "notify-priority-changes; the FIFO's lines and the event socket's are keepalived's";
+            "notify-priority-changes; the FIFO and the event socket use keepalived's format";
     private static final String NO_BFD = "there is no BFD; adverts of 10 ms and more are possible with version 3";
     private static final String NO_TABLE_NAMES =
             "table names are read from /etc/iproute2";
-    private static final String NO_STATIC = "static addresses are the network configuration's";
+    private static final String NO_STATIC = "move static addresses, routes and rules to the host's network configuration";
     private static final String GENERAL = "the same without vrrp_, with - for _";
     private static final String SAME = "the same, with - for _";
     private static final String NAMESPACE = "start the agent in the namespace (ip netns exec, NetworkNamespacePath=)";
@@ -129,12 +129,12 @@ public final class Keywords {
                 .sorted()
                 .forEach(name -> all.add(new Keyword(
                         TOP, name, Outcome.CARRIED_OVER, "with patterns, in any block; faults keep file and line")));
-        carried(all, TOP, "one", "global_defs");
-        carried(all, TOP, "one in holdfast.vrrp.instances", "vrrp_instance");
-        carried(all, TOP, "one in holdfast.vrrp.scripts", "vrrp_script");
-        carried(all, TOP, "one in holdfast.vrrp.groups", "vrrp_sync_group");
-        carried(all, TOP, "one in holdfast.vrrp.files", "track_file", "vrrp_track_file");
-        carried(all, TOP, "one in holdfast.vrrp.processes", "vrrp_track_process");
+        carried(all, TOP, "see below", "global_defs");
+        carried(all, TOP, "an entry in holdfast.vrrp.instances", "vrrp_instance");
+        carried(all, TOP, "an entry in holdfast.vrrp.scripts", "vrrp_script");
+        carried(all, TOP, "an entry in holdfast.vrrp.groups", "vrrp_sync_group");
+        carried(all, TOP, "an entry in holdfast.vrrp.files", "track_file", "vrrp_track_file");
+        carried(all, TOP, "an entry in holdfast.vrrp.processes", "vrrp_track_process");
         left(all, TOP, NO_BFD, "bfd_instance");
         part(all, TOP, "announce of the instances on its interfaces", "garp_group");
         left(all, TOP, NO_STATIC, "static_ipaddress", "static_routes", "static_rules", "track_group");
@@ -148,14 +148,14 @@ public final class Keywords {
         carried(
                 all,
                 AUTHENTICATION,
-                "type = pass; a file with AH is refused, for two hosts would be MASTER",
+                "type = pass; a file with AH is refused, because two hosts would be MASTER",
                 "auth_type");
         carried(all, AUTHENTICATION, "password; only the first eight bytes count", "auth_pass");
         carried(all, AUTH_HMAC, "keys, with file or secret", "key");
         carried(all, AUTH_HMAC, "the same, with - for _", "active_key", "time_window", "anti_replay", "mode");
         carried(all, VRRP_SCRIPT, "command; without a shell unless it uses one", "script");
         carried(all, VRRP_SCRIPT, "the same", "interval", "timeout", "weight", "rise", "fall");
-        part(all, VRRP_SCRIPT, "user; its group is the user's own", "user");
+        part(all, VRRP_SCRIPT, "user; the user's primary group is used", "user");
         carried(all, VRRP_SCRIPT, "init = down", "init_fail");
         group(all);
         carried(all, TRACK_FILE, "the same", "file", "weight");
@@ -175,7 +175,7 @@ public final class Keywords {
                 "full_command");
         carried(all, GARP_GROUP, "announce.arp-interval, announce.na-interval", "garp_interval", "gna_interval");
         carried(all, GARP_GROUP, "the instances on it", "interface");
-        part(all, GARP_GROUP, "the instances on them; each interface keeps the intervals by itself", "interfaces");
+        part(all, GARP_GROUP, "the instances on them; the intervals apply to each interface separately", "interfaces");
         left(all, TRACK_GROUP, NO_STATIC, "group");
         return List.copyOf(all);
     }
@@ -201,11 +201,11 @@ public final class Keywords {
 
     private static void globals(List<Keyword> all) {
         carried(all, GLOBAL_DEFS, "version", "vrrp_version");
-        part(all, GLOBAL_DEFS, "a comment, for it is often the same on all nodes; set holdfast.node", "router_id");
+        part(all, GLOBAL_DEFS, "a comment, because it is often the same on all nodes; set holdfast.node", "router_id");
         part(
                 all,
                 GLOBAL_DEFS,
-                "user of all scripts and hooks, without it keepalived_script if there is such a user; the group is the user's own",
+                "user of all scripts and hooks, without it keepalived_script if there is such a user; the user's primary group is used",
                 "script_user");
         announcements(all, GLOBAL_DEFS, "vrrp_");
         carried(all, GLOBAL_DEFS, "announce.arp-interval", "vrrp_garp_interval");
@@ -218,7 +218,7 @@ public final class Keywords {
         carried(all, GLOBAL_DEFS, PEERS_ONLY, "vrrp_check_unicast_src");
         part(all, GLOBAL_DEFS, STRICT, "vrrp_strict");
         carried(all, GLOBAL_DEFS, "down-timer-adverts", "vrrp_down_timer_adverts");
-        left(all, GLOBAL_DEFS, "adverts of an equal owner are judged as RFC 9568 says", "vrrp_owner_ignore_adverts");
+        left(all, GLOBAL_DEFS, "adverts of an equal owner are handled as RFC 9568 says", "vrrp_owner_ignore_adverts");
         carried(all, GLOBAL_DEFS, SAME, "v3_checksum_as_v2");
         left(
                 all,
@@ -272,13 +272,13 @@ public final class Keywords {
         left(
                 all,
                 GLOBAL_DEFS,
-                "whoever reads the FIFO is started by the service manager",
+                "start the FIFO's reader with the service manager",
                 "notify_fifo_script",
                 "vrrp_notify_fifo_script");
         left(
                 all,
                 GLOBAL_DEFS,
-                "the FIFO has transitions alone; whoever opens the event socket gets the last one of each first",
+                "the FIFO gets only transitions; a new client of the event socket first gets the current states",
                 "fifo_write_vrrp_states_on_reload");
         left(all, GLOBAL_DEFS, LVS, "lvs_notify_fifo", "lvs_notify_fifo_script");
         left(
@@ -306,7 +306,7 @@ public final class Keywords {
                 "startup_script_timeout",
                 "shutdown_script",
                 "shutdown_script_timeout");
-        left(all, GLOBAL_DEFS, "always so: an instance waits in FAULT for its interface", "dynamic_interfaces");
+        left(all, GLOBAL_DEFS, "always on: an instance waits in FAULT for its interface", "dynamic_interfaces");
         left(all, GLOBAL_DEFS, "each instance names its interface", "default_interface");
         carried(all, GLOBAL_DEFS, "the start of `virtual-mac.name`", "vmac_prefix");
         left(all, GLOBAL_DEFS, NO_VMAC_ADDR, "vmac_addr_prefix");
@@ -390,14 +390,14 @@ public final class Keywords {
                 all,
                 VRRP_INSTANCE,
                 "addresses, with dev, label, scope, brd, noprefixroute, preferred_lft 0 or forever, and no_track with dev; "
-                        + "-nodad is always so; not peer, home, mngtmpaddr and autojoin",
+                        + "-nodad is always on; not peer, home, mngtmpaddr and autojoin",
                 "virtual_ipaddress");
         part(all, VRRP_INSTANCE, "excluded-addresses; options as above", "virtual_ipaddress_excluded");
         carried(all, VRRP_INSTANCE, "unicast.source; without unicast_peer multicast.source", "unicast_src_ip");
         carried(
                 all,
                 VRRP_INSTANCE,
-                "unicast.peers, with min-ttl and max-ttl; any TTL without them, and multicast without a usable peer, as there",
+                "unicast.peers, with min-ttl and max-ttl; any TTL without them, and multicast without a usable peer",
                 "unicast_peer");
         carried(all, VRRP_INSTANCE, "authentication", "authentication");
         carried(all, VRRP_INSTANCE, "track.scripts, with weight and reverse", "track_script");
@@ -415,12 +415,12 @@ public final class Keywords {
         left(
                 all,
                 VRRP_INSTANCE,
-                "always so: an instance is in FAULT while its link is down or its source address is gone",
+                "always on: an instance is in FAULT while its link is down or its source address is gone",
                 "track_src_ip");
         carried(
                 all,
                 VRRP_INSTANCE,
-                "without a usable peer the file is refused, for keepalived never holds the addresses then",
+                "without a usable peer the file is refused, because keepalived never holds the addresses then",
                 "unicast_fault_no_peer");
         carried(all, VRRP_INSTANCE, "track-interface = false", "dont_track_primary");
         part(
@@ -446,7 +446,7 @@ public final class Keywords {
         left(
                 all,
                 VRRP_INSTANCE,
-                "version 2 needs no address in its adverts, and version 3 one",
+                "version 2 needs no address in its adverts, and version 3 needs one",
                 "no_virtual_ipaddress");
         carried(all, VRRP_INSTANCE, "promote-secondaries", "promote_secondaries");
         left(all, VRRP_INSTANCE, INTERFACES, "linkbeat_use_polling");
@@ -467,20 +467,20 @@ public final class Keywords {
                 "accept",
                 "no_accept");
         part(all, VRRP_INSTANCE, STRICT, "strict_mode");
-        left(all, VRRP_INSTANCE, "the log says the same for all instances", "debug");
+        left(all, VRRP_INSTANCE, "all instances use one log level", "debug");
         left(all, VRRP_INSTANCE, LVS, "lvs_sync_daemon_interface");
         announcements(all, VRRP_INSTANCE, "");
         part(all, VRRP_INSTANCE, EXTRA_IF, "garp_extra_if", "vmac_garp_intvl");
         carried(all, VRRP_INSTANCE, "down-timer-adverts", "down_timer_adverts");
         left(all, VRRP_INSTANCE, FIXED_TIMERS, "timer_expired_backup", "thread_timer_expired");
-        left(all, VRRP_INSTANCE, "adverts of an equal owner are judged as RFC 9568 says", "owner_ignore_adverts");
+        left(all, VRRP_INSTANCE, "adverts of an equal owner are handled as RFC 9568 says", "owner_ignore_adverts");
         left(all, VRRP_INSTANCE, BUFFERS, "kernel_rx_buf_size");
     }
 
     private static void announcements(List<Keyword> all, Block block, String prefix) {
         carried(all, block, "announce.repeat", prefix + "garp_master_repeat");
         carried(all, block, "announce.delay", prefix + "garp_master_delay");
-        carried(all, block, "announce.refresh; where nothing is said, it is 1 s here", prefix + "garp_master_refresh");
+        carried(all, block, "announce.refresh; the default is 1 s", prefix + "garp_master_refresh");
         carried(all, block, "announce.refresh-repeat", prefix + "garp_master_refresh_repeat");
         carried(all, block, "announce.lower-priority-repeat", prefix + "garp_lower_prio_repeat");
         carried(all, block, "announce.lower-priority-delay", prefix + "garp_lower_prio_delay");

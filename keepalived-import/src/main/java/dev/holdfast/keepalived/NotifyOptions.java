@@ -16,14 +16,14 @@ final class NotifyOptions {
     private final Optional<Item> user;
     private final Map<String, Item> hooks = new HashMap<>();
 
-    /** @param user who runs those that do not say it themselves */
+    /** @param user the default user of the hooks */
     NotifyOptions(Diagnostics diagnostics, ValueParser values, Optional<Item> user) {
         this.diagnostics = diagnostics;
         this.values = values;
         this.user = user;
     }
 
-    /** Reads one of them; false if the statement is none. */
+    /** Reads the statement; returns false if its keyword is not handled here. */
     boolean read(Statement statement, String label) {
         String keyword = statement.keyword();
         String key = keyword.equals("notify") ? "any" : keyword.replaceFirst("^notify_", "");
@@ -31,8 +31,8 @@ final class NotifyOptions {
             return false;
         }
         if (hooks.containsKey(key)) {
-            // The other way round than for all other keywords, as in keepalived.
-            diagnostics.warn(WarningReason.REPEATED, statement.at(), label, "is there twice; the first one counts");
+            // keepalived keeps the first hook, although for most keywords the last line wins.
+            diagnostics.warn(WarningReason.REPEATED, statement.at(), label, "is set twice; the first line is used");
         } else {
             values.hook(statement, label).ifPresent(command -> hooks.put(key, command));
         }

@@ -37,7 +37,7 @@ final class Preprocessor {
     private static final Pattern CONDITION = Pattern.compile("@(\\^?)(\\S*)\\s+(.*)", Pattern.DOTALL);
     private static final Pattern DEFINITION =
             Pattern.compile("(?:@(\\^?)(\\S*)\\s+)?\\$([A-Za-z_]\\w*)=\\s*(.*)", Pattern.DOTALL);
-    // Possessive: what could give back again would be remembered on the stack, for each word.
+    // The quantifier is possessive, because backtracking would use stack space for each word.
     private static final Pattern USE =
             Pattern.compile("\\$(?:\\{([A-Za-z_]\\w*)((?:[ \\t]+\\w+)*+)}|([A-Za-z_]\\w*)(?=[\\s,)]|$))");
     private static final Pattern INCLUDE = Pattern.compile("include([rmwba]?)\\s+(.*)", Pattern.DOTALL);
@@ -94,13 +94,13 @@ final class Preprocessor {
                         at,
                         "",
                         "",
-                        "values instead of {{ ... }} or {% ... %}; this is a template that is still to be filled in");
+                        "values instead of {{ ... }} or {% ... %}; this is a template; fill it in first");
                 return;
             }
             if (plain.indexOf('\u00A0') >= 0) {
                 diagnostics.meaning(
                         new Source(at, ""),
-                        "has a no-break space, which keepalived takes for a letter of the word; write a plain one");
+                        "has a no-break space, which keepalived reads as part of the word; use a normal space");
             }
             boolean goesOn = plain.endsWith("\\");
             String content = goesOn ? plain.substring(0, plain.length() - 1).stripTrailing() : plain;
@@ -121,7 +121,7 @@ final class Preprocessor {
             if (goesOn && DEFINITION.matcher(content).matches()) {
                 collecting = define(at, content, true);
             } else {
-                // Only definitions go on: elsewhere keepalived takes the backslash for the end of the last word.
+                // Only definitions continue on the next line. Elsewhere the backslash is part of the last word.
                 process(name, new Line(at, goesOn ? content + "\\" : content));
             }
         }
@@ -188,7 +188,7 @@ final class Preprocessor {
             return;
         }
         toldTooMuch = true;
-        // A fault of form, for what is left of the file means nothing.
+        // A syntax error, because the rest of the file is not usable.
         diagnostics.fault(
                 FaultReason.SYNTAX,
                 at,
@@ -266,7 +266,7 @@ final class Preprocessor {
         if (turns.isEmpty()) {
             diagnostics.meaning(
                     new Source(at, text.substring(0, 4)),
-                    "is left out, in keepalived too; it knows ~SEQ(NAME, START, STEP, END) and ~LST(NAME, VALUE, VALUE)");
+                    "is left out, as in keepalived; it knows ~SEQ(NAME, START, STEP, END) and ~LST(NAME, VALUE, VALUE)");
         }
         for (List<String> turn : turns.reversed()) {
             if (!limit.spend((long) STEP * turn.size())) {
@@ -321,7 +321,7 @@ final class Preprocessor {
                         at,
                         "${_RANDOM}",
                         "",
-                        "a number of your choice, for this one would change with each reload");
+                        "a number of your choice, because this one would change with each reload");
                 yield "0";
             }
             default -> null;
@@ -397,7 +397,7 @@ final class Preprocessor {
         String keyword = "include" + strictness;
         Optional<Path> folder = folder(name);
         if (context.files().isEmpty() || folder.isEmpty()) {
-            diagnostics.notCarried(at, keyword, "what it includes is left out, for this text belongs to no file");
+            diagnostics.notCarried(at, keyword, "what it includes is left out, because this text is not from a file");
             return;
         }
         for (String alternative : Glob.alternatives(pattern, limit)) {
@@ -416,7 +416,7 @@ final class Preprocessor {
                             WarningReason.NOT_INCLUDED,
                             at,
                             keyword,
-                            path + " is left out, in keepalived too, for it is executable; chmod -x makes it count");
+                            path + " is left out, as in keepalived, because it is executable; use chmod -x to include it");
                 } else {
                     include(at, keyword, path, context.files().get());
                 }
@@ -433,7 +433,7 @@ final class Preprocessor {
         }
     }
 
-    /** The plain keyword and {@code includer} bear it if there is nothing to include. */
+    /** Reports an include without a match. For {@code include} and {@code includer} it is not an error. */
     private void nothingFound(Position at, String keyword, String strictness, String pattern, boolean oneOfBraces) {
         boolean fault = switch (strictness) {
             case "a" -> true;
@@ -450,7 +450,7 @@ final class Preprocessor {
                     at,
                     keyword,
                     "there is no file " + pattern + "; nothing is included"
-                            + (pattern.startsWith("\"") ? "; keepalived takes the quotes for a part of its name" : ""));
+                            + (pattern.startsWith("\"") ? "; keepalived reads the quotes as part of the name" : ""));
         }
     }
 

@@ -6,7 +6,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 
-/** How an instance, or each of them, deals with others: {@code strict_mode} and the like. */
+/** Protocol options such as {@code strict_mode}, of one instance or of {@code global_defs}. */
 final class ProtocolOptions {
     private static final String DOWN_TIMER = "down-timer-adverts";
     private static final String CHECKSUM = "v3-checksum-as-v2";
@@ -53,7 +53,7 @@ final class ProtocolOptions {
         return new ProtocolOptions(diagnostics, values, OF_INSTANCE);
     }
 
-    /** Reads one of them; false if the statement is none. */
+    /** Reads the statement; returns false if its keyword is not handled here. */
     boolean read(Statement statement, String label) {
         String key = keywords.get(statement.keyword());
         if (key == null) {
@@ -68,7 +68,7 @@ final class ProtocolOptions {
         return true;
     }
 
-    /** Whether an instance is strict, by what it says or what all do. */
+    /** Whether an instance is strict, by its own setting or the global one. */
     boolean isStrict(ProtocolOptions general) {
         return is("strict", general);
     }
@@ -78,7 +78,7 @@ final class ProtocolOptions {
         return settings.containsKey("strict") ? Optional.empty() : Optional.ofNullable(general.settings.get("strict"));
     }
 
-    /** Whether an instance by unicast hears its peers alone. */
+    /** Whether a unicast instance accepts adverts only from its peers. */
     boolean hearsPeersOnly(ProtocolOptions general) {
         return is(PEERS_ONLY, general);
     }
@@ -88,11 +88,11 @@ final class ProtocolOptions {
         return own != null && own.rendered().equals("true");
     }
 
-    /** What strict mode does to an instance's own lines, as in keepalived: it resets what it does not allow. */
+    /** Resets the options that strict mode forbids, as keepalived does. */
     void obeyStrict(ProtocolOptions general, Source instance) {
         reset("higher-prio-send-advert", "false", general, instance);
         reset(DOWN_TIMER, "3", general, instance);
-        // There it follows from strict mode.
+        // In keepalived strict mode implies this option.
         settings.put(
                 "lower-prio-no-advert",
                 new Item(

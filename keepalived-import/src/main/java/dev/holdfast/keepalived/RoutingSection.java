@@ -12,7 +12,7 @@ import java.util.function.Function;
 
 /** The lines of {@code virtual_routes} or {@code virtual_rules}: each one becomes a text, or is left out and named. */
 final class RoutingSection {
-    /** What only tunes a route or labels it, so that it may be missing. */
+    /** Options that only tune or label a route. The route works without them. */
     private static final Set<String> DROPPED = Set.of(
             "protocol", 
             "hoplimit",
@@ -70,25 +70,25 @@ this.kind = kind;
             String word = words.get(i);
             boolean valued = i + 1 < words.size();
             if (word.matches("inet6?") && i > 0 && words.get(i - 1).matches("via|gw|or")) {
-                // The address says it too.
+                // The address already gives the family.
                 continue;
             }
             if (word.equals("no_track")) {
                 diagnostics.notCarried(
                         line.at(),
                         label,
-                        "no_track has no counterpart: a " + kind + " that vanishes is always put back");
+                        "no_track is not supported: a " + kind + " that vanishes is always put back");
             } else if (word.equals("append")) {
                 diagnostics.notCarried(
-                        line.at(), label, "append has no counterpart: the " + kind + " comes before others");
+                        line.at(), label, "append is not supported: the " + kind + " comes before others");
             } else if (isDropped(word) && valued) {
                 i += words.get(i + 1).equals("lock") && i + 2 < words.size() ? 2 : 1;
                 diagnostics.notCarried(
                         line.at(),
                         label,
-                        "the option " + word + " has no counterpart here; the " + kind + " is made without it");
+                        "the option " + word + " is not supported; the " + kind + " is made without it");
             } else if (word.equals("lock") && !kept.isEmpty()) {
-                diagnostics.notCarried(line.at(), label, "lock has no counterpart here");
+                diagnostics.notCarried(line.at(), label, "lock is not supported");
             } else if (word.matches("table|lookup") && valued) {
 i++;
 kept.addAll(List.of(word, definitions.table(words.get(i))));

@@ -18,7 +18,7 @@ final class ScriptSection extends TrackerSection {
 
     /**
      * @param userOf reads the user from a line
-     * @param scriptUser who runs it if it does not say so itself
+     * @param scriptUser the default user
      * @param ofHost {@link ImportContext#cannotRun}
      */
     ScriptSection(

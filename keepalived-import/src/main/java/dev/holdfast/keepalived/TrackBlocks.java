@@ -29,7 +29,7 @@ final class TrackBlocks {
         this.values = values;
     }
 
-    /** Reads one of them; false if the statement is none that is carried over. */
+    /** Reads the statement; returns false if its keyword is not handled here. */
     boolean read(Statement statement, String label) {
         switch (statement.keyword()) {
             case "track_script" -> references(statement, label, scripts);
@@ -60,7 +60,7 @@ final class TrackBlocks {
         files.removeIf(file -> isIgnored("track_file", file, why));
     }
 
-    /** Makes each failure a fault, as keepalived does with what a group tracks beside a member whose priority never changes. */
+    /** Makes each failure a FAULT, as keepalived does in a group that has a member with priority 255. */
     void clearWeights(String why) {
         clearWeights("track_script", scripts, why);
         clearWeights("track_interface", interfaces, why);
@@ -75,7 +75,7 @@ final class TrackBlocks {
             }
             diagnostics.meaning(
                     reference.source(),
-                    reference.name() + " has no weight here, in keepalived neither, and its failure is a fault: "
+                    reference.name() + " has no weight here, as in keepalived, and its failure is a fault: "
                             + why);
             return new Reference(reference.name(), Optional.of("0"), reference.reverse(), reference.source());
         });
@@ -93,7 +93,7 @@ final class TrackBlocks {
         return reference.weight().orElseGet(() -> definitions.weight(keyword, reference.name()));
     }
 
-    /** Leaves out the instance's own interface: it is followed anyhow, and keepalived ignores a weight of it. */
+    /** Leaves out the instance's own interface: it is always tracked, and keepalived ignores a weight of it. */
     void leaveOut(String ownInterface) {
         interfaces.removeIf(reference -> {
             boolean own = HoconWriter.string(reference.name()).equals(ownInterface);
@@ -101,7 +101,7 @@ final class TrackBlocks {
                 diagnostics.notCarried(
                         reference.source().position(),
                         reference.source().label(),
-                        "the instance's own interface is followed anyhow, without a weight, as in keepalived");
+                        "the instance's own interface is always tracked, without a weight, as in keepalived");
             }
             return own;
         });
@@ -114,7 +114,7 @@ final class TrackBlocks {
                 continue;
             }
             Source source = new Source(entry.at(), label);
-            // No interface ends with a comma, and names in this file do.
+            // A trailing comma is a typo after an interface, but can be part of a tracker's name.
             String name = statement.keyword().equals("track_interface")
                     ? values.withoutComma(entry.keyword(), entry.at(), label)
                     : ValueParser.name(entry.keyword());
@@ -124,9 +124,9 @@ final class TrackBlocks {
                 ignored.add(new Ignored(name, why.get(), source));
             } else if (!words.isEmpty()
                     && (words.size() == 1 || !words.getFirst().equals("weight"))) {
-                ignored.add(new Ignored(name, "\"" + String.join(" ", words) + "\" behind it is no weight", source));
+                ignored.add(new Ignored(name, "\"" + String.join(" ", words) + "\" after it is not a weight", source));
             } else if (into.stream().anyMatch(other -> other.name().equals(name))) {
-                diagnostics.meaning(source, name + " is there twice, and the first line counts, as in keepalived");
+                diagnostics.meaning(source, name + " is listed twice, and the first line is used, as in keepalived");
             } else {
                 into.add(new Reference(
                         name,

@@ -10,7 +10,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
 
-/** A named block of something that instances track: what its keywords come to, and how it is written. */
+/** The definition of a tracked script, file or process. */
 abstract sealed class TrackerSection permits ScriptSection, FileSection, ProcessSection {
     final Diagnostics diagnostics;
     final ValueParser values;
@@ -23,9 +23,9 @@ abstract sealed class TrackerSection permits ScriptSection, FileSection, Process
     private final Map<Position, String> omissions = new TreeMap<>();
 
     /**
-     * @param block where its keywords are at home
+     * @param block the kind of block
      * @param name what the user calls it
-     * @param keys what it may come to, in the order in which it is written
+     * @param keys its HOCON keys, in output order
      */
     TrackerSection(Diagnostics diagnostics, ValueParser values, Block block, String name, Statement section, List<String> keys) {
         this.diagnostics = diagnostics;
@@ -51,7 +51,7 @@ abstract sealed class TrackerSection permits ScriptSection, FileSection, Process
     /** Reads one keyword; false if it has no counterpart. */
     abstract boolean read(Statement statement, String inner, Source source);
 
-    /** Why keepalived does without it; empty if it does not. */
+    /** Why keepalived ignores this tracker; empty if it is used. */
     Optional<String> cannotRun() {
         return Optional.empty();
     }
@@ -62,14 +62,14 @@ abstract sealed class TrackerSection permits ScriptSection, FileSection, Process
                         WarningReason.REPEATED,
                         found.source().position(),
                         found.source().label(),
-                        "is there twice; this one counts"));
+                        "is set twice; this line is used"));
     }
 
     final Optional<Item> get(String key) {
         return Optional.ofNullable(settings.get(key));
     }
 
-    /** The weight that it has where nobody names another. */
+    /** The default weight, used when a reference gives none. */
     String weight() {
         return get("weight").map(Item::rendered).orElse("0");
     }

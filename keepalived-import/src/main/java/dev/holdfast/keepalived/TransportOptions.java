@@ -20,7 +20,7 @@ import org.jspecify.annotations.Nullable;
 final class TransportOptions {
     private static final Set<String> PEER_OPTIONS = Set.of("min_ttl", "max_ttl");
 
-    /** What keepalived overlooks behind the address of a host, most often its prefix. */
+    /** The suffix that keepalived ignores after a host address, usually a prefix length. */
     private static final Pattern TAIL = Pattern.compile("[-/].*");
 
     private final Diagnostics diagnostics;
@@ -28,7 +28,7 @@ final class TransportOptions {
     private final List<Peer> peers = new ArrayList<>();
     private @Nullable Source unicast;
     private @Nullable Source faultWithoutPeers;
-    /** keepalived has one, under either name; the last line counts. */
+    /** {@code unicast_src_ip} and {@code mcast_src_ip} are one setting; the last line wins. */
     private @Nullable Item source;
 
     private @Nullable Item group;
@@ -43,7 +43,7 @@ final class TransportOptions {
         this.values = values;
     }
 
-    /** Reads one of them; false if the statement is none. */
+    /** Reads the statement; returns false if its keyword is not handled here. */
     boolean read(Statement statement, String label) {
         switch (statement.keyword()) {
             case "unicast_src_ip", "mcast_src_ip" ->
@@ -55,7 +55,7 @@ final class TransportOptions {
                 peers(statement, label);
             }
             case "old_unicast_checksum" -> {
-                // "never" is what we do anyhow, and another word is ignored there.
+                // "never" is our default, and keepalived ignores any other argument.
                 if (statement.arguments().isEmpty()) {
                     oldChecksum = new Item("true", new Source(statement.at(), label));
                 }
@@ -90,7 +90,7 @@ final class TransportOptions {
                     diagnostics.notCarried(
                             entry.at(),
                             label,
-                            "only the first word of a line is a peer, in keepalived too; " + word
+                            "only the first word of a line is a peer, as in keepalived; " + word
                                     + " and what follows it are left out");
                     break;
                 }
@@ -107,11 +107,11 @@ final class TransportOptions {
         diagnostics.meaning(
                 peer.source(),
                 peer.address()
-                        + " gets no adverts, from keepalived neither: it is no literal address of the same family");
+                        + " gets no adverts, as in keepalived: it is not a literal address of the same family");
         return true;
     }
 
-    /** False for a host name, which keepalived does not look up, or a slip. */
+    /** False for a typo or a host name; keepalived does not resolve names. */
     private static boolean isLiteral(String address, IpFamily family) {
         try {
             return IpAddress.parse(address).family() == family;
@@ -132,7 +132,7 @@ final class TransportOptions {
             group.ifPresent(item -> diagnostics.meaning(
                     item.source(),
                     item.rendered()
-                            + " is ignored, in keepalived too: it is no multicast group of the link and the family"));
+                            + " is ignored, as in keepalived: it is not a link-local multicast group of this address family"));
         }
         return usable;
     }
@@ -163,12 +163,12 @@ final class TransportOptions {
         if (source != null && !isLiteral(source.rendered().replace("\"", ""), family)) {
             diagnostics.meaning(
                     source.source(),
-                    source.rendered() + " is ignored, in keepalived too: it is no literal address of the same family");
+                    source.rendered() + " is ignored, as in keepalived: it is not a literal address of the same family");
             source = null;
         }
         group = group(diagnostics, Optional.ofNullable(group), family).orElse(null);
         if (unicast != null) {
-            // One list for all hosts names this one too; keepalived sends to itself, and hears nothing new.
+            // A list shared by all hosts includes this host, which needs no advert from itself.
             Set<String> seen = new HashSet<>(source == null ? Set.of() : Set.of(source.rendered()));
             peers.removeIf(peer -> !seen.add(HoconWriter.string(peer.address())));
             peers.removeIf(peer -> isLocal(peer, virtual));

@@ -18,7 +18,7 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 
-/** Turns the values of keepalived.conf into those of HOCON. What it can't judge it hands on, for the loader to judge. */
+/** Converts values to HOCON. The loader checks those that are not checked here. */
 final class ValueParser {
     /** Pipes, lists, redirections, substitutions and globs. The ? and the ampersand of a URL do not count. */
 private static final Pattern SHELL_SYNTAX = Pattern.compile("[|;<>`*]|\\$\\(|&&|&(\\s|$)|\\s/\\S*[?\\[]");
@@ -36,7 +36,7 @@ private static final Pattern QUOTED = Pattern.compile("'[^']*'|\"[^\"]*\"|\\\\."
 
     private static final Range ANNOUNCEMENTS = new Range("0", "999999999", true, "");
 
-    /** What keepalived does with numbers that it does not accept: it goes on, and never takes the nearest limit. */
+    /** keepalived's ranges. It replaces or ignores a number outside its range, and never clamps it. */
     private static final Map<String, Range> RANGES = Map.ofEntries(
             Map.entry("priority", new Range("1", "255", false, "100")),
             Map.entry("version", new Range("2", "3", true, "")),
@@ -65,13 +65,13 @@ Map.entry("garp_interval", new Range("0", "4294", true, "")),
     /**
      * What keepalived accepts of a number.
      *
-     * @param tail whether it overlooks what follows the digits
-     * @param otherwise what it takes instead of what it does not accept; empty: it ignores the line
+     * @param tail whether it ignores text after the digits
+     * @param otherwise the replacement for an invalid value; empty if the line is ignored
      */
     private record Range(String min, String max, boolean tail, String otherwise) {
         String counts(String written, Pattern form) {
 String text = written.replaceFirst("^\\+", "").replaceFirst("^\\.", "0.");
-            // Where it overlooks a tail, it takes a word for 0.
+            // Where keepalived ignores a suffix, it reads a word as 0.
             Matcher number = form.matcher(tail && !text.matches("-?\\d.*") ? "0" + text : text);
             if (number.matches() && (tail || number.group(2).isEmpty())) {
                 BigDecimal value = new BigDecimal(number.group(1));
@@ -133,7 +133,7 @@ String text = written.replaceFirst("^\\+", "").replaceFirst("^\\.", "0.");
             return List.of();
         }
         if (!statement.arguments().isEmpty()) {
-            diagnostics.notCarried(statement.at(), label, "what stands before the { is left out");
+            diagnostics.notCarried(statement.at(), label, "the text before the { is left out");
         }
         return statement.block();
     }
@@ -150,7 +150,7 @@ String text = written.replaceFirst("^\\+", "").replaceFirst("^\\.", "0.");
                     text -> diagnostics.meaning(
                             source,
                             text
-                                    + " is ignored with its keyword, in keepalived too, which knows true, on, yes, false, off and no"));
+                                    + " is ignored with its keyword, as in keepalived, which knows true, on, yes, false, off and no"));
             return Optional.empty();
         }
         return word.map(text -> new Item(Boolean.toString(TRUE.contains(text)), source));
@@ -170,7 +170,7 @@ String text = written.replaceFirst("^\\+", "").replaceFirst("^\\.", "0.");
                 .map(text -> new Item(HoconWriter.string(text), new Source(statement.at(), label)));
     }
 
-    /** A name, which a variable that nobody defined can't be: it would be waited for for ever. */
+    /** Reads an interface name. An undefined variable is an error, because that interface would never appear. */
     Optional<Item> defined(Statement statement, String label) {
         Optional<Item> item = string(statement, label);
         if (item.isPresent() && item.get().rendered().startsWith("\"$")) {
@@ -185,7 +185,7 @@ String text = written.replaceFirst("^\\+", "").replaceFirst("^\\.", "0.");
         return item;
     }
 
-    /** The number that counts in keepalived; where it is not in the table, what stands there. */
+    /** The number as keepalived reads it; unchanged if the keyword has no range. */
     private Optional<String> counted(Statement statement, String label, Pattern form) {
         Range range = RANGES.get(statement.keyword().replaceFirst("^vrrp_", ""));
         return range == null
@@ -200,7 +200,7 @@ String text = written.replaceFirst("^\\+", "").replaceFirst("^\\.", "0.");
             diagnostics.meaning(
                     source,
                     text + (counts.isEmpty() ? " is ignored" : " means " + counts)
-                            + ", in keepalived too, which accepts " + range.min() + " to " + range.max());
+                            + ", as in keepalived, which accepts " + range.min() + " to " + range.max());
         }
         return Optional.of(counts).filter(number -> !number.isEmpty());
     }
@@ -250,7 +250,7 @@ String text = written.replaceFirst("^\\+", "").replaceFirst("^\\.", "0.");
             diagnostics.meaning(
                     new Source(statement.at(), label),
                     words.getFirst() + " runs without \"" + String.join(" ", words.subList(1, words.size()))
-                            + "\", in keepalived too: put the whole command in quotes");
+                            + "\", as in keepalived: put the whole command in quotes");
         }
         if (words.isEmpty() || words.getFirst().isBlank()) { return Optional.empty(); }
 return command(words.getFirst(), statement.at(), label);
@@ -264,9 +264,9 @@ return command(words.getFirst(), statement.at(), label);
         String line = statement.arguments().isEmpty()
                 ? ""
                 : statement.arguments().getFirst().text();
-        Optional<String> slip = slip(line);
-        if (slip.isPresent()) {
-            diagnostics.meaning(new Source(statement.at(), label), "does not run, in keepalived neither: " + slip.get());
+        Optional<String> problem = problem(line);
+        if (problem.isPresent()) {
+            diagnostics.meaning(new Source(statement.at(), label), "does not run, as in keepalived: " + problem.get());
             return Optional.empty();
         }
         Optional<Item> command = command(line, statement.at(), label);
@@ -280,7 +280,7 @@ return command(words.getFirst(), statement.at(), label);
         if (!statement.arguments().get(1).text().matches("[A-Za-z0-9_][A-Za-z0-9_.-]{0,31}\\$?")) {
             diagnostics.meaning(
                     new Source(statement.at(), label),
-                    "does not run, in keepalived neither: the second word is its user; quote the whole command");
+                    "does not run, as in keepalived: the second word is its user; quote the whole command");
             return Optional.empty();
         }
         Item user = user(statement, 1, label);
@@ -288,8 +288,8 @@ return command(words.getFirst(), statement.at(), label);
                 new Item("{ command = " + item.rendered() + ", user = " + user.rendered() + " }", item.source()));
     }
 
-    /** Why nobody can run a hook. */
-    private static Optional<String> slip(String line) {
+    /** Why a hook cannot run. */
+    private static Optional<String> problem(String line) {
         try {
             ShellWords.split(line);
         } catch (IllegalArgumentException e) {
@@ -301,7 +301,7 @@ return command(words.getFirst(), statement.at(), label);
     /** The user of a script, which stands at {@code index} and may have a group behind it. */
     Item user(Statement statement, int index, String label) {
         if (statement.arguments().size() > index + 1) {
-            diagnostics.notCarried(statement.at(), label, "the group after the user is left out; it is the user's own");
+            diagnostics.notCarried(statement.at(), label, "the group after the user is left out; the user's primary group is used");
         }
         return new Item(HoconWriter.string(statement.arguments().get(index).text()), new Source(statement.at(), label));
     }

@@ -39,7 +39,7 @@ final class VirtualMacSection {
                 diagnostics.notCarried(
                         source.position(),
                         source.label(),
-                        "the option group " + words.removeFirst().text() + " has no counterpart here");
+                        "the option group " + words.removeFirst().text() + " is not supported");
             } else if (word.indexOf(':') >= 0) {
                 address = Optional.of(word);
             } else {
@@ -57,7 +57,7 @@ final class VirtualMacSection {
 
     private void repeated(@Nullable Source before, Source source) {
         if (before != null) {
-            diagnostics.warn(WarningReason.REPEATED, source.position(), source.label(), "is there twice; this one counts");
+            diagnostics.warn(WarningReason.REPEATED, source.position(), source.label(), "is set twice; this line is used");
         }
     }
 
@@ -71,7 +71,7 @@ final class VirtualMacSection {
         Source source = used;
         if (source == null) {
             if (base != null) {
-                diagnostics.notCarried(base.position(), base.label(), "means nothing without use_vmac");
+                diagnostics.notCarried(base.position(), base.label(), "has no effect without use_vmac");
             }
             return;
         }
@@ -96,7 +96,7 @@ final class VirtualMacSection {
         return prefix.substring(0, Math.max(0, Math.min(prefix.length(), MAX_NAME - end.length()))) + end;
     }
 
-    /** Bytes of one digit are allowed; of five bytes the virtual router id makes six. */
+    /** Pads one-digit bytes, and appends the virtual router id if there are only five. */
     private static String full(String address, String virtualRouterId) {
         List<String> bytes = new ArrayList<>();
         for (String digits : address.split(":", 0)) {

@@ -1,11 +1,11 @@
 package dev.holdfast.keepalived;
 
-/** How much work the variables, patterns and includes of one keepalived.conf may still ask for. Not for more than one thread. */
+/** Limits the work spent on variables, patterns and includes of one file. Not thread-safe. */
 final class WorkLimit {
     /** What it costs to look at one file or one entry of a folder, in characters that are read. */
     static final long FILE = 1_000;
 
-    /** A second or so; a configuration of thousands of lines asks for a hundredth of it. */
+    /** About one second. A file with thousands of lines needs a hundredth of it. */
     private static final long ALL = 50_000_000;
 
     private long left = ALL;

@@ -43,18 +43,18 @@ final class CannotRun {
             for (Path at = found.get().toRealPath(); at != null; at = at.getParent()) {
                 if (!mayExecute(at, runner)) {
                     return Optional.of(
-                            runner.getName() + " may not execute " + program + ", for the permissions of " + at);
+                            runner.getName() + " may not execute " + program + "; check the permissions of " + at);
                 }
             }
         } catch (UserPrincipalNotFoundException e) {
             return Optional.of("this host has no user " + user.orElse("root"));
         } catch (IOException | InvalidPathException e) {
-            // Whoever runs it will hear why.
+            // The error is reported when the program is started.
         }
         return Optional.empty();
     }
 
-    /** Of a user's groups keepalived looks at the first. Whoever is in no file, as with LDAP, may be in any. */
+    /** keepalived checks only the primary group. A user who is not in /etc/passwd (LDAP) may be in any. */
     private static boolean isOfGroup(Path path, UserPrincipal user) throws IOException {
         String group = String.valueOf(Files.getAttribute(path, "unix:gid"));
         return Files.readAllLines(Path.of("/etc/passwd"), StandardCharsets.ISO_8859_1).stream()

@@ -58,7 +58,7 @@ public final class Importer {
     /**
      * As {@link #importFile(Path)}, for a host that is named.
      *
-     * @param configId what the {@code @id} lines of the file are held against
+     * @param configId the name that {@code @id} lines are compared with
      */
     public static Imported importFile(Path file, String configId) throws ConfigException {
         return imported(convert(file, configId, (_, _) -> Optional.empty()));
@@ -110,16 +110,16 @@ public final class Importer {
     }
 
     private static Imported imported(Conversion conversion) throws ConfigException {
-        // The judgement must not depend on the host that the import happens to run on.
+        // The result must not depend on the host that runs the import.
         LoadedConfig loaded = load(conversion, new ConfigLoader(Map.of(), () -> "localhost").toJudge());
         return new Imported(conversion.hocon(), loaded.warnings());
     }
 
     /** Loads a converted keepalived.conf; faults, warnings and positions are those of the original. */
     static LoadedConfig load(Conversion conversion, ConfigLoader loader) throws ConfigException {
-        boolean formless = conversion.faults().stream().anyMatch(fault -> fault.reason() == FaultReason.SYNTAX);
-        if (formless) {
-            // Behind a brace too few or too many everything else is noise.
+        boolean syntaxError = conversion.faults().stream().anyMatch(fault -> fault.reason() == FaultReason.SYNTAX);
+        if (syntaxError) {
+            // After a syntax error the other errors are misleading.
             throw new ConfigException(conversion.faults().stream()
                     .filter(fault -> fault.reason() == FaultReason.SYNTAX)
                     .toList());
@@ -151,7 +151,7 @@ public final class Importer {
                     conversion.label(warning.key()),
                     warning.text()));
         }
-        // What becomes of addresses comes first.
+        // Warnings that can affect addresses come first.
         warnings.sort(
                 Comparator.comparing((ConfigWarning warning) -> warning.text().startsWith("is left out: "))
                         .thenComparing(warning -> warning.reason() != WarningReason.KEEPALIVED_MEANING).thenComparing(ConfigWarning::position));

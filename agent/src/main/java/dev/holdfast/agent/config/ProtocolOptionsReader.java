@@ -10,7 +10,7 @@ import dev.holdfast.vrrp.wire.Authentication;
 import java.time.Duration;
 import java.util.List;
 
-/** Reads how an instance deals with others: what it answers and checks, and whether it keeps strictly to the standard. */
+/** Reads the protocol options: which adverts an instance answers, what it checks, and strict mode. */
 final class ProtocolOptionsReader {
     private static final String STRICT = ", for strict is on";
 
@@ -39,7 +39,7 @@ final class ProtocolOptionsReader {
         this.report = report;
     }
 
-    /** Reads what holds for instances that do not say otherwise. */
+    /** Reads the defaults for all instances. */
     void general(Section vrrp) {
         strict = vrrp.bool("strict", false);
         skipCheckAdvAddr = vrrp.bool("skip-check-adv-addr", false);
@@ -54,12 +54,12 @@ final class ProtocolOptionsReader {
         return section.integer("down-timer-adverts", 1, RouterSettings.MAX_DOWN_TIMER_ADVERTS, downTimerAdverts);
     }
 
-    /** Reads an instance's. */
+    /** Reads the options of one instance. */
     ProtocolOptions read(Section section) {
         boolean ownStrict = section.bool("strict", strict);
         boolean skip = section.bool("skip-check-adv-addr", skipCheckAdvAddr);
         boolean silent = section.bool("lower-prio-no-advert", lowerPrioNoAdvert);
-        // The standards know no last advert; who asks for it expressly contradicts himself.
+        // The RFCs have no such last advert, so asking for it conflicts with strict mode.
         boolean fallback = higherPrioSendAdvert && (!ownStrict || higherPrioSendAdvertSaid);
         boolean last = section.bool("higher-prio-send-advert", fallback);
         if (ownStrict && last) {

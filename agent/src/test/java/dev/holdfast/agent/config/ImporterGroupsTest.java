@@ -119,7 +119,7 @@ class ImporterGroupsTest {
                 .filteredOn(warning -> warning.reason() == WarningReason.KEEPALIVED_MEANING)
                 .extracting(warning -> warning.key() + " " + warning.text().replaceFirst(".*above", ""))
                 .containsExactly(
-                        "vrrp_instance VI_1 ; it does not make this host hold 10.0.0.71",
+                        "vrrp_instance VI_1 ; this host will not hold 10.0.0.71",
                         "vrrp_script disk ",
                         "vrrp_sync_group G1 ");
     }

@@ -53,14 +53,14 @@ class ImporterSlipsTest {
     @CsvSource(delimiter = '|', textBlock = """
             priority 90                                        | VI_1 90 10.0.0.70   | has no } and ends with the file
             priority 90;};}                                    | VI_1 90 10.0.0.70   | is one too many
-            unicast_peers {;10.0.0.2;};priority 90;}           | VI_1 100 10.0.0.70  | so the } behind it ends vrrp_instance
-            };vrrp_instance VI 2 {;virtual_ipaddress {;10.0.0.71;};} | VI_1 100 10.0.0.70 | wants one name behind it; it does not make this host hold 10.0.0.71
-            mcast_src_ip node2;}                               | VI_1 100 10.0.0.70  | is ignored, in keepalived too: it is no literal address
+            unicast_peers {;10.0.0.2;};priority 90;}           | VI_1 100 10.0.0.70  | so its } ends vrrp_instance
+            };vrrp_instance VI 2 {;virtual_ipaddress {;10.0.0.71;};} | VI_1 100 10.0.0.70 | needs exactly one name; this host will not hold 10.0.0.71
+            mcast_src_ip node2;}                               | VI_1 100 10.0.0.70  | is ignored, as in keepalived: it is not a literal address
             virtual_ipaddress {;10.0.0.70;};}                  | VI_1 100 10.0.0.70 10.0.0.70 | is there twice, and is advertised twice
             virtual_ipaddress_excluded {;10.0.0.70;};priority x;} | VI_1 100 10.0.0.70 | x means 100
             notify ./n.sh;}                                    | VI_1 100 10.0.0.70  | its path does not begin with /
-            notify "/bin/n 'a";}                               | VI_1 100 10.0.0.70  | does not run, in keepalived neither
-            notify "/bin/n;priority 90;}                       | VI_1 90 10.0.0.70   | is ignored, in keepalived too: the quote has no end
+            notify "/bin/n 'a";}                               | VI_1 100 10.0.0.70  | does not run, as in keepalived
+            notify "/bin/n;priority 90;}                       | VI_1 90 10.0.0.70   | is ignored, as in keepalived: the quote is not closed
             track_interface;eth1;};priority 90;}               | VI_1 90 10.0.0.70   | has no {
             authentication };priority 90;}                     | VI_1 90 10.0.0.70   | has no {
             priority 99.5;}                                    | VI_1 100 10.0.0.70  | 99.5 means 100
@@ -207,7 +207,7 @@ assertThat(load("global_defs {\nrouter_id a\n}\n" + BEGIN + "}\nstatic_ipaddress
                         first -> assertThat(first).contains("300 means 100"),
                         second -> assertThat(second)
                                 .startsWith("k.conf:2: global_defs: smtp_server: is left out: ")
-                                .endsWith("; likewise lines 3, 4"));
+                                .endsWith("; also lines 3, 4"));
     }
 
     @ParameterizedTest

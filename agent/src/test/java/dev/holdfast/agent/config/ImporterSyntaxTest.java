@@ -211,7 +211,7 @@ class ImporterSyntaxTest {
         assertThat(second.version().toString()).contains("3");
         assertThat(third.priority()).isEqualTo(100);
         assertThat(Importer.importFile(file, "cube01").hocon())
-                .contains("# Made for the host cube01; passed over are the lines for others: line 2, line 9, line 10");
+                .contains("# Made for the host cube01; skipped lines for other hosts: line 2, line 9, line 10");
         assertThat(imported(text).warnings()).isEmpty();
     }
 
@@ -385,7 +385,7 @@ class ImporterSyntaxTest {
         assertThat(imported(INSTANCE.formatted("virtual_ipaddress_excluded {\n" + line + "\n}"))
                         .warnings())
                 .singleElement()
-                .satisfies(warning -> assertThat(warning.text()).contains("is left out, in keepalived too"));
+                .satisfies(warning -> assertThat(warning.text()).contains("is left out, as in keepalived"));
     }
 
     @ParameterizedTest

@@ -352,7 +352,7 @@ class ImporterTest {
                         .map(ConfigWarning::text)
                         .toList()
                         .toString())
-                .contains(warning == null ? "" : warning + ", in keepalived too");
+                .contains(warning == null ? "" : warning + ", as in keepalived");
     }
 
     @Test

@@ -135,7 +135,7 @@ class ImporterTrackersTest {
                         "12 a,",
                         "13 below",
                         "14 nowhere",
-                        "16 b is there twice, and the first line counts, as in keepalived",
+                        "16 b is listed twice, and the first line is used, as in keepalived",
                         "19 eth1");
     }
 
