@@ -295,7 +295,7 @@ return command(words.getFirst(), statement.at(), label);
         } catch (IllegalArgumentException e) {
             return Optional.of(String.valueOf(e.getMessage()));
         }
-        return line.matches("[\\w.~-]+/.*") ? Optional.of("its path does not begin with /") : Optional.empty();
+        return line.matches("[^/\\s'\"<>]+/.*") ? Optional.of("its path does not begin with /") : Optional.empty();
     }
 
     /** The user of a script, which stands at {@code index} and may have a group behind it. */
