@@ -55,15 +55,20 @@ public record IpPrefix(IpAddress address, int length) {
     }
 
     /** The network that an address is in. */
-public static IpPrefix around(VipAddress host) {
-IpAddress address = host.address();
-int hostBits = address.family().addressBytes() * Byte.SIZE - host.prefixLength();
-return new IpPrefix(new IpAddress(address.family(), clear(address.high(), hostBits - Long.SIZE), clear(address.low(), hostBits)), host.prefixLength());
-}
+    public static IpPrefix around(VipAddress host) {
+        IpAddress address = host.address();
+        int hostBits = address.family().addressBytes() * Byte.SIZE - host.prefixLength();
+        return new IpPrefix(
+                new IpAddress(
+                        address.family(), clear(address.high(), hostBits - Long.SIZE), clear(address.low(), hostBits)),
+                host.prefixLength());
+    }
 
-private static long clear(long value, int lowBits) { return lowBits >= Long.SIZE ? 0 : value & (-1L << Math.max(0, lowBits)); }
+    private static long clear(long value, int lowBits) {
+        return lowBits >= Long.SIZE ? 0 : value & (-1L << Math.max(0, lowBits));
+    }
 
-IpFamily family() {
+    IpFamily family() {
         return address.family();
     }
 

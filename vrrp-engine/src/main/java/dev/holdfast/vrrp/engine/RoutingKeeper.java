@@ -63,7 +63,7 @@ final class RoutingKeeper {
 
     private int add(VirtualRoute route) {
         boolean missing = route.devices().anyMatch(name -> network.link(name) == null);
-return missing ? -Errno.ENODEV.number() : tables.add(route.entry(this::ifindexOf));
+        return missing ? -Errno.ENODEV.number() : tables.add(route.entry(this::ifindexOf));
     }
 
     private void added(Object what, int result, Outcome outcome) {
@@ -87,8 +87,8 @@ return missing ? -Errno.ENODEV.number() : tables.add(route.entry(this::ifindexOf
         unwanted.rules().reversed().forEach(rule -> removed(rule, tables.remove(rule.entry()), outcome));
         for (VirtualRoute route : unwanted.routes().reversed()) {
             // A route goes with its interface. An IPv6 multipath route keeps its other hops, so it is still removed.
-boolean gone = route.device().isPresent() && ifindexOf(route.device()) == 0;
-removed(route, gone ? 0 : tables.remove(route.entry(this::ifindexOf)), outcome);
+            boolean gone = route.device().isPresent() && ifindexOf(route.device()) == 0;
+            removed(route, gone ? 0 : tables.remove(route.entry(this::ifindexOf)), outcome);
         }
         unclear = !outcome.failed().isEmpty();
         return outcome;
@@ -123,7 +123,7 @@ removed(route, gone ? 0 : tables.remove(route.entry(this::ifindexOf)), outcome);
     }
 
     /** The index of an interface; 0 if none is named or it does not exist. */
-private int ifindexOf(Optional<String> device) {
-return device.map(network::link).map(Link::index).orElse(0);
+    private int ifindexOf(Optional<String> device) {
+        return device.map(network::link).map(Link::index).orElse(0);
     }
 }

@@ -3,14 +3,14 @@ package dev.holdfast.vrrp.engine;
 import dev.holdfast.vrrp.engine.netlink.RouteEntry;
 import dev.holdfast.vrrp.wire.IpAddress;
 import dev.holdfast.vrrp.wire.IpFamily;
-import java.util.Locale;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.function.ToIntFunction;
-import java.util.stream.Stream;
+import java.util.Locale;
 import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.OptionalLong;
+import java.util.function.ToIntFunction;
+import java.util.stream.Stream;
 
 /**
  * A route that is there while the instance is MASTER. Its text is that of {@code ip route}, for example
@@ -40,7 +40,8 @@ public record VirtualRoute(
         OptionalInt scope,
         boolean onlink,
         OptionalInt mtu,
-        OptionalInt advmss, List<NextHop> nextHops) {
+        OptionalInt advmss,
+        List<NextHop> nextHops) {
     /** What becomes of the packets. */
     public enum Type {
         /** They go to the gateway, or straight to the device. */
@@ -69,13 +70,18 @@ public record VirtualRoute(
     private static final int SCOPE_LINK = 253;
     private static final int LEAST_MTU = 68;
     private static final int GREATEST_MTU = 65_535;
-private static final int MAX_NEXT_HOPS = 16;
+    private static final int MAX_NEXT_HOPS = 16;
 
     public VirtualRoute {
-nextHops = List.copyOf(nextHops);
-if (nextHops.size() > MAX_NEXT_HOPS) { throw new IllegalArgumentException("a route has at most " + MAX_NEXT_HOPS + " next hops"); }
-if (gateway.isPresent() && !nextHops.isEmpty()) { throw new IllegalArgumentException("a route has either via or nexthop"); }
-        if (type != Type.UNICAST && (gateway.isPresent() || device.isPresent() || source.isPresent() || onlink || !nextHops.isEmpty())) {
+        nextHops = List.copyOf(nextHops);
+        if (nextHops.size() > MAX_NEXT_HOPS) {
+            throw new IllegalArgumentException("a route has at most " + MAX_NEXT_HOPS + " next hops");
+        }
+        if (gateway.isPresent() && !nextHops.isEmpty()) {
+            throw new IllegalArgumentException("a route has either via or nexthop");
+        }
+        if (type != Type.UNICAST
+                && (gateway.isPresent() || device.isPresent() || source.isPresent() || onlink || !nextHops.isEmpty())) {
             throw new IllegalArgumentException("a route of type " + type.word() + " has no via, dev, src or onlink");
         }
         if (type == Type.UNICAST && gateway.isEmpty() && device.isEmpty() && nextHops.isEmpty()) {
@@ -99,7 +105,7 @@ if (gateway.isPresent() && !nextHops.isEmpty()) { throw new IllegalArgumentExcep
         private boolean onlink;
         private OptionalInt mtu = OptionalInt.empty();
         private OptionalInt advmss = OptionalInt.empty();
-private final List<NextHop> nextHops = new ArrayList<>();
+        private final List<NextHop> nextHops = new ArrayList<>();
     }
 
     /**
@@ -118,13 +124,13 @@ private final List<NextHop> nextHops = new ArrayList<>();
                 break;
             }
         }
-        
+
         boolean destined = false;
         while (words.hasNext()) {
             // The destination may follow other options, with or without "to".
             boolean bare = words.peek().equals("default")
                     || words.peek().matches("[0-9a-fA-F.:]*[.:\\d][0-9a-fA-F.:]*(/\\d+)?");
-            if (bare && !destined ) {
+            if (bare && !destined) {
                 draft.destination = words.prefix("to");
                 destined = true;
             } else {
@@ -132,7 +138,6 @@ private final List<NextHop> nextHops = new ArrayList<>();
                 destined |= option.equals("to");
                 read(words, option, draft);
             }
-            
         }
         if (!destined) {
             throw words.wrong("a route begins with its destination, PREFIX or default");
@@ -148,7 +153,8 @@ private final List<NextHop> nextHops = new ArrayList<>();
                 draft.scope,
                 draft.onlink,
                 draft.mtu,
-                draft.advmss, draft.nextHops);
+                draft.advmss,
+                draft.nextHops);
     }
 
     private static void read(RoutingWords words, String option, Draft draft) {
@@ -191,7 +197,7 @@ private final List<NextHop> nextHops = new ArrayList<>();
                 draft.advmss = OptionalInt.of(words.number(option, 1, GREATEST_MTU));
             }
             case "nexthop" -> draft.nextHops.add(NextHop.read(words, draft.device));
-case "inet" -> words.isFamily(IpFamily.IPV4);
+            case "inet" -> words.isFamily(IpFamily.IPV4);
             case "inet6" -> words.isFamily(IpFamily.IPV6);
             default ->
                 throw words.wrong(option
@@ -201,22 +207,33 @@ case "inet" -> words.isFamily(IpFamily.IPV4);
     }
 
     /** The interfaces that the route names. */
-public Stream<String> devices() { return Stream.concat(device.stream(), nextHops.stream().flatMap(hop -> hop.device().stream())); }
+    public Stream<String> devices() {
+        return Stream.concat(device.stream(), nextHops.stream().flatMap(hop -> hop.device().stream()));
+    }
 
-/** As the kernel wants it; {@code ifindex} gives the index of a device, and 0 for none. */
-RouteEntry entry(ToIntFunction<Optional<String>> ifindex) {
-boolean direct = type == Type.UNICAST && gateway.isEmpty() && nextHops.isEmpty() && destination.family() == IpFamily.IPV4;
+    /** As the kernel wants it; {@code ifindex} gives the index of a device, and 0 for none. */
+    RouteEntry entry(ToIntFunction<Optional<String>> ifindex) {
+        boolean direct = type == Type.UNICAST
+                && gateway.isEmpty()
+                && nextHops.isEmpty()
+                && destination.family() == IpFamily.IPV4;
         return new RouteEntry(
                 type.number,
                 destination.address(),
                 destination.length(),
-                gateway, ifindex.applyAsInt(device),
+                gateway,
+                ifindex.applyAsInt(device),
                 source,
                 table,
                 metric,
                 scope.orElse(direct ? SCOPE_LINK : SCOPE_GLOBAL),
                 onlink,
-                mtu, advmss, nextHops.stream().map(hop -> new RouteEntry.Hop(hop.gateway(), ifindex.applyAsInt(hop.device()), hop.weight(), hop.onlink())).toList());
+                mtu,
+                advmss,
+                nextHops.stream()
+                        .map(hop -> new RouteEntry.Hop(
+                                hop.gateway(), ifindex.applyAsInt(hop.device()), hop.weight(), hop.onlink()))
+                        .toList());
     }
 
     @Override
@@ -243,6 +260,6 @@ boolean direct = type == Type.UNICAST && gateway.isEmpty() && nextHops.isEmpty()
             text.append(" inet6");
         }
         nextHops.forEach(hop -> text.append(' ').append(hop));
-return text.toString();
+        return text.toString();
     }
 }

@@ -63,24 +63,29 @@ class RoutingOnHostsTest extends TwoEngines {
     }
 
     @Test
-void aMultipathRouteHasAllItsNextHops() {
-net.enableIpv6(11);
-one.apply(List.of(spec().v3(TENTH).routes(
-"10.80.0.0/16 metric 5 nexthop via 10.77.0.1 weight 256 nexthop via 10.99.0.1 dev eth0 onlink",
-"fd00:80::/64 nexthop via fd00:77::1 nexthop via fd00:77::2 dev eth0 weight 2",
-"blackhole 10.83.0.0/16").build())).join();
-awaitState(one, VrrpState.MASTER);
-// The next check puts this one back, and must leave the others alone.
-net.on(11, "ip route del 10.83.0.0/16");
-await().untilAsserted(() -> assertThat(first.troubles).containsExactly("blackhole 10.83.0.0/16 vanished while MASTER; put back"));
-assertThat(routes(11).lines().map(String::strip).filter(line -> line.startsWith("nexthop"))).containsExactly(
-"nexthop via 10.77.0.1 dev eth0 weight 256", "nexthop via 10.99.0.1 dev eth0 weight 1 onlink",
-"nexthop via fd00:77::1 dev eth0 weight 1", "nexthop via fd00:77::2 dev eth0 weight 2");
-one.stop().join();
-assertThat(routes(11)).isBlank();
-}
+    void aMultipathRouteHasAllItsNextHops() {
+        net.enableIpv6(11);
+        one.apply(List.of(spec().v3(TENTH)
+                        .routes(
+                                "10.80.0.0/16 metric 5 nexthop via 10.77.0.1 weight 256 nexthop via 10.99.0.1 dev eth0 onlink",
+                                "fd00:80::/64 nexthop via fd00:77::1 nexthop via fd00:77::2 dev eth0 weight 2",
+                                "blackhole 10.83.0.0/16")
+                        .build()))
+                .join();
+        awaitState(one, VrrpState.MASTER);
+        // The next check puts this one back, and must leave the others alone.
+        net.on(11, "ip route del 10.83.0.0/16");
+        await().untilAsserted(() ->
+                assertThat(first.troubles).containsExactly("blackhole 10.83.0.0/16 vanished while MASTER; put back"));
+        assertThat(routes(11).lines().map(String::strip).filter(line -> line.startsWith("nexthop")))
+                .containsExactly(
+                        "nexthop via 10.77.0.1 dev eth0 weight 256", "nexthop via 10.99.0.1 dev eth0 weight 1 onlink",
+                        "nexthop via fd00:77::1 dev eth0 weight 1", "nexthop via fd00:77::2 dev eth0 weight 2");
+        one.stop().join();
+        assertThat(routes(11)).isBlank();
+    }
 
-@Test
+    @Test
     void theKernelHasEachRuleAsItIsWritten() {
         net.enableIpv6(11);
         String before = rules(11);
@@ -195,8 +200,13 @@ assertThat(routes(11)).isBlank();
         net.on(12, "ip route add 10.84.0.0/16 via 10.77.0.1 table 100 proto 112 mtu 1400 metric 9");
         net.on(12, "ip -6 route add fd00:80::/64 via fd00:77::1 proto 112");
         net.on(12, "ip route add 10.86.0.0/16 proto 112 nexthop via 10.77.0.1 nexthop via 10.77.0.2");
-net.on(12, "ip -6 route add fd00:86::/64 proto 112" + IntStream.rangeClosed(101, 116).mapToObj(" nexthop via fd00:77::%d"::formatted).collect(Collectors.joining()));
-net.on(12, "ip route add blackhole 10.85.0.0/16");
+        net.on(
+                12,
+                "ip -6 route add fd00:86::/64 proto 112"
+                        + IntStream.rangeClosed(101, 116)
+                                .mapToObj(" nexthop via fd00:77::%d"::formatted)
+                                .collect(Collectors.joining()));
+        net.on(12, "ip route add blackhole 10.85.0.0/16");
         net.on(12, "ip rule add from 10.77.0.100 table 100 protocol 112");
         net.on(12, "ip -6 rule add from fd00::1 table 100 protocol 112");
         net.on(12, "ip rule add from 10.77.0.99 table 100");

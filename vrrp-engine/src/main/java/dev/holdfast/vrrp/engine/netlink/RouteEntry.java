@@ -35,7 +35,8 @@ public record RouteEntry(
         int scope,
         boolean onlink,
         OptionalInt mtu,
-        OptionalInt advmss, List<Hop> hops) {
-/** One {@code rtnexthop}; its weight is 1..256. */
-public record Hop(Optional<IpAddress> gateway, int ifindex, int weight, boolean onlink) {}
+        OptionalInt advmss,
+        List<Hop> hops) {
+    /** One {@code rtnexthop}; its weight is 1..256. */
+    public record Hop(Optional<IpAddress> gateway, int ifindex, int weight, boolean onlink) {}
 }

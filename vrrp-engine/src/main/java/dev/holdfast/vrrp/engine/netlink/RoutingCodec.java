@@ -36,7 +36,7 @@ final class RoutingCodec {
     private static final int RTA_PRIORITY = 6;
     private static final int RTA_PREFSRC = 7;
     private static final int RTA_METRICS = 8;
-private static final int RTA_MULTIPATH = 9;
+    private static final int RTA_MULTIPATH = 9;
     private static final int RTA_TABLE = 15;
     private static final int RTAX_MTU = 2;
     private static final int RTAX_ADVMSS = 8;
@@ -105,25 +105,27 @@ private static final int RTA_MULTIPATH = 9;
         route.source().ifPresent(source -> address(out, RTA_PREFSRC, source));
         route.metric().ifPresent(metric -> number(out, RTA_PRIORITY, (int) metric));
         metrics(out, route);
-hops(out, route);
+        hops(out, route);
         RouteCodec.finish(out, start);
     }
 
     private static void hops(ByteBuffer out, RouteEntry route) {
-if (route.hops().isEmpty()) { return; }
-int start = out.position();
-RouteCodec.attribute(out, RTA_MULTIPATH, 0);
-for (RouteEntry.Hop hop : route.hops()) {
-int hopStart = out.position();
-out.putShort((short) 0).put((byte) (hop.onlink() ? RTNH_F_ONLINK : 0));
-out.put((byte) (hop.weight() - 1)).putInt(hop.ifindex());
-hop.gateway().ifPresent(gateway -> address(out, RTA_GATEWAY, gateway));
-out.putShort(hopStart, (short) (out.position() - hopStart));
-}
-out.putShort(start, (short) (out.position() - start));
-}
+        if (route.hops().isEmpty()) {
+            return;
+        }
+        int start = out.position();
+        RouteCodec.attribute(out, RTA_MULTIPATH, 0);
+        for (RouteEntry.Hop hop : route.hops()) {
+            int hopStart = out.position();
+            out.putShort((short) 0).put((byte) (hop.onlink() ? RTNH_F_ONLINK : 0));
+            out.put((byte) (hop.weight() - 1)).putInt(hop.ifindex());
+            hop.gateway().ifPresent(gateway -> address(out, RTA_GATEWAY, gateway));
+            out.putShort(hopStart, (short) (out.position() - hopStart));
+        }
+        out.putShort(start, (short) (out.position() - start));
+    }
 
-private static void metrics(ByteBuffer out, RouteEntry route) {
+    private static void metrics(ByteBuffer out, RouteEntry route) {
         if (route.mtu().isEmpty() && route.advmss().isEmpty()) {
             return;
         }
