@@ -130,13 +130,17 @@ if (oneFamily && !entries.isEmpty() && isIpv6() != (family == IpFamily.IPV6)) {
     private String withPrefix(String address, Source source) {
         int max = address.indexOf(':') >= 0 ? 128 : 32;
         int slash = address.indexOf('/');
-        if (slash < 0
-                || (address.substring(slash + 1).matches("\\d{1,3}")
-                        && Integer.parseInt(address.substring(slash + 1)) <= max)) {
+        if (slash < 0) {
             return address;
         }
-        diagnostics.meaning(source, address + " means /" + max + ", as in keepalived");
-        return address.substring(0, slash);
+        // keepalived ignores what follows the digits, as in /24;
+        String digits = address.substring(slash + 1).replaceFirst("\\D.*", "");
+        int prefix = digits.matches("\\d{1,3}") ? Math.min(Integer.parseInt(digits), max) : max;
+        String read = address.substring(0, slash + 1) + prefix;
+        if (!read.equals(address)) {
+            diagnostics.meaning(source, address + " means /" + prefix + ", as in keepalived");
+        }
+        return read;
     }
 
     private void options(Position at, String label, Map<String, String> options, List<String> words) {

@@ -42,7 +42,11 @@ final class KnownDifferences {
                     (d, text) -> text.contains("use_vmac") && withoutLinks(d.keepalived()).equals(withoutLinks(d.holdfast())),
                     "the link of a virtual MAC has another name over IPv6, and holds excluded addresses of both families"),
             new Known("(excluded |)addresses", (d, _) -> d.keepalived().lines().toList().equals(d.holdfast().lines().distinct().toList()), "keepalived 2.2 advertises a repeated address twice ; 2.4 only logs another count"),
-new Known("password", (d, _) -> d.keepalived().equals("********") && !d.holdfast().equals("none"), "keepalived 2.4 does not log it"),
+new Known(
+                    "interface|(excluded |)addresses",
+                    (d, _) -> d.keepalived().replace(",", "").equals(d.holdfast()),
+                    "a comma after an interface or a label is dropped with a warning"),
+            new Known("password", (d, _) -> d.keepalived().equals("********") && !d.holdfast().equals("none"), "keepalived 2.4 does not log it"),
 new Known("command|hook .*", (d, _) -> d.keepalived().matches(".*[|;<>&`*$].*") && d.holdfast().matches("'/usr/bin/(ba)?sh' '-c' .*"), "a shell runs a command with shell operators, and a warning says so"),
 new Known(
                     "promote secondaries",
