@@ -217,7 +217,8 @@ final class KeepalivedParser {
                             + " and what follows it is left out, as in keepalived");
             return;
         }
-        if (Keywords.home(outer.keyword).isPresent() && !Keywords.opensBlock(outer.keyword, owner.keyword)) {
+        // Not in global_defs: there a stray { makes keepalived skip the blocks below.
+if (Keywords.home(outer.keyword).isPresent() && !outer.keyword.equals("global_defs") && !Keywords.opensBlock(outer.keyword, owner.keyword)) {
 ignored(owner.at, outer.keyword + ": " + owner.keyword, "takes no block; the { is ignored, as in keepalived");
 return;
 }
