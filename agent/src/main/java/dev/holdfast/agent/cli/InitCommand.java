@@ -138,7 +138,7 @@ record InitCommand(Output output, Path keepalivedConf) implements Subcommand {
     private ExitCode takeOver(Path file) throws IOException {
         Importer.Imported imported;
         try {
-            imported = Importer.importFile(keepalivedConf);
+            imported = Importer.importForThisHost(keepalivedConf);
         } catch (ConfigException e) {
             return output.refused(e);
         }

@@ -64,6 +64,11 @@ public final class Importer {
         return imported(convert(file, configId, (_, _) -> Optional.empty()));
     }
 
+    /** As {@link #importFile(Path)}, but without the checks that this host can't run, which keepalived ignores. */
+    public static Imported importForThisHost(Path file) throws ConfigException {
+        return imported(convert(file, defaultConfigId()));
+    }
+
     /** As {@link #importFile(Path)}, for a text that belongs to no file and can include none. */
     public static Imported importText(String name, String text) throws ConfigException {
         return imported(Conversion.of(name, text, new ImportContext(Optional.empty(), defaultConfigId(), Optional.empty())));

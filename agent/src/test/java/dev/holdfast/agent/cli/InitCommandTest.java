@@ -85,6 +85,20 @@ class InitCommandTest {
                 .satisfies(spec -> assertThat(spec.virtualRouterId()).isEqualTo(51));
     }
 
+    @Test
+    void aCheckThatKeepalivedIgnoresOnThisHostIsNotTakenOver() throws Exception {
+        Path keepalived = Files.writeString(
+                folder.resolve("keepalived.conf"),
+                "vrrp_script gone {\nscript /no/such\n}\n"
+                        + KEEPALIVED.replace("interface eth0", "interface eth0\ntrack_script {\ngone\n}"));
+        Path file = folder.resolve("holdfast.conf");
+
+        assertThat(init(new Typist(""), keepalived, file)).isEqualTo(ExitCode.DONE);
+
+        assertThat(ConfigSource.judge(file).config().vrrp().scripts()).isEmpty();
+        assertThat(err.toString()).contains("/no/such does not exist");
+    }
+
     private ExitCode init(Terminal terminal, Path keepalived, Path file) {
         InitCommand init =
                 new InitCommand(new Output(new PrintWriter(out), new PrintWriter(err), terminal), keepalived);

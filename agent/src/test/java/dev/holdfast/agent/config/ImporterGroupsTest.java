@@ -117,7 +117,7 @@ class ImporterGroupsTest {
         assertThat(vrrp.groups()).extracting(group -> group.members().size()).containsExactly(2);
         assertThat(loaded.warnings())
                 .filteredOn(warning -> warning.reason() == WarningReason.KEEPALIVED_MEANING)
-                .extracting(warning -> warning.key() + " " + warning.text().replaceFirst(".*above", ""))
+                .extracting(warning -> warning.key() + " " + warning.text().replaceFirst(".*this name", ""))
                 .containsExactly(
                         "vrrp_instance VI_1 ; this host will not hold 10.0.0.71",
                         "vrrp_script disk ",
@@ -134,7 +134,7 @@ class ImporterGroupsTest {
         assertThat(loaded.warnings())
                 .extracting(ConfigWarning::message)
                 .anyMatch(message ->
-                        message.startsWith("k.conf:18: ") && message.contains("VI_9 is no instance and is left out"));
+                        message.startsWith("k.conf:18: ") && message.contains("VI_9 is not an instance and is left out"));
     }
 
     @ParameterizedTest
@@ -315,6 +315,6 @@ class ImporterGroupsTest {
                 .extracting(ConfigWarning::message)
                 .singleElement()
                 .asString()
-                .contains("k.conf:8", "followed anyhow");
+                .contains("k.conf:8", "always tracked");
     }
 }

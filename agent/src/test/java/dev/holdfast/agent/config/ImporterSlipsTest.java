@@ -66,7 +66,7 @@ class ImporterSlipsTest {
             priority 99.5;}                                    | VI_1 100 10.0.0.70  | 99.5 means 100
             garp_master_repeat -1;}                            | VI_1 100 10.0.0.70  | -1 is ignored
             garp_master_delay soon;}                           | VI_1 100 10.0.0.70  | soon means 0
-            mcast_dst_ip 10.0.0.5;}                            | VI_1 100 10.0.0.70  | is no multicast group
+            mcast_dst_ip 10.0.0.5;}                            | VI_1 100 10.0.0.70  | is not a link-local multicast group
             virtual_ipaddress {;10.0.0.71 brd +;};}            | VI_1 100 10.0.0.70 10.0.0.71 | brd + needs a prefix
             strict_mode;down_timer_adverts 5;}                 | VI_1 100 10.0.0.70  | strict mode allows no down_timer_adverts
             priority\u00A090;}                                 | VI_1 100 10.0.0.70  | has a no-break space

@@ -504,7 +504,7 @@ class ImporterTest {
             virtual_router_id 256         | 5 | virtual_router_id   | 256       | OUT_OF_RANGE | 1..255
             interface a/b                 | 5 | interface           | a/b       | MALFORMED    | 1..15 characters
             unicast_src_ip 10.0.0.70;unicast_peer {;10.0.0.9;} | 5 | unicast_src_ip | 10.0.0.70 | CONFLICT | address of this host
-            authentication {;auth_type AH;auth_pass 1;} | 5 | authentication: auth_type | AH | MALFORMED | two hosts hold 10.0.0.70
+            authentication {;auth_type AH;auth_pass 1;} | 5 | authentication: auth_type | AH | MALFORMED | two hosts would hold 10.0.0.70
             interface $IF                 | 5 | interface           | $IF       | MALFORMED    | defined above
             notify_fault                  | 5 | notify_fault        |           | MISSING      | a command
             """)

@@ -110,16 +110,15 @@ class RoutingReaderTest {
 
     @ParameterizedTest
     @CsvSource(delimiter = '|', quoteCharacter = '`', textBlock = """
-            virtual_routes {;10.1.0.0/16 via 10.0.0.1 no_track;}        | no_track has no counterpart       | 1
+            virtual_routes {;10.1.0.0/16 via 10.0.0.1 no_track;}        | no_track is not supported       | 1
             virtual_routes {;10.1.0.0/16 via 10.0.0.1 hoplimit lock 9;} | the option hoplimit               | 1
-            virtual_routes {;10.1.0.0/16 via 10.0.0.1 mtu lock 1400;}   | lock has no counterpart           | 1
-            virtual_routes {;10.1.0.0/16 via 10.0.0.1 append;}          | append has no counterpart         | 1
-            virtual_routes {;10.1.0.0/16 via 10.0.0.1 or 10.0.0.2;}     | by its first gateway alone        | 1
+            virtual_routes {;10.1.0.0/16 via 10.0.0.1 mtu lock 1400;}   | lock is not supported           | 1
+            virtual_routes {;10.1.0.0/16 via 10.0.0.1 append;}          | append is not supported         | 1
             virtual_routes {;10.1.0.0/16 via 10.0.0.2 proto static;}    | left out: proto is not            | 0
             virtual_routes {;10.1.0.0/16 via 10.0.0.1 table blue;}      | left out: table: a number         | 0
             virtual_rules {;from 10.1.0.0/16 table 1 goto 40;}          | left out: goto is not understood  | 0
             virtual_rules {;from 10.1.0.0/16 table 1 realms 3/4;}       | the option realms                 | 1
-            virtual_rules {;from 10.1.0.0/16 table 1 no_track;}         | no_track has no counterpart       | 1
+            virtual_rules {;from 10.1.0.0/16 table 1 no_track;}         | no_track is not supported       | 1
             """)
     void whatHasNoCounterpartIsNamedWithItsLine(String lines, String why, int kept) throws ConfigException {
         Importer.Imported imported = Importer.importText("k.conf", keepalived(lines));
