@@ -1,11 +1,11 @@
 package dev.holdfast.agent;
 
 import dev.holdfast.agent.cli.ConfigSupplier;
-import dev.holdfast.config.report.ConfigException;
 import dev.holdfast.agent.service.Heartbeat;
 import dev.holdfast.agent.service.RolesLine;
 import dev.holdfast.agent.service.ServiceManager;
 import dev.holdfast.agent.signals.Signals;
+import dev.holdfast.config.report.ConfigException;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.concurrent.BlockingQueue;

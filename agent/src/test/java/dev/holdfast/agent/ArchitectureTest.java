@@ -21,7 +21,11 @@ class ArchitectureTest {
         return Stream.of(
                 noClasses()
                         .that()
-                        .resideInAnyPackage("dev.holdfast.vrrp..", "dev.holdfast.swarm..", "dev.holdfast.config..", "dev.holdfast.keepalived..")
+                        .resideInAnyPackage(
+                                "dev.holdfast.vrrp..",
+                                "dev.holdfast.swarm..",
+                                "dev.holdfast.config..",
+                                "dev.holdfast.keepalived..")
                         .should()
                         .dependOnClassesThat()
                         .resideInAPackage("dev.holdfast.agent.."),
@@ -46,7 +50,7 @@ class ArchitectureTest {
                         .resideInAnyPackage("dev.holdfast.vrrp.engine..", "io.netty..", "org.slf4j.."),
                 only("com.github.dockerjava..", "dev.holdfast.swarm.docker.."),
                 only("dev.holdfast.keepalived..", "dev.holdfast.keepalived..", "dev.holdfast.agent.config.."),
-only("io.netty..", "dev.holdfast.vrrp.engine.."),
+                only("io.netty..", "dev.holdfast.vrrp.engine.."),
                 only("picocli..", "dev.holdfast.agent.cli.."),
                 only("com.typesafe.config..", "dev.holdfast.agent.config.."),
                 only("io.micrometer..", "dev.holdfast.agent.metrics.."),

@@ -1,8 +1,8 @@
 package dev.holdfast.keepalived;
 
+import dev.holdfast.config.report.Position;
 import dev.holdfast.keepalived.HoconWriter.Item;
 import dev.holdfast.keepalived.Statement.Word;
-import dev.holdfast.config.report.Position;
 import dev.holdfast.vrrp.wire.IpAddress;
 import dev.holdfast.vrrp.wire.IpFamily;
 import java.util.ArrayList;
@@ -112,10 +112,14 @@ final class AddressSection {
         } catch (IllegalArgumentException e) {
             return Optional.of("it is not an address");
         }
-        if (family == IpFamily.IPV4 && address.matches("(.*\\.)?0\\d.*")) { return Optional.of("a number in it has a leading zero"); }
-int broadcast = Math.max(words.indexOf("brd"), words.indexOf("broadcast")) + 1;
-if (broadcast > 0 && broadcast < words.size() && !words.get(broadcast).matches("[+-].*|[\\d.]{7,15}")) { return Optional.of("its broadcast address is not valid"); }
-if (oneFamily && !entries.isEmpty() && isIpv6() != (family == IpFamily.IPV6)) {
+        if (family == IpFamily.IPV4 && address.matches("(.*\\.)?0\\d.*")) {
+            return Optional.of("a number in it has a leading zero");
+        }
+        int broadcast = Math.max(words.indexOf("brd"), words.indexOf("broadcast")) + 1;
+        if (broadcast > 0 && broadcast < words.size() && !words.get(broadcast).matches("[+-].*|[\\d.]{7,15}")) {
+            return Optional.of("its broadcast address is not valid");
+        }
+        if (oneFamily && !entries.isEmpty() && isIpv6() != (family == IpFamily.IPV6)) {
             return Optional.of("the first address is of the other family");
         }
         if (family == IpFamily.IPV6 && (words.contains("brd") || words.contains("broadcast"))) {

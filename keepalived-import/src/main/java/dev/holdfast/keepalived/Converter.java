@@ -1,9 +1,9 @@
 package dev.holdfast.keepalived;
 
-import dev.holdfast.keepalived.HoconWriter.Item;
-import dev.holdfast.keepalived.Keywords.Block;
 import dev.holdfast.config.report.FaultReason;
 import dev.holdfast.config.report.Position;
+import dev.holdfast.keepalived.HoconWriter.Item;
+import dev.holdfast.keepalived.Keywords.Block;
 import dev.holdfast.vrrp.engine.VirtualRule;
 import dev.holdfast.vrrp.wire.IpFamily;
 import java.util.ArrayList;
@@ -31,7 +31,7 @@ final class Converter implements Definitions {
     private final ImportContext context;
     private final Diagnostics diagnostics;
     private final ValueParser values;
-private final RoutingTableNames tables;
+    private final RoutingTableNames tables;
 
     private final ProtocolOptions protocol;
     private SortedSet<Position> forOthers = new TreeSet<>();
@@ -62,7 +62,7 @@ private final RoutingTableNames tables;
                 .map(user -> new Item(HoconWriter.string(user), new Source(Position.of(file), "script_user")));
         this.diagnostics = new Diagnostics(file);
         this.tables = new RoutingTableNames(context);
-this.values = new ValueParser(diagnostics);
+        this.values = new ValueParser(diagnostics);
         this.protocol = ProtocolOptions.general(diagnostics, values);
         this.garp = new GarpOptions(diagnostics, values);
     }
@@ -91,7 +91,13 @@ this.values = new ValueParser(diagnostics);
                             scripts,
                             statement,
                             name -> new ScriptSection(
-                                    diagnostics, values, name, statement, this::userOf, scriptUser, context.cannotRun()));
+                                    diagnostics,
+                                    values,
+                                    name,
+                                    statement,
+                                    this::userOf,
+                                    scriptUser,
+                                    context.cannotRun()));
                 case "vrrp_sync_group" ->
                     once(
                             groups,
@@ -109,7 +115,7 @@ this.values = new ValueParser(diagnostics);
                                     diagnostics, values, name, statement, vmacPrefix, scriptUser, this));
                 case "garp_group" -> garpGroups.add(new GarpGroup(diagnostics, values, statement));
                 case "static_ipaddress", "static_routes", "static_rules" -> leaveOutStatic(statement);
-default -> leaveOut(statement);
+                default -> leaveOut(statement);
             }
         }
         HoconWriter writer = write();
@@ -117,20 +123,27 @@ default -> leaveOut(statement);
     }
 
     /** keepalived removes these when it stops, so the user must know before switching. */
-private void leaveOutStatic(Statement block) {
-List<String> entries = Objects.requireNonNullElse(block.block(), List.<Statement>of()).stream().map(Statement::text).toList();
-omissions.put(block.at(), block.keyword());
-diagnostics.meaning(new Source(block.at(), block.keyword()), "is left out, so this host loses these when keepalived stops; move them to its network configuration: " + String.join(", ", entries));
-if (block.keyword().equals("static_rules")) {
-for (String entry : entries) {
-try { rule(entry); } catch (IllegalArgumentException e) {
-// Only a valid rule uses up one of the automatic priorities.
-}
-}
-}
-}
+    private void leaveOutStatic(Statement block) {
+        List<String> entries = Objects.requireNonNullElse(block.block(), List.<Statement>of()).stream()
+                .map(Statement::text)
+                .toList();
+        omissions.put(block.at(), block.keyword());
+        diagnostics.meaning(
+                new Source(block.at(), block.keyword()),
+                "is left out, so this host loses these when keepalived stops; move them to its network configuration: "
+                        + String.join(", ", entries));
+        if (block.keyword().equals("static_rules")) {
+            for (String entry : entries) {
+                try {
+                    rule(entry);
+                } catch (IllegalArgumentException e) {
+                    // Only a valid rule uses up one of the automatic priorities.
+                }
+            }
+        }
+    }
 
-private void leaveOut(Statement statement) {
+    private void leaveOut(Statement statement) {
         String keyword = statement.keyword();
         diagnostics.notCarried(statement.at(), keyword, Keywords.explain(Block.TOP, keyword));
         omissions.put(statement.at(), keyword);
@@ -178,10 +191,10 @@ private void leaveOut(Statement statement) {
         for (Statement statement : globals.block()) {
             String label = "global_defs: " + statement.keyword();
             if (statement.text().matches("router_id|script_user")) {
-diagnostics.notCarried(statement.at(), label, "has no value and is ignored, as in keepalived");
-continue;
-}
-if (protocol.read(statement, label)) {
+                diagnostics.notCarried(statement.at(), label, "has no value and is ignored, as in keepalived");
+                continue;
+            }
+            if (protocol.read(statement, label)) {
                 continue;
             }
             switch (statement.keyword()) {
@@ -274,9 +287,11 @@ if (protocol.read(statement, label)) {
     }
 
     @Override
-public String table(String name) { return name.matches("\\d+") ? name : tables.number(name); }
+    public String table(String name) {
+        return name.matches("\\d+") ? name : tables.number(name);
+    }
 
-/** keepalived skips a second block with the same name. */
+    /** keepalived skips a second block with the same name. */
     private <S> void once(Map<String, S> sections, Statement block, Function<String, S> read) {
         Optional<String> name = named(block);
         if (name.filter(sections::containsKey).isEmpty()) {
@@ -300,8 +315,8 @@ public String table(String name) { return name.matches("\\d+") ? name : tables.n
 
     private HoconWriter write() {
         scripts.values().removeIf(section -> section.cannotRun().isPresent());
-files.values().removeIf(section -> section.cannotRun().isPresent());
-processes.values().removeIf(section -> section.cannotRun().isPresent());
+        files.values().removeIf(section -> section.cannotRun().isPresent());
+        processes.values().removeIf(section -> section.cannotRun().isPresent());
         Set<String> free = new HashSet<>(instances.keySet());
         groups.values().removeIf(group -> !group.keepMembers(instances.keySet(), free));
         instances.forEach((name, instance) -> {
@@ -311,8 +326,7 @@ processes.values().removeIf(section -> section.cannotRun().isPresent());
                         .forEach(group -> group.clearWeights(name + " has priority 255, which never changes"));
                 instance.ignoreWeights("it has a weight, and priority 255 never changes");
             } else if (groups.values().stream().anyMatch(group -> group.ignoresWeightsOf(name))) {
-                instance.ignoreWeights(
-                        "it has a weight, and in a sync group weights need sync_group_tracking_weight");
+                instance.ignoreWeights("it has a weight, and in a sync group weights need sync_group_tracking_weight");
             }
         });
         HoconWriter writer = new HoconWriter();

@@ -23,6 +23,6 @@ interface Definitions {
      */
     VirtualRule rule(String text);
 
-/** The number that the host gives a named routing table; otherwise the name itself. */
-String table(String name);
+    /** The number that the host gives a named routing table; otherwise the name itself. */
+    String table(String name);
 }

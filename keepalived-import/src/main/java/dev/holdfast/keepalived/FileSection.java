@@ -17,9 +17,11 @@ final class FileSection extends TrackerSection {
     }
 
     @Override
-Optional<String> cannotRun() { return get("file").isPresent() ? Optional.empty() : Optional.of("it names no file"); }
+    Optional<String> cannotRun() {
+        return get("file").isPresent() ? Optional.empty() : Optional.of("it names no file");
+    }
 
-@Override
+    @Override
     boolean read(Statement statement, String inner, Source source) {
         switch (statement.keyword()) {
             case "file" -> set("file", values.string(statement, inner));

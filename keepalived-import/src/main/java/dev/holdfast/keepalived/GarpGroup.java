@@ -23,12 +23,12 @@ final class GarpGroup {
                         interfaces.add(entry.keyword());
                         entry.arguments().stream().map(Word::text).forEach(interfaces::add);
                     }
-                    diagnostics.notCarried(
-                            statement.at(), label, "the intervals apply to each interface separately");
+                    diagnostics.notCarried(statement.at(), label, "the intervals apply to each interface separately");
                 }
                 case "garp_interval", "gna_interval" -> intervals.read(statement.keyword(), statement, label);
                 default ->
-                    diagnostics.notCarried(statement.at(), label, Keywords.explain(Block.GARP_GROUP, statement.keyword()));
+                    diagnostics.notCarried(
+                            statement.at(), label, Keywords.explain(Block.GARP_GROUP, statement.keyword()));
             }
         }
     }

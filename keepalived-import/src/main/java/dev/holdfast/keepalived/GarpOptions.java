@@ -1,7 +1,7 @@
 package dev.holdfast.keepalived;
 
-import dev.holdfast.keepalived.HoconWriter.Item;
 import dev.holdfast.config.report.WarningReason;
+import dev.holdfast.keepalived.HoconWriter.Item;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
@@ -95,7 +95,8 @@ final class GarpOptions {
     private void set(String key, Item item) {
         if (settings.put(key, item) != null) {
             Source source = item.source();
-            diagnostics.warn(WarningReason.REPEATED, source.position(), source.label(), "is set twice; this line is used");
+            diagnostics.warn(
+                    WarningReason.REPEATED, source.position(), source.label(), "is set twice; this line is used");
         }
     }
 

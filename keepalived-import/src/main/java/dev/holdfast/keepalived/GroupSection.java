@@ -1,9 +1,9 @@
 package dev.holdfast.keepalived;
 
+import dev.holdfast.config.report.Position;
 import dev.holdfast.keepalived.HoconWriter.Item;
 import dev.holdfast.keepalived.Keywords.Block;
 import dev.holdfast.keepalived.Statement.Word;
-import dev.holdfast.config.report.Position;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;

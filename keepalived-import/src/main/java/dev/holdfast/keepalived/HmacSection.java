@@ -1,11 +1,11 @@
 package dev.holdfast.keepalived;
 
-import dev.holdfast.keepalived.HoconWriter.Item;
-import dev.holdfast.keepalived.Keywords.Block;
-import dev.holdfast.keepalived.Statement.Word;
 import dev.holdfast.config.report.Fault;
 import dev.holdfast.config.report.FaultReason;
 import dev.holdfast.config.report.WarningReason;
+import dev.holdfast.keepalived.HoconWriter.Item;
+import dev.holdfast.keepalived.Keywords.Block;
+import dev.holdfast.keepalived.Statement.Word;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
@@ -70,7 +70,8 @@ final class HmacSection {
     private void key(Statement statement, Source at) {
         List<String> words = statement.arguments().stream().map(Word::text).toList();
         if (statement.block() != null || words.size() != 2 || !words.getFirst().matches("\\d{1,3}")) {
-            diagnostics.fault(FaultReason.MALFORMED, at.position(), at.label(), "", "key ID VALUE, with an ID of 1..255");
+            diagnostics.fault(
+                    FaultReason.MALFORMED, at.position(), at.label(), "", "key ID VALUE, with an ID of 1..255");
             return;
         }
         String value = words.get(1);

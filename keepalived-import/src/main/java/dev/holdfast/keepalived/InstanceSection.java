@@ -1,11 +1,11 @@
 package dev.holdfast.keepalived;
 
-import dev.holdfast.keepalived.HoconWriter.Item;
-import dev.holdfast.keepalived.Keywords.Block;
 import dev.holdfast.config.report.Fault;
 import dev.holdfast.config.report.FaultReason;
 import dev.holdfast.config.report.Position;
 import dev.holdfast.config.report.WarningReason;
+import dev.holdfast.keepalived.HoconWriter.Item;
+import dev.holdfast.keepalived.Keywords.Block;
 import dev.holdfast.vrrp.engine.VirtualRoute;
 import dev.holdfast.vrrp.wire.IpFamily;
 import java.time.Duration;
@@ -137,8 +137,7 @@ final class InstanceSection {
                 hmac = new HmacSection(diagnostics, values, statement, source);
             }
             default -> {
-                if (Keywords.find(Block.VRRP_INSTANCE, keyword).isEmpty()
-                        || !garp.read(keyword, statement, label)) {
+                if (Keywords.find(Block.VRRP_INSTANCE, keyword).isEmpty() || !garp.read(keyword, statement, label)) {
                     leaveOut(statement.at(), label, keyword);
                 }
             }
@@ -167,7 +166,8 @@ final class InstanceSection {
 
     private void state(String state, Source source) {
         if (!state.equals("MASTER") && !state.equals("BACKUP")) {
-            diagnostics.meaning(source, state + " means BACKUP, as in keepalived, which accepts only MASTER and BACKUP");
+            diagnostics.meaning(
+                    source, state + " means BACKUP, as in keepalived, which accepts only MASTER and BACKUP");
         }
         // Once it is MASTER, keepalived ignores a BACKUP below.
         if (!isMaster()) {
@@ -207,7 +207,8 @@ final class InstanceSection {
 
     private void repeated(boolean before, Source source) {
         if (before) {
-            diagnostics.warn(WarningReason.REPEATED, source.position(), source.label(), "is set twice; this line is used");
+            diagnostics.warn(
+                    WarningReason.REPEATED, source.position(), source.label(), "is set twice; this line is used");
         }
     }
 
@@ -280,8 +281,8 @@ final class InstanceSection {
                             item.source().position(),
                             item.source().label(),
                             "off",
-                            "no such line: keepalived up to 2.2.8 reads it as on and ignores the password of "
-                                    + label() + ", so that two hosts would hold " + held()));
+                            "no such line: keepalived up to 2.2.8 reads it as on and ignores the password of " + label()
+                                    + ", so that two hosts would hold " + held()));
         }
 
         writer.comment(label() + ", " + diagnostics.where(at));
@@ -315,7 +316,10 @@ final class InstanceSection {
         protocol.write(writer);
         // keepalived accepts signed adverts only from peers.
         transport.write(
-                writer, ipv6 ? IpFamily.IPV6 : IpFamily.IPV4, Stream.concat(addresses.addresses(), excluded.addresses()).toList(), hmac != null || protocol.hearsPeersOnly(globalProtocol));
+                writer,
+                ipv6 ? IpFamily.IPV6 : IpFamily.IPV4,
+                Stream.concat(addresses.addresses(), excluded.addresses()).toList(),
+                hmac != null || protocol.hearsPeersOnly(globalProtocol));
         Item router = settings.get("virtual-router-id");
         virtualMac.write(writer, router == null ? "" : router.rendered(), ipv6);
         if (hmac != null) {
@@ -347,7 +351,8 @@ final class InstanceSection {
         }
         settings.remove("version");
         if (strict) {
-            diagnostics.meaning(version.source(), "2 means 3, as in keepalived: strict mode has no version 2 over IPv6");
+            diagnostics.meaning(
+                    version.source(), "2 means 3, as in keepalived: strict mode has no version 2 over IPv6");
         } else {
             diagnostics.fault(
                     FaultReason.CONFLICT,

@@ -1,8 +1,8 @@
 package dev.holdfast.keepalived;
 
-import dev.holdfast.keepalived.Statement.Word;
 import dev.holdfast.config.report.FaultReason;
 import dev.holdfast.config.report.Position;
+import dev.holdfast.keepalived.Statement.Word;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Deque;
@@ -218,11 +218,16 @@ final class KeepalivedParser {
             return;
         }
         // Not in global_defs: there a stray { makes keepalived skip the blocks below.
-if (Keywords.home(outer.keyword).isPresent() && !outer.keyword.equals("global_defs") && !Keywords.opensBlock(outer.keyword, owner.keyword)) {
-ignored(owner.at, outer.keyword + ": " + owner.keyword, "takes no block; the { is ignored, as in keepalived");
-return;
-}
-owner.openBlock();
+        if (Keywords.home(outer.keyword).isPresent()
+                && !outer.keyword.equals("global_defs")
+                && !Keywords.opensBlock(outer.keyword, owner.keyword)) {
+            ignored(
+                    owner.at,
+                    outer.keyword + ": " + owner.keyword,
+                    "takes no block; the { is ignored, as in keepalived");
+            return;
+        }
+        owner.openBlock();
         open.push(owner);
     }
 

@@ -71,8 +71,7 @@ public final class Keywords {
 
     private static final Set<String> INCLUDES =
             Set.of("include", "includer", "includem", "includew", "includeb", "includea");
-    private static final String LVS =
-            "Holdfast does no load balancing (LVS); run keepalived --check to keep that part";
+    private static final String LVS = "Holdfast does no load balancing (LVS); run keepalived --check to keep that part";
     private static final String EXTRA_IF =
             "announce.refresh, which announces each address on the interface that holds it";
     private static final String SCHEDULING =
@@ -86,13 +85,14 @@ public final class Keywords {
     private static final String DUMPS = "holdfast status --json shows the state";
     private static final String RELOAD = "a reload happens on HUP, at once, and a wrong file changes nothing";
     private static final String PEERS_ONLY = "unicast.peers-only; without it adverts from any sender are accepted";
-    private static final String HOOKS = "the hook of that name (notify: any) and its user; the user's primary group is used";
+    private static final String HOOKS =
+            "the hook of that name (notify: any) and its user; the user's primary group is used";
     private static final String PRIORITY_CHANGES =
             "notify-priority-changes; the FIFO and the event socket use keepalived's format";
     private static final String NO_BFD = "there is no BFD; adverts of 10 ms and more are possible with version 3";
-    private static final String NO_TABLE_NAMES =
-            "table names are read from /etc/iproute2";
-    private static final String NO_STATIC = "move static addresses, routes and rules to the host's network configuration";
+    private static final String NO_TABLE_NAMES = "table names are read from /etc/iproute2";
+    private static final String NO_STATIC =
+            "move static addresses, routes and rules to the host's network configuration";
     private static final String GENERAL = "the same without vrrp_, with - for _";
     private static final String SAME = "the same, with - for _";
     private static final String NAMESPACE = "start the agent in the namespace (ip netns exec, NetworkNamespacePath=)";

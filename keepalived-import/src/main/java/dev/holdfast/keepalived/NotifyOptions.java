@@ -1,7 +1,7 @@
 package dev.holdfast.keepalived;
 
-import dev.holdfast.keepalived.HoconWriter.Item;
 import dev.holdfast.config.report.WarningReason;
+import dev.holdfast.keepalived.HoconWriter.Item;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;

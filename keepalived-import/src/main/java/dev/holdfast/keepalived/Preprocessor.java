@@ -416,7 +416,8 @@ final class Preprocessor {
                             WarningReason.NOT_INCLUDED,
                             at,
                             keyword,
-                            path + " is left out, as in keepalived, because it is executable; use chmod -x to include it");
+                            path
+                                    + " is left out, as in keepalived, because it is executable; use chmod -x to include it");
                 } else {
                     include(at, keyword, path, context.files().get());
                 }

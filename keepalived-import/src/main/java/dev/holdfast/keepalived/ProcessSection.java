@@ -1,8 +1,8 @@
 package dev.holdfast.keepalived;
 
+import dev.holdfast.config.report.FaultReason;
 import dev.holdfast.keepalived.HoconWriter.Item;
 import dev.holdfast.keepalived.Keywords.Block;
-import dev.holdfast.config.report.FaultReason;
 import java.util.List;
 import java.util.Locale;
 import java.util.Optional;
@@ -28,9 +28,11 @@ final class ProcessSection extends TrackerSection {
     }
 
     @Override
-Optional<String> cannotRun() { return get("process").isPresent() ? Optional.empty() : Optional.of("it names no process"); }
+    Optional<String> cannotRun() {
+        return get("process").isPresent() ? Optional.empty() : Optional.of("it names no process");
+    }
 
-@Override
+    @Override
     boolean read(Statement statement, String inner, Source source) {
         switch (statement.keyword()) {
             case "process" -> process(statement, inner, source);

@@ -2,10 +2,10 @@ package dev.holdfast.keepalived;
 
 import dev.holdfast.keepalived.HoconWriter.Item;
 import dev.holdfast.keepalived.Statement.Word;
-import java.util.ArrayList;
-import java.util.List;
 import dev.holdfast.vrrp.engine.IpPrefix;
 import dev.holdfast.vrrp.engine.VipAddress;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.Function;
@@ -14,7 +14,7 @@ import java.util.function.Function;
 final class RoutingSection {
     /** Options that only tune or label a route. The route works without them. */
     private static final Set<String> DROPPED = Set.of(
-            "protocol", 
+            "protocol",
             "hoplimit",
             "rtt",
             "rttvar",
@@ -36,7 +36,7 @@ final class RoutingSection {
     private final Diagnostics diagnostics;
     private final ValueParser values;
     private final Definitions definitions;
-private final String kind;
+    private final String kind;
     private final Function<String, ?> parse;
     private final List<Item> items = new ArrayList<>();
 
@@ -44,11 +44,16 @@ private final String kind;
      * @param kind what one is called, {@code route} or {@code rule}
      * @param parse reads one, or throws IllegalArgumentException with the reason; what it gives prints itself
      */
-    RoutingSection(Diagnostics diagnostics, ValueParser values, Definitions definitions, String kind, Function<String, ?> parse) {
+    RoutingSection(
+            Diagnostics diagnostics,
+            ValueParser values,
+            Definitions definitions,
+            String kind,
+            Function<String, ?> parse) {
         this.diagnostics = diagnostics;
         this.values = values;
         this.definitions = definitions;
-this.kind = kind;
+        this.kind = kind;
         this.parse = parse;
     }
 
@@ -65,7 +70,7 @@ this.kind = kind;
         words.add(line.keyword());
         line.arguments().stream().map(Word::text).forEach(words::add);
         List<String> kept = new ArrayList<>();
-        
+
         for (int i = 0; i < words.size(); i++) {
             String word = words.get(i);
             boolean valued = i + 1 < words.size();
@@ -75,9 +80,7 @@ this.kind = kind;
             }
             if (word.equals("no_track")) {
                 diagnostics.notCarried(
-                        line.at(),
-                        label,
-                        "no_track is not supported: a " + kind + " that vanishes is always put back");
+                        line.at(), label, "no_track is not supported: a " + kind + " that vanishes is always put back");
             } else if (word.equals("append")) {
                 diagnostics.notCarried(
                         line.at(), label, "append is not supported: the " + kind + " comes before others");
@@ -90,9 +93,11 @@ this.kind = kind;
             } else if (word.equals("lock") && !kept.isEmpty()) {
                 diagnostics.notCarried(line.at(), label, "lock is not supported");
             } else if (word.matches("table|lookup") && valued) {
-i++;
-kept.addAll(List.of(word, definitions.table(words.get(i))));
-} else { kept.add(word.equals("default6") ? "::/0" : kind.equals("rule") ? network(word) : word); }
+                i++;
+                kept.addAll(List.of(word, definitions.table(words.get(i))));
+            } else {
+                kept.add(word.equals("default6") ? "::/0" : kind.equals("rule") ? network(word) : word);
+            }
         }
         try {
             String text = String.valueOf(parse.apply(withNextHops(String.join(" ", kept))));
@@ -104,16 +109,21 @@ kept.addAll(List.of(word, definitions.table(words.get(i))));
     }
 
     /** The kernel ignores the host bits in a rule such as {@code from 10.0.0.70/24}. Other words stay as they are. */
-private static String network(String word) {
-try { return IpPrefix.around(VipAddress.parse(word)).toString(); } catch (IllegalArgumentException e) { return word; }
-}
+    private static String network(String word) {
+        try {
+            return IpPrefix.around(VipAddress.parse(word)).toString();
+        } catch (IllegalArgumentException e) {
+            return word;
+        }
+    }
 
-/** Rewrites the old form {@code via A or B}. keepalived ignores a third gateway. */
-private static String withNextHops(String route) {
-return route.replaceFirst("(?:via|gw) (\\S+)(.*?) or (\\S+)(?: or \\S+)*+(.*)", "$2$4 nexthop via $1 nexthop via $3");
-}
+    /** Rewrites the old form {@code via A or B}. keepalived ignores a third gateway. */
+    private static String withNextHops(String route) {
+        return route.replaceFirst(
+                "(?:via|gw) (\\S+)(.*?) or (\\S+)(?: or \\S+)*+(.*)", "$2$4 nexthop via $1 nexthop via $3");
+    }
 
-/** A rule that labels its packets with realms still matches the same packets; its other options choose them. */
+    /** A rule that labels its packets with realms still matches the same packets; its other options choose them. */
     private boolean isDropped(String word) {
         return kind.equals("route")
                 ? DROPPED.contains(word)

@@ -24,9 +24,11 @@ record Statement(
     }
 
     /** The words of the line, without quotes. */
-String text() { return arguments.stream().map(word -> " " + word.text()).collect(Collectors.joining("", keyword, "")); }
+    String text() {
+        return arguments.stream().map(word -> " " + word.text()).collect(Collectors.joining("", keyword, ""));
+    }
 
-/**
+    /**
      * One word.
      *
      * @param text without the quotes

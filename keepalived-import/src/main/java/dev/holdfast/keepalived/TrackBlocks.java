@@ -75,8 +75,7 @@ final class TrackBlocks {
             }
             diagnostics.meaning(
                     reference.source(),
-                    reference.name() + " has no weight here, as in keepalived, and its failure is a fault: "
-                            + why);
+                    reference.name() + " has no weight here, as in keepalived, and its failure is a fault: " + why);
             return new Reference(reference.name(), Optional.of("0"), reference.reverse(), reference.source());
         });
     }

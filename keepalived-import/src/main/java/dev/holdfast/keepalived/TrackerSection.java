@@ -1,10 +1,10 @@
 package dev.holdfast.keepalived;
 
+import dev.holdfast.config.report.Position;
+import dev.holdfast.config.report.WarningReason;
 import dev.holdfast.keepalived.HoconWriter.Item;
 import dev.holdfast.keepalived.Keywords.Block;
 import dev.holdfast.keepalived.Statement.Word;
-import dev.holdfast.config.report.Position;
-import dev.holdfast.config.report.WarningReason;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -27,7 +27,13 @@ abstract sealed class TrackerSection permits ScriptSection, FileSection, Process
      * @param name what the user calls it
      * @param keys its HOCON keys, in output order
      */
-    TrackerSection(Diagnostics diagnostics, ValueParser values, Block block, String name, Statement section, List<String> keys) {
+    TrackerSection(
+            Diagnostics diagnostics,
+            ValueParser values,
+            Block block,
+            String name,
+            Statement section,
+            List<String> keys) {
         this.diagnostics = diagnostics;
         this.values = values;
         this.block = block;

@@ -1,9 +1,9 @@
 package dev.holdfast.keepalived;
 
-import dev.holdfast.keepalived.HoconWriter.Item;
-import dev.holdfast.keepalived.Statement.Word;
 import dev.holdfast.config.report.FaultReason;
 import dev.holdfast.config.report.WarningReason;
+import dev.holdfast.keepalived.HoconWriter.Item;
+import dev.holdfast.keepalived.Statement.Word;
 import dev.holdfast.vrrp.wire.IpAddress;
 import dev.holdfast.vrrp.wire.IpFamily;
 import java.util.ArrayList;
@@ -106,8 +106,7 @@ final class TransportOptions {
         }
         diagnostics.meaning(
                 peer.source(),
-                peer.address()
-                        + " gets no adverts, as in keepalived: it is not a literal address of the same family");
+                peer.address() + " gets no adverts, as in keepalived: it is not a literal address of the same family");
         return true;
     }
 
@@ -129,10 +128,11 @@ final class TransportOptions {
                     && (family == IpFamily.IPV4 || address.matches("(?i)ff.2:.*"));
         });
         if (usable.isEmpty()) {
-            group.ifPresent(item -> diagnostics.meaning(
-                    item.source(),
-                    item.rendered()
-                            + " is ignored, as in keepalived: it is not a link-local multicast group of this address family"));
+            group.ifPresent(
+                    item -> diagnostics.meaning(
+                            item.source(),
+                            item.rendered()
+                                    + " is ignored, as in keepalived: it is not a link-local multicast group of this address family"));
         }
         return usable;
     }
@@ -163,7 +163,8 @@ final class TransportOptions {
         if (source != null && !isLiteral(source.rendered().replace("\"", ""), family)) {
             diagnostics.meaning(
                     source.source(),
-                    source.rendered() + " is ignored, as in keepalived: it is not a literal address of the same family");
+                    source.rendered()
+                            + " is ignored, as in keepalived: it is not a literal address of the same family");
             source = null;
         }
         group = group(diagnostics, Optional.ofNullable(group), family).orElse(null);
@@ -172,7 +173,7 @@ final class TransportOptions {
             Set<String> seen = new HashSet<>(source == null ? Set.of() : Set.of(source.rendered()));
             peers.removeIf(peer -> !seen.add(HoconWriter.string(peer.address())));
             peers.removeIf(peer -> isLocal(peer, virtual));
-lost(group, "unicast has no group, and keepalived ignores it too");
+            lost(group, "unicast has no group, and keepalived ignores it too");
             writer.open("unicast", unicast);
             if (source != null) {
                 writer.put("source", source);
@@ -208,14 +209,19 @@ lost(group, "unicast has no group, and keepalived ignores it too");
     }
 
     /** Only the MASTER sends, so adverts to a virtual or loopback address never leave the host. */
-private boolean isLocal(Peer peer, List<String> virtual) {
-IpAddress address = IpAddress.parse(peer.address());
-boolean local = address.toInetAddress().isLoopbackAddress() || virtual.stream().map(IpAddress::parse).anyMatch(address::equals);
-if (local) { diagnostics.meaning(peer.source(), address + " is the MASTER itself and is ignored; list the other hosts' own addresses"); }
-return local;
-}
+    private boolean isLocal(Peer peer, List<String> virtual) {
+        IpAddress address = IpAddress.parse(peer.address());
+        boolean local = address.toInetAddress().isLoopbackAddress()
+                || virtual.stream().map(IpAddress::parse).anyMatch(address::equals);
+        if (local) {
+            diagnostics.meaning(
+                    peer.source(),
+                    address + " is the MASTER itself and is ignored; list the other hosts' own addresses");
+        }
+        return local;
+    }
 
-private void lost(@Nullable Item item, String why) {
+    private void lost(@Nullable Item item, String why) {
         if (item != null) {
             diagnostics.notCarried(item.source().position(), item.source().label(), why);
         }

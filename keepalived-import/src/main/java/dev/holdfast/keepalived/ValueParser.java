@@ -1,12 +1,12 @@
 package dev.holdfast.keepalived;
 
-import dev.holdfast.keepalived.HoconWriter.Item;
-import dev.holdfast.keepalived.Statement.Word;
 import dev.holdfast.config.report.FaultReason;
 import dev.holdfast.config.report.Position;
 import dev.holdfast.config.report.WarningReason;
 import dev.holdfast.config.text.Durations;
 import dev.holdfast.config.text.ShellWords;
+import dev.holdfast.keepalived.HoconWriter.Item;
+import dev.holdfast.keepalived.Statement.Word;
 import java.math.BigDecimal;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -21,12 +21,12 @@ import java.util.stream.Collectors;
 /** Converts values to HOCON. The loader checks those that are not checked here. */
 final class ValueParser {
     /** Pipes, lists, redirections, substitutions and globs. The ? and the ampersand of a URL do not count. */
-private static final Pattern SHELL_SYNTAX = Pattern.compile("[|;<>`*]|\\$\\(|&&|&(\\s|$)|\\s/\\S*[?\\[]");
+    private static final Pattern SHELL_SYNTAX = Pattern.compile("[|;<>`*]|\\$\\(|&&|&(\\s|$)|\\s/\\S*[?\\[]");
 
-/** Debian's /bin/sh misreads these: a check that redirects both outputs in this way would always pass. */
-private static final Pattern BASH_SYNTAX = Pattern.compile("&>|/dev/(tcp|udp)/|\\[\\[ ");
+    /** Debian's /bin/sh misreads these: a check that redirects both outputs in this way would always pass. */
+    private static final Pattern BASH_SYNTAX = Pattern.compile("&>|/dev/(tcp|udp)/|\\[\\[ ");
 
-private static final Pattern QUOTED = Pattern.compile("'[^']*'|\"[^\"]*\"|\\\\.");
+    private static final Pattern QUOTED = Pattern.compile("'[^']*'|\"[^\"]*\"|\\\\.");
 
     private static final Set<String> TRUE = Set.of("true", "on", "yes");
     private static final Set<String> FALSE = Set.of("false", "off", "no");
@@ -51,7 +51,7 @@ private static final Pattern QUOTED = Pattern.compile("'[^']*'|\"[^\"]*\"|\\\\."
             Map.entry("garp_lower_prio_delay", ANNOUNCEMENTS),
             Map.entry("garp_lower_prio_repeat", ANNOUNCEMENTS),
             Map.entry("startup_delay", new Range("0", "4294", true, "")),
-Map.entry("garp_interval", new Range("0", "4294", true, "")),
+            Map.entry("garp_interval", new Range("0", "4294", true, "")),
             Map.entry("gna_interval", new Range("0", "4294", true, "")),
             // Before 2.3.2 it has no fractions, and takes 0.5 for 1.
             Map.entry("interval", new Range("0.01", "4294", true, "1")),
@@ -70,7 +70,7 @@ Map.entry("garp_interval", new Range("0", "4294", true, "")),
      */
     private record Range(String min, String max, boolean tail, String otherwise) {
         String counts(String written, Pattern form) {
-String text = written.replaceFirst("^\\+", "").replaceFirst("^\\.", "0.");
+            String text = written.replaceFirst("^\\+", "").replaceFirst("^\\.", "0.");
             // Where keepalived ignores a suffix, it reads a word as 0.
             Matcher number = form.matcher(tail && !text.matches("-?\\d.*") ? "0" + text : text);
             if (number.matches() && (tail || number.group(2).isEmpty())) {
@@ -252,8 +252,10 @@ String text = written.replaceFirst("^\\+", "").replaceFirst("^\\.", "0.");
                     words.getFirst() + " runs without \"" + String.join(" ", words.subList(1, words.size()))
                             + "\", as in keepalived: put the whole command in quotes");
         }
-        if (words.isEmpty() || words.getFirst().isBlank()) { return Optional.empty(); }
-return command(words.getFirst(), statement.at(), label);
+        if (words.isEmpty() || words.getFirst().isBlank()) {
+            return Optional.empty();
+        }
+        return command(words.getFirst(), statement.at(), label);
     }
 
     /** The command of a {@code notify} line: its first word, and the user who may follow. */
@@ -301,7 +303,8 @@ return command(words.getFirst(), statement.at(), label);
     /** The user of a script, which stands at {@code index} and may have a group behind it. */
     Item user(Statement statement, int index, String label) {
         if (statement.arguments().size() > index + 1) {
-            diagnostics.notCarried(statement.at(), label, "the group after the user is left out; the user's primary group is used");
+            diagnostics.notCarried(
+                    statement.at(), label, "the group after the user is left out; the user's primary group is used");
         }
         return new Item(HoconWriter.string(statement.arguments().get(index).text()), new Source(statement.at(), label));
     }
@@ -321,9 +324,14 @@ return command(words.getFirst(), statement.at(), label);
         String unquoted = QUOTED.matcher(line).replaceAll("_");
         List<String> argv = new ArrayList<>();
         if (SHELL_SYNTAX.matcher(unquoted).find()) {
-String shell = BASH_SYNTAX.matcher(unquoted).find() ? "/bin/bash" : "/bin/sh";
-diagnostics.warn(WarningReason.SHELL_SCRIPT, at, label, "the command uses shell operators, so " + shell + " -c runs it; keepalived 2 passes them on as arguments, so test it");
-argv.addAll(List.of(shell, "-c", line));
+            String shell = BASH_SYNTAX.matcher(unquoted).find() ? "/bin/bash" : "/bin/sh";
+            diagnostics.warn(
+                    WarningReason.SHELL_SCRIPT,
+                    at,
+                    label,
+                    "the command uses shell operators, so " + shell
+                            + " -c runs it; keepalived 2 passes them on as arguments, so test it");
+            argv.addAll(List.of(shell, "-c", line));
         } else {
             if (words.getFirst().indexOf('/') < 0) {
                 // keepalived looks such a name up on the path; env does that, whatever the host.
@@ -334,6 +342,4 @@ argv.addAll(List.of(shell, "-c", line));
         String rendered = argv.stream().map(HoconWriter::quote).collect(Collectors.joining(", ", "[", "]"));
         return Optional.of(new Item(rendered, new Source(at, label)));
     }
-
-    
 }

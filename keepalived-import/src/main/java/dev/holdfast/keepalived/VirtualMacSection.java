@@ -1,8 +1,8 @@
 package dev.holdfast.keepalived;
 
+import dev.holdfast.config.report.WarningReason;
 import dev.holdfast.keepalived.HoconWriter.Item;
 import dev.holdfast.keepalived.Statement.Word;
-import dev.holdfast.config.report.WarningReason;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -57,7 +57,8 @@ final class VirtualMacSection {
 
     private void repeated(@Nullable Source before, Source source) {
         if (before != null) {
-            diagnostics.warn(WarningReason.REPEATED, source.position(), source.label(), "is set twice; this line is used");
+            diagnostics.warn(
+                    WarningReason.REPEATED, source.position(), source.label(), "is set twice; this line is used");
         }
     }
 

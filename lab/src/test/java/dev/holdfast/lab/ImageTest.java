@@ -27,8 +27,8 @@ class ImageTest {
     private static final Path IMAGE = AgentProcess.executable().getParent().getParent();
     private static final Pattern VERSION = Pattern.compile("-\\d[^-]*(-jre)?\\.jar$|\\.jar$");
     private static final Pattern NAME = Pattern.compile("`([A-Za-z0-9-]+)`");
-    private static final Set<String> OURS =
-            Set.of("holdfast", "vrrp-core", "vrrp-engine", "swarm-heal", "peer-channel", "config-core", "keepalived-import");
+    private static final Set<String> OURS = Set.of(
+            "holdfast", "vrrp-core", "vrrp-engine", "swarm-heal", "peer-channel", "config-core", "keepalived-import");
 
     private static Set<String> jars() throws IOException {
         try (Stream<Path> files = Files.list(IMAGE.resolve("lib"))) {

@@ -1,9 +1,9 @@
 package dev.holdfast.agent.cli;
 
-import dev.holdfast.config.report.ConfigException;
-import dev.holdfast.config.report.Suggestions;
 import dev.holdfast.agent.log.LogSetup;
 import dev.holdfast.agent.status.HoldfastVersion;
+import dev.holdfast.config.report.ConfigException;
+import dev.holdfast.config.report.Suggestions;
 import java.io.PrintWriter;
 import java.nio.file.Path;
 import java.util.LinkedHashMap;

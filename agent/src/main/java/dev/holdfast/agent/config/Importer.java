@@ -1,13 +1,13 @@
 package dev.holdfast.agent.config;
 
-import dev.holdfast.keepalived.Conversion;
-import dev.holdfast.keepalived.ImportContext;
 import dev.holdfast.config.report.ConfigException;
 import dev.holdfast.config.report.ConfigWarning;
 import dev.holdfast.config.report.Fault;
 import dev.holdfast.config.report.FaultReason;
 import dev.holdfast.config.report.Position;
 import dev.holdfast.config.report.WarningReason;
+import dev.holdfast.keepalived.Conversion;
+import dev.holdfast.keepalived.ImportContext;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -71,7 +71,8 @@ public final class Importer {
 
     /** As {@link #importFile(Path)}, for a text that belongs to no file and can include none. */
     public static Imported importText(String name, String text) throws ConfigException {
-        return imported(Conversion.of(name, text, new ImportContext(Optional.empty(), defaultConfigId(), Optional.empty())));
+        return imported(
+                Conversion.of(name, text, new ImportContext(Optional.empty(), defaultConfigId(), Optional.empty())));
     }
 
     /** Converts a file with what it includes, for this host: as in keepalived, scripts that it can't run don't count. */
@@ -87,7 +88,8 @@ public final class Importer {
 
     private static Conversion convert(
             Path file, String text, String configId, BiFunction<String, Optional<String>, Optional<String>> cannotRun) {
-        Optional<String> scriptUser = Optional.of(ImportContext.USUAL_SCRIPT_USER).filter(Host.ofThisHost()::hasUser);
+        Optional<String> scriptUser =
+                Optional.of(ImportContext.USUAL_SCRIPT_USER).filter(Host.ofThisHost()::hasUser);
         return Conversion.of(
                 file.toString(),
                 text,
@@ -159,7 +161,8 @@ public final class Importer {
         // Warnings that can affect addresses come first.
         warnings.sort(
                 Comparator.comparing((ConfigWarning warning) -> warning.text().startsWith("is left out: "))
-                        .thenComparing(warning -> warning.reason() != WarningReason.KEEPALIVED_MEANING).thenComparing(ConfigWarning::position));
+                        .thenComparing(warning -> warning.reason() != WarningReason.KEEPALIVED_MEANING)
+                        .thenComparing(ConfigWarning::position));
         return warnings;
     }
 

@@ -1,10 +1,10 @@
 package dev.holdfast.agent.status;
 
-import dev.holdfast.config.report.ConfigWarning;
 import dev.holdfast.agent.http.HttpRefusal;
 import dev.holdfast.agent.notify.NotifyTotals;
 import dev.holdfast.agent.track.Contribution;
 import dev.holdfast.agent.track.TrackerStatus;
+import dev.holdfast.config.report.ConfigWarning;
 import dev.holdfast.swarm.HealStatus;
 import dev.holdfast.swarm.managers.ManagersStatus;
 import dev.holdfast.vrrp.engine.EngineStatus;

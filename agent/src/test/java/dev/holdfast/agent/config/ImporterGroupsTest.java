@@ -133,8 +133,8 @@ class ImporterGroupsTest {
                 .satisfies(group -> assertThat(group.members()).hasSize(1));
         assertThat(loaded.warnings())
                 .extracting(ConfigWarning::message)
-                .anyMatch(message ->
-                        message.startsWith("k.conf:18: ") && message.contains("VI_9 is not an instance and is left out"));
+                .anyMatch(message -> message.startsWith("k.conf:18: ")
+                        && message.contains("VI_9 is not an instance and is left out"));
     }
 
     @ParameterizedTest

@@ -2,12 +2,12 @@ package dev.holdfast.agent.config;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.holdfast.config.report.ConfigException;
+import dev.holdfast.config.report.ConfigWarning;
 import dev.holdfast.keepalived.Keywords;
 import dev.holdfast.keepalived.Keywords.Block;
 import dev.holdfast.keepalived.Keywords.Keyword;
 import dev.holdfast.keepalived.Keywords.Outcome;
-import dev.holdfast.config.report.ConfigException;
-import dev.holdfast.config.report.ConfigWarning;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

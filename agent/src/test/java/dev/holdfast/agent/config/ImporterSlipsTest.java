@@ -2,10 +2,10 @@ package dev.holdfast.agent.config;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.holdfast.keepalived.Conversion;
-import dev.holdfast.keepalived.ImportContext;
 import dev.holdfast.config.report.ConfigException;
 import dev.holdfast.config.report.ConfigWarning;
+import dev.holdfast.keepalived.Conversion;
+import dev.holdfast.keepalived.ImportContext;
 import dev.holdfast.vrrp.engine.InstanceSpec;
 import dev.holdfast.vrrp.engine.VipAddress;
 import java.io.IOException;
@@ -140,7 +140,7 @@ class ImporterSlipsTest {
     }
 
     @ParameterizedTest
-@CsvSource(delimiter = '@', quoteCharacter = '"', textBlock = """
+    @CsvSource(delimiter = '@', quoteCharacter = '"', textBlock = """
             /bin/ps ax|grep -q web          @ /bin/sh
             /bin/a;/bin/b                   @ /bin/sh
             /bin/kill -0 $(cat /run/a.pid)  @ /bin/sh
@@ -151,23 +151,35 @@ class ImporterSlipsTest {
             /bin/curl http://a/?b=1&c=2     @ /bin/curl
             /bin/pgrep -f 'a.*|b'           @ /bin/pgrep
             """)
-void aCommandGetsTheShellThatItsSyntaxNeeds(String line, String program) throws ConfigException {
-assertThat(load("vrrp_script c {\nscript \"" + line + "\"\n}\n" + BEGIN + "}").config().vrrp().scripts().getFirst().command().argv()).startsWith(program);
-}
+    void aCommandGetsTheShellThatItsSyntaxNeeds(String line, String program) throws ConfigException {
+        assertThat(load("vrrp_script c {\nscript \"" + line + "\"\n}\n" + BEGIN + "}")
+                        .config()
+                        .vrrp()
+                        .scripts()
+                        .getFirst()
+                        .command()
+                        .argv())
+                .startsWith(program);
+    }
 
-@Test
-void rulesMayHaveNamedTablesAndHostBits() {
-String rules = "virtual_rules {\nfrom 10.0.0.70/24 table isp\nto fd00:0:0:1::70/48 lookup isp\n}\n}";
-ImportContext host = new ImportContext(Optional.of(_ -> "#7 isp\n200\tisp\n"), "host", Optional.empty());
-assertThat(Conversion.of("k.conf", BEGIN + rules, host).hocon()).contains("from 10.0.0.0/24 table 200", "to fd00::/48 table 200");
-}
+    @Test
+    void rulesMayHaveNamedTablesAndHostBits() {
+        String rules = "virtual_rules {\nfrom 10.0.0.70/24 table isp\nto fd00:0:0:1::70/48 lookup isp\n}\n}";
+        ImportContext host = new ImportContext(Optional.of(_ -> "#7 isp\n200\tisp\n"), "host", Optional.empty());
+        assertThat(Conversion.of("k.conf", BEGIN + rules, host).hocon())
+                .contains("from 10.0.0.0/24 table 200", "to fd00::/48 table 200");
+    }
 
-@Test
-void theFirstWarningNamesStaticAddressesThatTheHostLoses() throws ConfigException {
-assertThat(load("global_defs {\nrouter_id a\n}\n" + BEGIN + "}\nstatic_ipaddress {\n10.0.0.5/24 dev eth0\n}").warnings().getFirst().text()).contains("loses", "10.0.0.5/24 dev eth0");
-}
+    @Test
+    void theFirstWarningNamesStaticAddressesThatTheHostLoses() throws ConfigException {
+        assertThat(load("global_defs {\nrouter_id a\n}\n" + BEGIN + "}\nstatic_ipaddress {\n10.0.0.5/24 dev eth0\n}")
+                        .warnings()
+                        .getFirst()
+                        .text())
+                .contains("loses", "10.0.0.5/24 dev eth0");
+    }
 
-@Test
+    @Test
     void theChecksumIsAsConfigured() throws ConfigException {
         assertThat(load("global_defs {\nv3_checksum_as_v2\n}\n" + BEGIN + "}\n"
                                 + BEGIN.replace("VI_1", "VI_2")
@@ -183,8 +195,8 @@ assertThat(load("global_defs {\nrouter_id a\n}\n" + BEGIN + "}\nstatic_ipaddress
 
     @Test
     void theEnvironmentIsLookedUp() {
-        ImportContext setting =
-                new ImportContext(Optional.empty(), "h", Optional.empty(), (_, _) -> Optional.empty(), Map.of("PRIO", "120"));
+        ImportContext setting = new ImportContext(
+                Optional.empty(), "h", Optional.empty(), (_, _) -> Optional.empty(), Map.of("PRIO", "120"));
 
         Conversion conversion =
                 Conversion.of("k.conf", BEGIN + "priority ${_ENV PRIO}\nmcast_src_ip 10.0.0.1${_ENV NO}\n}", setting);

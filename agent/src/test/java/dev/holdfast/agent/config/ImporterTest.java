@@ -3,13 +3,13 @@ package dev.holdfast.agent.config;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.catchThrowableOfType;
 
-import dev.holdfast.keepalived.Conversion;
-import dev.holdfast.keepalived.ImportContext;
 import dev.holdfast.config.report.ConfigException;
 import dev.holdfast.config.report.ConfigWarning;
 import dev.holdfast.config.report.Fault;
 import dev.holdfast.config.report.FaultReason;
 import dev.holdfast.config.report.WarningReason;
+import dev.holdfast.keepalived.Conversion;
+import dev.holdfast.keepalived.ImportContext;
 import dev.holdfast.vrrp.engine.InstanceSpec;
 import dev.holdfast.vrrp.engine.Transport;
 import dev.holdfast.vrrp.engine.VipAddress;

@@ -2,10 +2,10 @@ package dev.holdfast.agent.status;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.holdfast.agent.notify.NotifyTotals;
 import dev.holdfast.config.report.ConfigWarning;
 import dev.holdfast.config.report.Position;
 import dev.holdfast.config.report.WarningReason;
-import dev.holdfast.agent.notify.NotifyTotals;
 import dev.holdfast.vrrp.engine.EngineStatus;
 import java.util.List;
 import java.util.Map;

@@ -27,9 +27,11 @@ final class Comparison {
     }
 
     /** Why keepalived does not run a file; empty if it does. */
-Optional<String> keepalivedRefusal(String text) { return keepalived.read(write(text)).refusal(); }
+    Optional<String> keepalivedRefusal(String text) {
+        return keepalived.read(write(text)).refusal();
+    }
 
-/** Everything that differs and is not among the {@link KnownDifferences}. */
+    /** Everything that differs and is not among the {@link KnownDifferences}. */
     List<Difference> of(String text) {
         Path conf = write(text);
         Reading theirs = keepalived.read(conf);

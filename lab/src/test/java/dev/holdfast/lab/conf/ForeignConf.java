@@ -6,7 +6,8 @@ import java.util.stream.Stream;
 
 /** Prepares a keepalived.conf from another host, whose programs and interfaces this host does not have. */
 final class ForeignConf {
-    private static final String COMMAND = "(\\b(?:script|(?:startup|shutdown|\\w*fifo)_script|notify(?!_fifo|_priority)\\w*)\\h+[\"' ]*)";
+    private static final String COMMAND =
+            "(\\b(?:script|(?:startup|shutdown|\\w*fifo)_script|notify(?!_fifo|_priority)\\w*)\\h+[\"' ]*)";
     private static final Pattern DEVICE = Pattern.compile("\\b(?:interface|dev|oif|iif)\\h+\"?([\\w.-]+)");
     private static final Pattern TRACKED = Pattern.compile("track_interface\\s*\\{([^}]*)");
 
@@ -14,14 +15,17 @@ final class ForeignConf {
 
     /** Replaces the program of each script and hook by {@code true}. Quotes and arguments stay. */
     static String withStubs(String text) {
-        return text.replaceAll(COMMAND + "/[^\\s\"';]+", "$1/usr/bin/true").replaceAll(COMMAND + "\\w[\\w.-]*", "$1true")
-// keepalived needs IPVS in the kernel for the first, and a writable folder for the second.
-.replaceAll("lvs_sync_daemon.*", "").replaceAll("(?m)^(\\h*file\\h+\"?)/\\S*/", "$1/run/");
+        return text.replaceAll(COMMAND + "/[^\\s\"';]+", "$1/usr/bin/true")
+                .replaceAll(COMMAND + "\\w[\\w.-]*", "$1true")
+                // keepalived needs IPVS in the kernel for the first, and a writable folder for the second.
+                .replaceAll("lvs_sync_daemon.*", "")
+                .replaceAll("(?m)^(\\h*file\\h+\"?)/\\S*/", "$1/run/");
     }
 
     /** The interfaces that must exist for keepalived to start. */
     static List<String> interfaces(String text) {
-        return Stream.concat(DEVICE.matcher(text).results(), TRACKED.matcher(text).results())
+        return Stream.concat(
+                        DEVICE.matcher(text).results(), TRACKED.matcher(text).results())
                 .flatMap(match -> match.group(1).lines())
                 .map(line -> line.strip().replaceFirst("\\s.*", ""))
                 .filter(name -> name.matches("(?!lo$|vrrp)\\w[\\w.-]{0,14}"))

@@ -1,11 +1,10 @@
 package dev.holdfast.lab.conf;
 
 import static org.assertj.core.api.Assertions.assertThat;
-
 import static org.assertj.core.api.Assumptions.assumeThat;
-import java.nio.charset.StandardCharsets;
-import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
+
 import java.io.IOException;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
@@ -13,6 +12,7 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
@@ -21,7 +21,7 @@ import org.junit.jupiter.params.provider.MethodSource;
 @Tag("e2e")
 class KeepalivedConfTest {
     private static final String FOLDER = "holdfast.keepalived.folder";
-private static final long FIRST = Long.getLong("holdfast.simulation.seed", 1);
+    private static final long FIRST = Long.getLong("holdfast.simulation.seed", 1);
     private static final int COUNT = Integer.getInteger("holdfast.simulation.schedules", 25);
 
     @TempDir
@@ -45,23 +45,25 @@ private static final long FIRST = Long.getLong("holdfast.simulation.seed", 1);
     void filesAsPeopleWriteThem(Path file) throws IOException {
         String text = Files.readString(file);
         assertThat(comparison.keepalivedRefusal(text)).isEmpty();
-assertThat(comparison.of(text)).as(text).isEmpty();
+        assertThat(comparison.of(text)).as(text).isEmpty();
     }
 
-static List<Path> foreign() throws IOException {
-try (Stream<Path> files = Files.list(Path.of(System.getProperty(FOLDER)))) { return files.filter(Files::isRegularFile).sorted().toList(); }
-}
+    static List<Path> foreign() throws IOException {
+        try (Stream<Path> files = Files.list(Path.of(System.getProperty(FOLDER)))) {
+            return files.filter(Files::isRegularFile).sorted().toList();
+        }
+    }
 
-/** Compares your own files. One that keepalived does not run is reported as skipped. */
-@ParameterizedTest
-@MethodSource("foreign")
-@EnabledIfSystemProperty(named = FOLDER, matches = ".+")
-void filesOfAFolder(Path file) throws IOException {
-String text = ForeignConf.withStubs(new String(Files.readAllBytes(file), StandardCharsets.UTF_8));
-Comparison onItsHost = new Comparison(folder, ForeignConf.interfaces(text));
-assumeThat(onItsHost.keepalivedRefusal(text)).isEmpty();
-assertThat(onItsHost.of(text)).as("%s", file).isEmpty();
-}
+    /** Compares your own files. One that keepalived does not run is reported as skipped. */
+    @ParameterizedTest
+    @MethodSource("foreign")
+    @EnabledIfSystemProperty(named = FOLDER, matches = ".+")
+    void filesOfAFolder(Path file) throws IOException {
+        String text = ForeignConf.withStubs(new String(Files.readAllBytes(file), StandardCharsets.UTF_8));
+        Comparison onItsHost = new Comparison(folder, ForeignConf.interfaces(text));
+        assumeThat(onItsHost.keepalivedRefusal(text)).isEmpty();
+        assertThat(onItsHost.of(text)).as("%s", file).isEmpty();
+    }
 
     @Test
     void randomFiles() {

@@ -2,6 +2,8 @@ package dev.holdfast.lab.conf;
 
 import dev.holdfast.lab.Keepalived;
 import dev.holdfast.lab.LabException;
+import dev.holdfast.vrrp.engine.IpPrefix;
+import dev.holdfast.vrrp.engine.VipAddress;
 import dev.holdfast.vrrp.engine.VirtualRoute;
 import dev.holdfast.vrrp.engine.VirtualRule;
 import java.io.BufferedReader;
@@ -12,8 +14,6 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
-import dev.holdfast.vrrp.engine.IpPrefix;
-import dev.holdfast.vrrp.engine.VipAddress;
 import java.util.Map;
 import java.util.function.Function;
 import java.util.regex.Matcher;
@@ -51,13 +51,13 @@ final class KeepalivedReader {
     private final List<String> command;
 
     /**
- * @param folder for its files; the root file system is read-only for it
- * @param more interfaces that exist besides {@link #INTERFACES}
- */
-KeepalivedReader(Path folder, List<String> more) {
+     * @param folder for its files; the root file system is read-only for it
+     * @param more interfaces that exist besides {@link #INTERFACES}
+     */
+    KeepalivedReader(Path folder, List<String> more) {
         this.folder = folder;
-        command = new ArrayList<>(
-                List.of("unshare", "--net", "--mount", "--pid", "--fork", "--kill-child", "sh", "-c", START, "keepalived"));
+        command = new ArrayList<>(List.of(
+                "unshare", "--net", "--mount", "--pid", "--fork", "--kill-child", "sh", "-c", START, "keepalived"));
         command.addAll(Keepalived.command(folder, "read"));
         command.addAll(List.of("--dump-conf", "--config-id=" + CONFIG_ID));
         StringBuilder links = new StringBuilder("link set lo up\n");
@@ -68,8 +68,10 @@ KeepalivedReader(Path folder, List<String> more) {
             links.append("addr add 10.%d.0.200/16 dev %s\n".formatted(i, INTERFACES.get(i)));
             links.append("link set %s up\n".formatted(INTERFACES.get(i)));
         }
-        more.stream().filter(name -> !INTERFACES.contains(name)).forEach(name -> links.append("link add name %s up type veth\n".formatted(name)));
-try {
+        more.stream()
+                .filter(name -> !INTERFACES.contains(name))
+                .forEach(name -> links.append("link add name %s up type veth\n".formatted(name)));
+        try {
             Files.writeString(folder.resolve("links"), links);
         } catch (IOException e) {
             throw new LabException("cannot write into " + folder, e);
@@ -197,7 +199,11 @@ try {
                 source.matches("\\S*[.:].* \\(from configuration\\)") ? source.replaceFirst(" .*", "") : "own");
         if (unicast) {
             // What it sends to itself harms nobody.
-List<String> own = Stream.of(List.of(source, "127.0.0.1"), block.items("Virtual IP"), block.items("Virtual IP Excluded")).flatMap(List::stream).map(address -> address.replaceFirst("[(/ ].*", "") + " ").toList();
+            List<String> own = Stream.of(
+                            List.of(source, "127.0.0.1"), block.items("Virtual IP"), block.items("Virtual IP Excluded"))
+                    .flatMap(List::stream)
+                    .map(address -> address.replaceFirst("[(/ ].*", "") + " ")
+                    .toList();
             all.put(
                     "peers",
                     sorted(block.items("Unicast Peer").stream()
@@ -274,8 +280,8 @@ List<String> own = Stream.of(List.of(source, "127.0.0.1"), block.items("Virtual 
 
     private static Map<String, String> script(Block block) {
         // Whole seconds, because only newer versions have fractions.
-String interval = block.value("Interval").replaceFirst("^0\\.", "1.").replaceFirst("\\.\\d+", "");
-String timeout = block.value("Timeout").replaceFirst("^0\\.", "1.").replaceFirst("\\.\\d+", "");
+        String interval = block.value("Interval").replaceFirst("^0\\.", "1.").replaceFirst("\\.\\d+", "");
+        String timeout = block.value("Timeout").replaceFirst("^0\\.", "1.").replaceFirst("\\.\\d+", "");
         return Map.of(
                 "command",
                 block.value("Command") + ", uid:gid " + block.value("Script uid:gid"),
@@ -322,7 +328,10 @@ String timeout = block.value("Timeout").replaceFirst("^0\\.", "1.").replaceFirst
     }
 
     private static String rule(String logged) {
-String line = Pattern.compile("(?<=from |to )\\S+/\\d+").matcher(logged).replaceAll(prefix -> IpPrefix.around(VipAddress.parse(prefix.group())).toString());
+        String line = Pattern.compile("(?<=from |to )\\S+/\\d+")
+                .matcher(logged)
+                .replaceAll(prefix ->
+                        IpPrefix.around(VipAddress.parse(prefix.group())).toString());
         return inOrder(
                 line.replaceAll(" (protocol \\d+|tos 0x0|no_track)\\b", "").replace("from all ", ""),
                 VirtualRule::parse);

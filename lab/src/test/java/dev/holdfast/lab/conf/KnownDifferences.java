@@ -39,16 +39,30 @@ final class KnownDifferences {
                     "keepalived fails to find a hook without a path for another user than root"),
             new Known(
                     "(excluded |)addresses|virtual MAC",
-                    (d, text) -> text.contains("use_vmac") && withoutLinks(d.keepalived()).equals(withoutLinks(d.holdfast())),
+                    (d, text) -> text.contains("use_vmac")
+                            && withoutLinks(d.keepalived()).equals(withoutLinks(d.holdfast())),
                     "the link of a virtual MAC has another name over IPv6, and holds excluded addresses of both families"),
-            new Known("(excluded |)addresses", (d, _) -> d.keepalived().lines().toList().equals(d.holdfast().lines().distinct().toList()), "keepalived 2.2 advertises a repeated address twice ; 2.4 only logs another count"),
-new Known(
+            new Known(
+                    "(excluded |)addresses",
+                    (d, _) -> d.keepalived()
+                            .lines()
+                            .toList()
+                            .equals(d.holdfast().lines().distinct().toList()),
+                    "keepalived 2.2 advertises a repeated address twice ; 2.4 only logs another count"),
+            new Known(
                     "interface|(excluded |)addresses",
                     (d, _) -> d.keepalived().replace(",", "").equals(d.holdfast()),
                     "a comma after an interface or a label is dropped with a warning"),
-            new Known("password", (d, _) -> d.keepalived().equals("********") && !d.holdfast().equals("none"), "keepalived 2.4 does not log it"),
-new Known("command|hook .*", (d, _) -> d.keepalived().matches(".*[|;<>&`*$].*") && d.holdfast().matches("'/usr/bin/(ba)?sh' '-c' .*"), "a shell runs a command with shell operators, and a warning says so"),
-new Known(
+            new Known(
+                    "password",
+                    (d, _) -> d.keepalived().equals("********") && !d.holdfast().equals("none"),
+                    "keepalived 2.4 does not log it"),
+            new Known(
+                    "command|hook .*",
+                    (d, _) -> d.keepalived().matches(".*[|;<>&`*$].*")
+                            && d.holdfast().matches("'/usr/bin/(ba)?sh' '-c' .*"),
+                    "a shell runs a command with shell operators, and a warning says so"),
+            new Known(
                     "promote secondaries",
                     (d, _) -> d.holdfast().equals("enabled"),
                     "an address that goes must not take others with it"),
@@ -74,7 +88,9 @@ new Known(
 
     private KnownDifferences() {}
 
-private static String withoutLinks(String setting) { return setting.replaceAll("^vrrp\\S+| dev \\S+", ""); }
+    private static String withoutLinks(String setting) {
+        return setting.replaceAll("^vrrp\\S+| dev \\S+", "");
+    }
 
     /** Whether the same interfaces are a fault while they are down, but for those that have a weight here. */
     private static boolean countsAllTheSame(Difference difference, String text) {

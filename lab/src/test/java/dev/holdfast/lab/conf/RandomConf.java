@@ -323,7 +323,10 @@ final class RandomConf {
                         "src 10.0.0.70 to 10.9.0.0/24 via 10.0.0.1 dev eth1",
                         "10.9.0.0/16 gw 10.0.0.1 metric 5",
                         "10.9.0.0/16 dev eth0 scope link",
-                        "10.6.0.0/16 via 10.0.0.1 or 10.0.0.2 metric 5", "10.6.0.0/16 nexthop via 10.0.0.1 weight 2 nexthop via 10.1.0.1 dev eth1", "default via inet6 fd00::1 dev eth0", "blackhole 10.7.0.0/24"));
+                        "10.6.0.0/16 via 10.0.0.1 or 10.0.0.2 metric 5",
+                        "10.6.0.0/16 nexthop via 10.0.0.1 weight 2 nexthop via 10.1.0.1 dev eth1",
+                        "default via inet6 fd00::1 dev eth0",
+                        "blackhole 10.7.0.0/24"));
             });
         }
         if (chance(0.05)) {
