@@ -5,9 +5,6 @@ import dev.holdfast.agent.config.Host;
 import dev.holdfast.agent.config.HostChecks;
 import dev.holdfast.agent.config.Importer;
 import dev.holdfast.agent.config.LoadedConfig;
-import dev.holdfast.agent.config.report.ConfigException;
-import dev.holdfast.agent.config.report.ConfigWarning;
-import dev.holdfast.agent.config.Host;
 import dev.holdfast.agent.init.FirstConfiguration;
 import dev.holdfast.agent.init.Found;
 import dev.holdfast.agent.init.OtherHost;
@@ -16,6 +13,8 @@ import dev.holdfast.agent.init.Refusal;
 import dev.holdfast.agent.init.RefusedException;
 import dev.holdfast.agent.init.Surroundings;
 import dev.holdfast.agent.init.ThisHost;
+import dev.holdfast.config.report.ConfigException;
+import dev.holdfast.config.report.ConfigWarning;
 import dev.holdfast.swarm.RouteTable;
 import dev.holdfast.swarm.SwarmConfig;
 import dev.holdfast.vrrp.engine.EngineException;
@@ -139,7 +138,7 @@ record InitCommand(Output output, Path keepalivedConf) implements Subcommand {
     private ExitCode takeOver(Path file) throws IOException {
         Importer.Imported imported;
         try {
-            imported = Importer.importFile(keepalivedConf);
+            imported = Importer.importForThisHost(keepalivedConf);
         } catch (ConfigException e) {
             return output.refused(e);
         }

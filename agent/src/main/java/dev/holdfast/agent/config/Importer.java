@@ -1,12 +1,13 @@
 package dev.holdfast.agent.config;
 
-import dev.holdfast.agent.config.keepalived.Conversion;
-import dev.holdfast.agent.config.keepalived.Setting;
-import dev.holdfast.agent.config.report.ConfigException;
-import dev.holdfast.agent.config.report.ConfigWarning;
-import dev.holdfast.agent.config.report.Fault;
-import dev.holdfast.agent.config.report.FaultReason;
-import dev.holdfast.agent.config.report.Position;
+import dev.holdfast.config.report.ConfigException;
+import dev.holdfast.config.report.ConfigWarning;
+import dev.holdfast.config.report.Fault;
+import dev.holdfast.config.report.FaultReason;
+import dev.holdfast.config.report.Position;
+import dev.holdfast.config.report.WarningReason;
+import dev.holdfast.keepalived.Conversion;
+import dev.holdfast.keepalived.ImportContext;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -57,15 +58,21 @@ public final class Importer {
     /**
      * As {@link #importFile(Path)}, for a host that is named.
      *
-     * @param configId what the {@code @id} lines of the file are held against
+     * @param configId the name that {@code @id} lines are compared with
      */
     public static Imported importFile(Path file, String configId) throws ConfigException {
         return imported(convert(file, configId, (_, _) -> Optional.empty()));
     }
 
+    /** As {@link #importFile(Path)}, but without the checks that this host can't run, which keepalived ignores. */
+    public static Imported importForThisHost(Path file) throws ConfigException {
+        return imported(convert(file, defaultConfigId()));
+    }
+
     /** As {@link #importFile(Path)}, for a text that belongs to no file and can include none. */
     public static Imported importText(String name, String text) throws ConfigException {
-        return imported(Conversion.of(name, text, new Setting(Optional.empty(), defaultConfigId(), Optional.empty())));
+        return imported(
+                Conversion.of(name, text, new ImportContext(Optional.empty(), defaultConfigId(), Optional.empty())));
     }
 
     /** Converts a file with what it includes, for this host: as in keepalived, scripts that it can't run don't count. */
@@ -81,11 +88,12 @@ public final class Importer {
 
     private static Conversion convert(
             Path file, String text, String configId, BiFunction<String, Optional<String>, Optional<String>> cannotRun) {
-        Optional<String> scriptUser = Optional.of(Setting.USUAL_SCRIPT_USER).filter(Host.ofThisHost()::hasUser);
+        Optional<String> scriptUser =
+                Optional.of(ImportContext.USUAL_SCRIPT_USER).filter(Host.ofThisHost()::hasUser);
         return Conversion.of(
                 file.toString(),
                 text,
-                new Setting(Optional.of(ConfigText::read), configId, scriptUser, cannotRun, System.getenv()));
+                new ImportContext(Optional.of(ConfigText::read), configId, scriptUser, cannotRun, System.getenv()));
     }
 
     /** Converts the text of a file for this host. */
@@ -109,16 +117,16 @@ public final class Importer {
     }
 
     private static Imported imported(Conversion conversion) throws ConfigException {
-        // The judgement must not depend on the host that the import happens to run on.
+        // The result must not depend on the host that runs the import.
         LoadedConfig loaded = load(conversion, new ConfigLoader(Map.of(), () -> "localhost").toJudge());
         return new Imported(conversion.hocon(), loaded.warnings());
     }
 
     /** Loads a converted keepalived.conf; faults, warnings and positions are those of the original. */
     static LoadedConfig load(Conversion conversion, ConfigLoader loader) throws ConfigException {
-        boolean formless = conversion.faults().stream().anyMatch(fault -> fault.reason() == FaultReason.SYNTAX);
-        if (formless) {
-            // Behind a brace too few or too many everything else is noise.
+        boolean syntaxError = conversion.faults().stream().anyMatch(fault -> fault.reason() == FaultReason.SYNTAX);
+        if (syntaxError) {
+            // After a syntax error the other errors are misleading.
             throw new ConfigException(conversion.faults().stream()
                     .filter(fault -> fault.reason() == FaultReason.SYNTAX)
                     .toList());
@@ -150,9 +158,10 @@ public final class Importer {
                     conversion.label(warning.key()),
                     warning.text()));
         }
-        // What becomes of addresses comes first.
+        // Warnings that can affect addresses come first.
         warnings.sort(
                 Comparator.comparing((ConfigWarning warning) -> warning.text().startsWith("is left out: "))
+                        .thenComparing(warning -> warning.reason() != WarningReason.KEEPALIVED_MEANING)
                         .thenComparing(ConfigWarning::position));
         return warnings;
     }

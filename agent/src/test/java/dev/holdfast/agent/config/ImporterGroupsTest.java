@@ -2,9 +2,9 @@ package dev.holdfast.agent.config;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.holdfast.agent.config.report.ConfigException;
-import dev.holdfast.agent.config.report.ConfigWarning;
-import dev.holdfast.agent.config.report.WarningReason;
+import dev.holdfast.config.report.ConfigException;
+import dev.holdfast.config.report.ConfigWarning;
+import dev.holdfast.config.report.WarningReason;
 import dev.holdfast.vrrp.engine.InstanceSpec;
 import java.time.Duration;
 import java.util.List;
@@ -117,9 +117,9 @@ class ImporterGroupsTest {
         assertThat(vrrp.groups()).extracting(group -> group.members().size()).containsExactly(2);
         assertThat(loaded.warnings())
                 .filteredOn(warning -> warning.reason() == WarningReason.KEEPALIVED_MEANING)
-                .extracting(warning -> warning.key() + " " + warning.text().replaceFirst(".*above", ""))
+                .extracting(warning -> warning.key() + " " + warning.text().replaceFirst(".*this name", ""))
                 .containsExactly(
-                        "vrrp_instance VI_1 ; it does not make this host hold 10.0.0.71",
+                        "vrrp_instance VI_1 ; this host will not hold 10.0.0.71",
                         "vrrp_script disk ",
                         "vrrp_sync_group G1 ");
     }
@@ -133,8 +133,8 @@ class ImporterGroupsTest {
                 .satisfies(group -> assertThat(group.members()).hasSize(1));
         assertThat(loaded.warnings())
                 .extracting(ConfigWarning::message)
-                .anyMatch(message ->
-                        message.startsWith("k.conf:18: ") && message.contains("VI_9 is no instance and is left out"));
+                .anyMatch(message -> message.startsWith("k.conf:18: ")
+                        && message.contains("VI_9 is not an instance and is left out"));
     }
 
     @ParameterizedTest
@@ -315,6 +315,6 @@ class ImporterGroupsTest {
                 .extracting(ConfigWarning::message)
                 .singleElement()
                 .asString()
-                .contains("k.conf:8", "followed anyhow");
+                .contains("k.conf:8", "always tracked");
     }
 }

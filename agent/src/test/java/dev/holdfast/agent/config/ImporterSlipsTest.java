@@ -2,10 +2,10 @@ package dev.holdfast.agent.config;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.holdfast.agent.config.keepalived.Conversion;
-import dev.holdfast.agent.config.keepalived.Setting;
-import dev.holdfast.agent.config.report.ConfigException;
-import dev.holdfast.agent.config.report.ConfigWarning;
+import dev.holdfast.config.report.ConfigException;
+import dev.holdfast.config.report.ConfigWarning;
+import dev.holdfast.keepalived.Conversion;
+import dev.holdfast.keepalived.ImportContext;
 import dev.holdfast.vrrp.engine.InstanceSpec;
 import dev.holdfast.vrrp.engine.VipAddress;
 import java.io.IOException;
@@ -53,20 +53,20 @@ class ImporterSlipsTest {
     @CsvSource(delimiter = '|', textBlock = """
             priority 90                                        | VI_1 90 10.0.0.70   | has no } and ends with the file
             priority 90;};}                                    | VI_1 90 10.0.0.70   | is one too many
-            unicast_peers {;10.0.0.2;};priority 90;}           | VI_1 100 10.0.0.70  | so the } behind it ends vrrp_instance
-            };vrrp_instance VI 2 {;virtual_ipaddress {;10.0.0.71;};} | VI_1 100 10.0.0.70 | wants one name behind it; it does not make this host hold 10.0.0.71
-            mcast_src_ip node2;}                               | VI_1 100 10.0.0.70  | is ignored, in keepalived too: it is no literal address
+            unicast_peers {;10.0.0.2;};priority 90;}           | VI_1 100 10.0.0.70  | so its } ends vrrp_instance
+            };vrrp_instance VI 2 {;virtual_ipaddress {;10.0.0.71;};} | VI_1 100 10.0.0.70 | needs exactly one name; this host will not hold 10.0.0.71
+            mcast_src_ip node2;}                               | VI_1 100 10.0.0.70  | is ignored, as in keepalived: it is not a literal address
             virtual_ipaddress {;10.0.0.70;};}                  | VI_1 100 10.0.0.70 10.0.0.70 | is there twice, and is advertised twice
             virtual_ipaddress_excluded {;10.0.0.70;};priority x;} | VI_1 100 10.0.0.70 | x means 100
             notify ./n.sh;}                                    | VI_1 100 10.0.0.70  | its path does not begin with /
-            notify "/bin/n 'a";}                               | VI_1 100 10.0.0.70  | does not run, in keepalived neither
-            notify "/bin/n;priority 90;}                       | VI_1 90 10.0.0.70   | is ignored, in keepalived too: the quote has no end
+            notify "/bin/n 'a";}                               | VI_1 100 10.0.0.70  | does not run, as in keepalived
+            notify "/bin/n;priority 90;}                       | VI_1 90 10.0.0.70   | is ignored, as in keepalived: the quote is not closed
             track_interface;eth1;};priority 90;}               | VI_1 90 10.0.0.70   | has no {
             authentication };priority 90;}                     | VI_1 90 10.0.0.70   | has no {
             priority 99.5;}                                    | VI_1 100 10.0.0.70  | 99.5 means 100
             garp_master_repeat -1;}                            | VI_1 100 10.0.0.70  | -1 is ignored
             garp_master_delay soon;}                           | VI_1 100 10.0.0.70  | soon means 0
-            mcast_dst_ip 10.0.0.5;}                            | VI_1 100 10.0.0.70  | is no multicast group
+            mcast_dst_ip 10.0.0.5;}                            | VI_1 100 10.0.0.70  | is not a link-local multicast group
             virtual_ipaddress {;10.0.0.71 brd +;};}            | VI_1 100 10.0.0.70 10.0.0.71 | brd + needs a prefix
             strict_mode;down_timer_adverts 5;}                 | VI_1 100 10.0.0.70  | strict mode allows no down_timer_adverts
             priority\u00A090;}                                 | VI_1 100 10.0.0.70  | has a no-break space
@@ -124,10 +124,10 @@ class ImporterSlipsTest {
     @ParameterizedTest
     @CsvSource(delimiter = '|', textBlock = """
             default via inet6 fd00::1 dev eth0                                        | default via fd00::1 dev eth0 inet6
-            10.1.0.0/24 via 10.0.0.1 or 10.0.0.2 dev eth0                             | 10.1.0.0/24 via 10.0.0.1 dev eth0
-            10.1.0.0/24 nexthop via 10.0.0.1 weight 1 nexthop via inet 10.0.0.2       | 10.1.0.0/24 via 10.0.0.1
+            10.1.0.0/24 via 10.0.0.1 or 10.0.0.2 dev eth0                             | 10.1.0.0/24 nexthop via 10.0.0.1 dev eth0 nexthop via 10.0.0.2 dev eth0
+            10.1.0.0/24 nexthop via 10.0.0.1 weight 1 nexthop via inet 10.0.0.2       | 10.1.0.0/24 nexthop via 10.0.0.1 nexthop via 10.0.0.2
             """)
-    void ofSeveralGatewaysTheFirstCounts(String line, String route) throws ConfigException {
+    void aRouteKeepsAllItsGateways(String line, String route) throws ConfigException {
         assertThat(load(BEGIN + "virtual_routes {\n" + line + "\n}\n}")
                         .config()
                         .vrrp()
@@ -137,6 +137,46 @@ class ImporterSlipsTest {
                         .routes())
                 .singleElement()
                 .hasToString(route);
+    }
+
+    @ParameterizedTest
+    @CsvSource(delimiter = '@', quoteCharacter = '"', textBlock = """
+            /bin/ps ax|grep -q web          @ /bin/sh
+            /bin/a;/bin/b                   @ /bin/sh
+            /bin/kill -0 $(cat /run/a.pid)  @ /bin/sh
+            /bin/kill -0 `cat /run/a.pid`   @ /bin/sh
+            /bin/ls /run/web?.pid           @ /bin/sh
+            /bin/pidof web &>/dev/null      @ /bin/bash
+            </dev/tcp/127.0.0.1/80          @ /bin/bash
+            /bin/curl http://a/?b=1&c=2     @ /bin/curl
+            /bin/pgrep -f 'a.*|b'           @ /bin/pgrep
+            """)
+    void aCommandGetsTheShellThatItsSyntaxNeeds(String line, String program) throws ConfigException {
+        assertThat(load("vrrp_script c {\nscript \"" + line + "\"\n}\n" + BEGIN + "}")
+                        .config()
+                        .vrrp()
+                        .scripts()
+                        .getFirst()
+                        .command()
+                        .argv())
+                .startsWith(program);
+    }
+
+    @Test
+    void rulesMayHaveNamedTablesAndHostBits() {
+        String rules = "virtual_rules {\nfrom 10.0.0.70/24 table isp\nto fd00:0:0:1::70/48 lookup isp\n}\n}";
+        ImportContext host = new ImportContext(Optional.of(_ -> "#7 isp\n200\tisp\n"), "host", Optional.empty());
+        assertThat(Conversion.of("k.conf", BEGIN + rules, host).hocon())
+                .contains("from 10.0.0.0/24 table 200", "to fd00::/48 table 200");
+    }
+
+    @Test
+    void theFirstWarningNamesStaticAddressesThatTheHostLoses() throws ConfigException {
+        assertThat(load("global_defs {\nrouter_id a\n}\n" + BEGIN + "}\nstatic_ipaddress {\n10.0.0.5/24 dev eth0\n}")
+                        .warnings()
+                        .getFirst()
+                        .text())
+                .contains("loses", "10.0.0.5/24 dev eth0");
     }
 
     @Test
@@ -155,8 +195,8 @@ class ImporterSlipsTest {
 
     @Test
     void theEnvironmentIsLookedUp() {
-        Setting setting =
-                new Setting(Optional.empty(), "h", Optional.empty(), (_, _) -> Optional.empty(), Map.of("PRIO", "120"));
+        ImportContext setting = new ImportContext(
+                Optional.empty(), "h", Optional.empty(), (_, _) -> Optional.empty(), Map.of("PRIO", "120"));
 
         Conversion conversion =
                 Conversion.of("k.conf", BEGIN + "priority ${_ENV PRIO}\nmcast_src_ip 10.0.0.1${_ENV NO}\n}", setting);
@@ -179,7 +219,7 @@ class ImporterSlipsTest {
                         first -> assertThat(first).contains("300 means 100"),
                         second -> assertThat(second)
                                 .startsWith("k.conf:2: global_defs: smtp_server: is left out: ")
-                                .endsWith("; likewise lines 3, 4"));
+                                .endsWith("; also lines 3, 4"));
     }
 
     @ParameterizedTest

@@ -2,9 +2,9 @@ package dev.holdfast.agent.config;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.holdfast.agent.config.report.ConfigException;
-import dev.holdfast.agent.config.report.ConfigWarning;
-import dev.holdfast.agent.config.report.WarningReason;
+import dev.holdfast.config.report.ConfigException;
+import dev.holdfast.config.report.ConfigWarning;
+import dev.holdfast.config.report.WarningReason;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
@@ -135,7 +135,7 @@ class ImporterTrackersTest {
                         "12 a,",
                         "13 below",
                         "14 nowhere",
-                        "16 b is there twice, and the first line counts, as in keepalived",
+                        "16 b is listed twice, and the first line is used, as in keepalived",
                         "19 eth1");
     }
 
