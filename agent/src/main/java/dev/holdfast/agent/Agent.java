@@ -29,7 +29,7 @@ import dev.holdfast.agent.status.HoldfastVersion;
 import dev.holdfast.agent.status.StatusJson;
 import dev.holdfast.agent.status.Timeline;
 import dev.holdfast.agent.track.Interfaces;
-import dev.holdfast.agent.track.SwarmLooks;
+import dev.holdfast.agent.track.LatestSwarmSnapshot;
 import dev.holdfast.agent.track.Trackers;
 import dev.holdfast.agent.whatif.WhatIf;
 import dev.holdfast.config.report.ConfigException;
@@ -119,9 +119,9 @@ public final class Agent {
     private final PriorityChanges priorityChanges;
     private final Trackers trackers;
     private final VrrpHost engine;
-    private final SwarmWatch swarm;
+    private final SwarmSupervisor swarm;
     private final AgentPeers peers;
-    private final SwarmLooks swarmLooks = new SwarmLooks();
+    private final LatestSwarmSnapshot swarmLooks = new LatestSwarmSnapshot();
     private final OtherAgents others =
             new OtherAgents(LocalAddresses.ofThisHost()::current, swarmLooks::latest, this::configuredAgents);
     private final KnownHosts hosts;
@@ -160,12 +160,12 @@ public final class Agent {
         this.engine = engines.apply(transitions);
         // Before the watch, whose healer asks over it.
         this.peers = new AgentPeers(mastership::isMaster, this::healer, this::managersAnswer, stateDir);
-        this.swarm = new SwarmWatch(
+        this.swarm = new SwarmSupervisor(
                 stateDir,
                 mastership,
                 new SwarmTimeline(swarmLooks, timeline),
                 peers::peers,
-                new OpenStatuses(this::statusOf, StateFolder.in(stateDir)));
+                new HttpStatusProbe(this::statusOf, StateFolder.in(stateDir)));
         this.metrics = new AgentMetrics(
                 this::statusIfWell,
                 new RecentProblems(this::statusOfAll),
@@ -572,12 +572,12 @@ public final class Agent {
         Set<InetAddress> known = new LinkedHashSet<>(others.addresses(status, List.of()));
         known.addAll(hosts.addresses());
         known.removeAll(others.local(status));
-        ObjectNode all = gather(new StatusOfAll(PEER_LIMIT), status, List.copyOf(known));
+        ObjectNode all = gather(new ClusterStatus(PEER_LIMIT), status, List.copyOf(known));
         hosts.describeSilent(all, config.vrrp().nodes());
         return ClusterProblems.addTo(all, Instant.now());
     }
 
-    private ObjectNode gather(StatusOfAll asker, AgentStatus status, List<InetAddress> agents)
+    private ObjectNode gather(ClusterStatus asker, AgentStatus status, List<InetAddress> agents)
             throws InterruptedException {
         return asker.gather(json(status), agents, config.http().listen().getPort());
     }
@@ -587,7 +587,7 @@ public final class Agent {
         Optional<AgentStatus> own = statusIfWell();
         return own.isPresent()
                 ? gather(
-                        new StatusOfAll(PEER_LIMIT, StatusOfAll.BUDGET_TO_READ),
+                        new ClusterStatus(PEER_LIMIT, ClusterStatus.BUDGET_TO_READ),
                         own.get(),
                         others.addresses(own.get(), more))
                 : JsonNodeFactory.instance.objectNode();

@@ -56,7 +56,7 @@ final class ClusterView implements Feed, AutoCloseable {
         /** This agent's; empty if its event loop does not answer. */
         Optional<ObjectNode> own();
 
-        /** {@link StatusOfAll#gather}: all agents, this one first; empty as {@link #own}. May take as long as its deadline. */
+        /** {@link ClusterStatus#gather}: all agents, this one first; empty as {@link #own}. May take as long as its deadline. */
         Optional<ObjectNode> all() throws InterruptedException;
     }
 

@@ -24,7 +24,7 @@ final class ServiceTest {
     /**
      * Puts together what this host finds out and what the agents say.
      *
-     * @param all {@link StatusOfAll#gather}
+     * @param all {@link ClusterStatus#gather}
      * @param seen the latest look at the Swarm; empty if it is not watched
      * @return {@code whole}, and {@code checks}, each with {@code good}, {@code from} and {@code text}
      */

@@ -1,7 +1,7 @@
 package dev.holdfast.agent;
 
 import dev.holdfast.agent.status.Timeline;
-import dev.holdfast.agent.track.SwarmLooks;
+import dev.holdfast.agent.track.LatestSwarmSnapshot;
 import dev.holdfast.swarm.ForceResult;
 import dev.holdfast.swarm.HealListener;
 import dev.holdfast.swarm.Plan;
@@ -10,10 +10,10 @@ import dev.holdfast.swarm.SwarmSnapshot;
 
 /** Passes what healing sees on to the trackers, and what it makes of that to the timeline. */
 final class SwarmTimeline implements HealListener {
-    private final SwarmLooks looks;
+    private final LatestSwarmSnapshot looks;
     private final Timeline timeline;
 
-    SwarmTimeline(SwarmLooks looks, Timeline timeline) {
+    SwarmTimeline(LatestSwarmSnapshot looks, Timeline timeline) {
         this.looks = looks;
         this.timeline = timeline;
     }

@@ -32,7 +32,7 @@ final class PeerServer implements AutoCloseable {
     private final RefusalLog log;
     private final Predicate<InetAddress> expected;
     private final Consumer<InetSocketAddress> arrivals;
-    private final Admission admission;
+    private final ConnectionLimiter admission;
     private final Set<Socket> sockets = ConcurrentHashMap.newKeySet();
     private final Semaphore closing = new Semaphore(0);
     private volatile boolean closed;
@@ -60,7 +60,7 @@ final class PeerServer implements AutoCloseable {
         this.log = log;
         this.expected = expected;
         this.arrivals = arrivals;
-        this.admission = new Admission(limits);
+        this.admission = new ConnectionLimiter(limits);
     }
 
     void start() {
@@ -131,7 +131,7 @@ final class PeerServer implements AutoCloseable {
 
     private void admit(Socket raw) {
         InetAddress from = raw.getInetAddress();
-        Admission.Place place = admission.enter(from, expected.test(from), () -> {
+        ConnectionLimiter.Place place = admission.enter(from, expected.test(from), () -> {
             log.refused(PeerRefusal.TOO_MANY, text(raw), "");
             reset(raw);
             // Those that stay must get on meanwhile.
@@ -144,7 +144,7 @@ final class PeerServer implements AutoCloseable {
         }
     }
 
-    private void serve(Socket raw, Admission.Place place) {
+    private void serve(Socket raw, ConnectionLimiter.Place place) {
         try (place;
                 raw) {
             Link link = handshake.accept(raw, knocked -> {

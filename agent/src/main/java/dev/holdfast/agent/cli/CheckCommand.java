@@ -26,18 +26,18 @@ import picocli.CommandLine.ParseResult;
 record CheckCommand(Output output) implements Subcommand {
     @Override
     public CommandSpec spec() {
-        return Specs.command("check", "Tells what is wrong in a configuration; what this host lacks is a warning.")
+        return CommonOptions.command("check", "Tells what is wrong in a configuration; what this host lacks is a warning.")
                 .addPositional(PositionalParamSpec.builder()
                         .paramLabel("FILE")
                         .type(Path.class)
-                        .converters(Specs::toPath)
+                        .converters(CommonOptions::toPath)
                         .index("0")
                         .arity("0..1")
                         .description("the same as -c FILE; a keepalived.conf is recognised")
                         .build())
                 .addArgGroup(ConfigFiles.options())
                 .addOption(ConfigFiles.configId())
-                .addOption(Specs.runDir());
+                .addOption(CommonOptions.runDir());
     }
 
     @Override
@@ -53,7 +53,7 @@ record CheckCommand(Output output) implements Subcommand {
                             loaded.warnings().stream(), HostChecks.of(loaded, Host.ofThisHost()).stream())
                     .toList();
             warnings.forEach(warning -> output.err().println("warning: " + warning.message()));
-            List<Problem> risks = risks(Specs.runDir(parsed), file);
+            List<Problem> risks = risks(CommonOptions.runDir(parsed), file);
             risks.forEach(risk -> output.err().println("warning: in the running cluster, " + risk.text()));
             int instances = loaded.config().vrrp().instances().size();
             output.out()

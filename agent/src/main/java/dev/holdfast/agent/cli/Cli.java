@@ -204,24 +204,24 @@ public final class Cli {
     }
 
     private CommandSpec root() {
-        CommandSpec root = Specs.command(
+        CommandSpec root = CommonOptions.command(
                         "holdfast",
                         "Keeps a virtual IP on exactly one healthy host, and heals a Docker Swarm that lost its quorum.")
-                .addOption(Specs.flag(VERSION, "the same as version"));
+                .addOption(CommonOptions.flag(VERSION, "the same as version"));
         Map<String, CommandSpec> groups = new LinkedHashMap<>(Map.of("", root));
         commands.forEach((name, command) -> {
             List<String> words = List.of(name.split(" ", -1));
             String group = words.size() == 1 ? "" : words.getFirst();
             CommandSpec parent = groups.get(group);
             if (parent == null) {
-                parent = Specs.command(group, group.equals("heal") ? "Healing of the Swarm." : "Completion in shells.");
+                parent = CommonOptions.command(group, group.equals("heal") ? "Healing of the Swarm." : "Completion in shells.");
                 groups.put(group, parent);
                 root.addSubcommand(group, parent);
             }
             parent.addSubcommand(words.getLast(), command.spec());
         });
-        root.addSubcommand("help", Specs.command("help", "Prints this text."));
-        root.addSubcommand("version", Specs.command("version", "Prints the version."));
+        root.addSubcommand("help", CommonOptions.command("help", "Prints this text."));
+        root.addSubcommand("version", CommonOptions.command("version", "Prints the version."));
         return root;
     }
 }

@@ -10,7 +10,7 @@ import picocli.CommandLine.ParseResult;
 record CompletionCommand(Output output, Supplier<CommandSpec> root) implements Subcommand {
     @Override
     public CommandSpec spec() {
-        return Specs.command(
+        return CommonOptions.command(
                 "bash", "Prints a script that completes the commands, for bash, and for zsh after bashcompinit.");
     }
 

@@ -23,8 +23,8 @@ final class ConfigFiles {
         return ArgGroupSpec.builder()
                 .exclusive(true)
                 .multiplicity("0..1")
-                .addArg(Specs.path("-c", "FILE", "the configuration (" + DEFAULT + ")"))
-                .addArg(Specs.path(KEEPALIVED, "FILE", "a keepalived.conf instead"))
+                .addArg(CommonOptions.path("-c", "FILE", "the configuration (" + DEFAULT + ")"))
+                .addArg(CommonOptions.path(KEEPALIVED, "FILE", "a keepalived.conf instead"))
                 .build();
     }
 

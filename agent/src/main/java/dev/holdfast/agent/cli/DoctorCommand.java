@@ -7,7 +7,7 @@ import com.fasterxml.jackson.databind.node.ObjectNode;
 import dev.holdfast.agent.config.ConfigSource;
 import dev.holdfast.agent.control.ControlClient;
 import dev.holdfast.agent.control.ControlException;
-import dev.holdfast.agent.doctor.Examination;
+import dev.holdfast.agent.doctor.Doctor;
 import dev.holdfast.agent.status.Problem;
 import dev.holdfast.config.report.ConfigException;
 import java.nio.file.Files;
@@ -23,18 +23,18 @@ record DoctorCommand(Output output) implements Subcommand {
 
     @Override
     public CommandSpec spec() {
-        return Specs.command("doctor", "Looks for what is wrong with this host, and tells the command that mends it.")
+        return CommonOptions.command("doctor", "Looks for what is wrong with this host, and tells the command that mends it.")
                 .addArgGroup(ConfigFiles.options())
                 .addOption(ConfigFiles.configId())
-                .addOption(Specs.flag("--json", "the same for programs"))
-                .addOption(Specs.flag("--verbose", "also what could not be looked at"))
-                .addOption(Specs.runDir());
+                .addOption(CommonOptions.flag("--json", "the same for programs"))
+                .addOption(CommonOptions.flag("--verbose", "also what could not be looked at"))
+                .addOption(CommonOptions.runDir());
     }
 
     @Override
     public ExitCode run(ParseResult parsed) {
         try {
-            Examination.Result result = examine(parsed);
+            Doctor.Result result = examine(parsed);
             if (parsed.hasMatchedOption("--json")) {
                 output.json(json(result));
             } else {
@@ -49,10 +49,10 @@ record DoctorCommand(Output output) implements Subcommand {
         }
     }
 
-    private Examination.Result examine(ParseResult parsed) throws ConfigException, InterruptedException {
+    private Doctor.Result examine(ParseResult parsed) throws ConfigException, InterruptedException {
         Optional<JsonNode> agents = agents(parsed);
         if (ConfigFiles.isNamed(parsed)) {
-            return Examination.of(
+            return Doctor.of(
                     ConfigFiles.judged(parsed),
                     ConfigFiles.file(parsed),
                     ConfigFiles.isHocon(parsed),
@@ -65,12 +65,12 @@ record DoctorCommand(Output output) implements Subcommand {
                 .map(Path::of)
                 .orElse(ConfigFiles.DEFAULT);
         if (agents.isPresent() && !Files.isReadable(file)) {
-            return Examination.ofAgentsAlone(agents.get());
+            return Doctor.ofAgentsAlone(agents.get());
         }
         return Files.exists(file)
-                ? Examination.of(
+                ? Doctor.of(
                         ConfigSource.judge(file), file, !ConfigSource.isKeepalived(file), agents, this::progress)
-                : Examination.ofNothing(file);
+                : Doctor.ofNothing(file);
     }
 
     /** It takes some seconds, and nobody should wonder why. */
@@ -82,13 +82,13 @@ record DoctorCommand(Output output) implements Subcommand {
 
     private static Optional<JsonNode> agents(ParseResult parsed) {
         try {
-            return Optional.of(new ControlClient(Specs.runDir(parsed), LIMIT).ask("status-all"));
+            return Optional.of(new ControlClient(CommonOptions.runDir(parsed), LIMIT).ask("status-all"));
         } catch (ControlException e) {
             return Optional.empty();
         }
     }
 
-    private static String text(Examination.Result result, boolean verbose) {
+    private static String text(Doctor.Result result, boolean verbose) {
         StringBuilder text = new StringBuilder();
         result.findings().forEach(finding -> text.append(finding.lines()));
         if (result.findings().isEmpty()) {
@@ -101,7 +101,7 @@ record DoctorCommand(Output output) implements Subcommand {
         return text.toString();
     }
 
-    private static ObjectNode json(Examination.Result result) {
+    private static ObjectNode json(Doctor.Result result) {
         ObjectNode root = JsonNodeFactory.instance.objectNode().put("checks", result.checks());
         Problem.write(result.findings(), root.putArray("findings"));
         ArrayNode unseen = root.putArray("unseen");

@@ -11,7 +11,7 @@ import picocli.CommandLine.ParseResult;
 record ForgetCommand(Output output) implements Subcommand {
     @Override
     public CommandSpec spec() {
-        return Specs.command("forget", "No longer misses a host that is gone for good.")
+        return CommonOptions.command("forget", "No longer misses a host that is gone for good.")
                 .addPositional(PositionalParamSpec.builder()
                         .paramLabel("HOST")
                         .type(String.class)
@@ -19,14 +19,14 @@ record ForgetCommand(Output output) implements Subcommand {
                         .arity("1")
                         .description("its name or address, as the status shows it")
                         .build())
-                .addOption(Specs.runDir());
+                .addOption(CommonOptions.runDir());
     }
 
     @Override
     public ExitCode run(ParseResult parsed) {
         String host = parsed.matchedPositionalValue(0, "");
         try {
-            boolean known = new ControlClient(Specs.runDir(parsed))
+            boolean known = new ControlClient(CommonOptions.runDir(parsed))
                     .ask("forget", Map.of("host", host))
                     .path("known")
                     .asBoolean();

@@ -16,7 +16,7 @@ record HandoverCommand(Output output) implements Subcommand {
 
     @Override
     public CommandSpec spec() {
-        return Specs.command(
+        return CommonOptions.command(
                         "handover",
                         "Has another host take over, without a gap; this one then obeys it whatever the priorities are.")
                 .addPositional(PositionalParamSpec.builder()
@@ -26,14 +26,14 @@ record HandoverCommand(Output output) implements Subcommand {
                         .arity("0..1")
                         .description("which one (each that is MASTER here)")
                         .build())
-                .addOption(Specs.runDir());
+                .addOption(CommonOptions.runDir());
     }
 
     @Override
     public ExitCode run(ParseResult parsed) {
         String instance = parsed.matchedPositionalValue(0, "");
         try {
-            JsonNode results = new ControlClient(Specs.runDir(parsed), LIMIT)
+            JsonNode results = new ControlClient(CommonOptions.runDir(parsed), LIMIT)
                     .ask("handover", instance.isEmpty() ? Map.of() : Map.of("instance", instance));
             ExitCode code = ExitCode.DONE;
             for (JsonNode result : results) {

@@ -17,17 +17,17 @@ record HealNowCommand(Output output) implements Subcommand {
 
     @Override
     public CommandSpec spec() {
-        return Specs.command(
+        return CommonOptions.command(
                         "now",
                         "Forces a new cluster from this host, after showing what that means and asking. Overrules the"
                                 + " policy, hold, pauses and witnesses; never a leader, an election or managers that answer.")
-                .addOption(Specs.flag("--yes", "does not ask"))
-                .addOption(Specs.runDir());
+                .addOption(CommonOptions.flag("--yes", "does not ask"))
+                .addOption(CommonOptions.runDir());
     }
 
     @Override
     public ExitCode run(ParseResult parsed) {
-        Path runDir = Specs.runDir(parsed);
+        Path runDir = CommonOptions.runDir(parsed);
         try {
             JsonNode preview = new ControlClient(runDir, PREVIEW_LIMIT).ask("heal-preview");
             output.text(HealText.preview(preview));

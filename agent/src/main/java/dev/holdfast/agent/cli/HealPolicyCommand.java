@@ -16,15 +16,15 @@ record HealPolicyCommand(Output output, String policy, String description) imple
 
     @Override
     public CommandSpec spec() {
-        return Specs.command(policy, description + " Until the agent ends, or a reload changes the policy.")
-                .addOption(Specs.runDir());
+        return CommonOptions.command(policy, description + " Until the agent ends, or a reload changes the policy.")
+                .addOption(CommonOptions.runDir());
     }
 
     @Override
     public ExitCode run(ParseResult parsed) {
         try {
             JsonNode swarm =
-                    new ControlClient(Specs.runDir(parsed), LIMIT).ask("heal-policy", Map.of("policy", policy));
+                    new ControlClient(CommonOptions.runDir(parsed), LIMIT).ask("heal-policy", Map.of("policy", policy));
             output.text(HealText.policy(swarm));
             return ExitCode.DONE;
         } catch (ControlException e) {

@@ -12,15 +12,15 @@ import picocli.CommandLine.ParseResult;
 record HealStatusCommand(Output output) implements Subcommand {
     @Override
     public CommandSpec spec() {
-        return Specs.command("status", "Shows what healing sees, waits for and refuses, and what comes next.")
-                .addOption(Specs.flag("--json", "the same for programs"))
-                .addOption(Specs.runDir());
+        return CommonOptions.command("status", "Shows what healing sees, waits for and refuses, and what comes next.")
+                .addOption(CommonOptions.flag("--json", "the same for programs"))
+                .addOption(CommonOptions.runDir());
     }
 
     @Override
     public ExitCode run(ParseResult parsed) {
         try {
-            JsonNode heal = new ControlClient(Specs.runDir(parsed)).ask("heal");
+            JsonNode heal = new ControlClient(CommonOptions.runDir(parsed)).ask("heal");
             if (parsed.hasMatchedOption("--json")) {
                 output.json(heal);
             } else {

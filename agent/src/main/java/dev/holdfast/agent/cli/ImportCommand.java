@@ -11,13 +11,13 @@ import picocli.CommandLine.ParseResult;
 record ImportCommand(Output output) implements Subcommand {
     @Override
     public CommandSpec spec() {
-        return Specs.command(
+        return CommonOptions.command(
                         "import", "Prints a keepalived.conf as a configuration of Holdfast; warnings go to stderr.")
                 .addOption(ConfigFiles.configId())
                 .addPositional(PositionalParamSpec.builder()
                         .paramLabel("FILE")
                         .type(Path.class)
-                        .converters(Specs::toPath)
+                        .converters(CommonOptions::toPath)
                         .index("0")
                         .required(true)
                         .description("the keepalived.conf")

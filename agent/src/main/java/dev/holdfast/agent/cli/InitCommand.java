@@ -6,12 +6,12 @@ import dev.holdfast.agent.config.HostChecks;
 import dev.holdfast.agent.config.Importer;
 import dev.holdfast.agent.config.LoadedConfig;
 import dev.holdfast.agent.init.FirstConfiguration;
-import dev.holdfast.agent.init.Found;
+import dev.holdfast.agent.init.AddressSurvey;
 import dev.holdfast.agent.init.OtherHost;
 import dev.holdfast.agent.init.Proposals;
 import dev.holdfast.agent.init.Refusal;
 import dev.holdfast.agent.init.RefusedException;
-import dev.holdfast.agent.init.Surroundings;
+import dev.holdfast.agent.init.HostSurvey;
 import dev.holdfast.agent.init.ThisHost;
 import dev.holdfast.config.report.ConfigException;
 import dev.holdfast.config.report.ConfigWarning;
@@ -19,7 +19,7 @@ import dev.holdfast.swarm.RouteTable;
 import dev.holdfast.swarm.SwarmConfig;
 import dev.holdfast.vrrp.engine.EngineException;
 import dev.holdfast.vrrp.engine.NetworkCard;
-import dev.holdfast.vrrp.engine.Overheard;
+import dev.holdfast.vrrp.engine.ObservedAdvert;
 import dev.holdfast.vrrp.engine.VipAddress;
 import dev.holdfast.vrrp.wire.IpAddress;
 import dev.holdfast.vrrp.wire.IpFamily;
@@ -52,7 +52,7 @@ record InitCommand(Output output, Path keepalivedConf) implements Subcommand {
 
     @Override
     public CommandSpec spec() {
-        return Specs.command(
+        return CommonOptions.command(
                         "init",
                         "Writes this host's first configuration. It joins the other hosts where one of them has the address"
                                 + " already. At a terminal it asks for what no option says.")
@@ -73,12 +73,12 @@ record InitCommand(Output output, Path keepalivedConf) implements Subcommand {
                         "ADDRESS,...",
                         "the addresses of all nodes, for unicast, or swarm for those of its nodes (multicast)"))
                 .addOption(
-                        Specs.path("--output", "FILE", "where to, - for standard output (" + ConfigFiles.DEFAULT + ")"))
+                        CommonOptions.path("--output", "FILE", "where to, - for standard output (" + ConfigFiles.DEFAULT + ")"))
                 .addOption(
-                        Specs.flag(
+                        CommonOptions.flag(
                                 "--force",
                                 "replaces a configuration that is there; where none is, writes one although two hosts may then hold the address"))
-                .addOption(Specs.flag("--yes", "takes what is proposed, and asks nothing"));
+                .addOption(CommonOptions.flag("--yes", "takes what is proposed, and asks nothing"));
     }
 
     private static OptionSpec option(String name, String label, String description) {
@@ -102,7 +102,7 @@ record InitCommand(Output output, Path keepalivedConf) implements Subcommand {
             if (asks(parsed) && !parsed.hasMatchedOption("--vip") && Files.isReadable(keepalivedConf) && takesOver()) {
                 return takeOver(file);
             }
-            Surroundings host = ThisHost.look(SwarmConfig.dockerHost(null, System.getenv()));
+            HostSurvey host = ThisHost.look(SwarmConfig.dockerHost(null, System.getenv()));
             // One order overrules one refusal: whoever replaces a file does not ask for two holders of the address.
             return write(parsed, host, place(parsed, host, force && !replaces), file);
         } catch (IllegalArgumentException e) {
@@ -162,12 +162,12 @@ record InitCommand(Output output, Path keepalivedConf) implements Subcommand {
     private record Place(
             VipAddress vip,
             NetworkCard card,
-            Set<Overheard> heard,
-            Optional<Overheard> master,
+            Set<ObservedAdvert> heard,
+            Optional<ObservedAdvert> master,
             List<OtherHost> known) {}
 
     /** Asks for the address until it is one that this host can have. */
-    private Place place(ParseResult parsed, Surroundings host, boolean force)
+    private Place place(ParseResult parsed, HostSurvey host, boolean force)
             throws InterruptedException, RefusedException {
         Optional<Integer> id = Optional.ofNullable(parsed.<String>matchedOptionValue("--virtual-router-id", null))
                 .map(InitCommand::virtualRouterId);
@@ -188,13 +188,13 @@ record InitCommand(Output output, Path keepalivedConf) implements Subcommand {
                 output.err().println("Listening on " + card.name() + " for other virtual routers, 3 s ...");
                 output.err().flush();
             }
-            Set<Overheard> heard = Set.of();
+            Set<ObservedAdvert> heard = Set.of();
             try {
-                Found found = ThisHost.find(vip.address(), card, host);
+                AddressSurvey found = ThisHost.find(vip.address(), card, host);
                 heard = found.heard();
-                Optional<Overheard> master = found.toJoin(vip.address(), id, parsed.hasMatchedOption("--peers"));
+                Optional<ObservedAdvert> master = found.toJoin(vip.address(), id, parsed.hasMatchedOption("--peers"));
                 if (master.isPresent()) {
-                    Found.checkAddresses(master.get(), vip.address(), host);
+                    AddressSurvey.checkAddresses(master.get(), vip.address(), host);
                 }
                 List<OtherHost> known = master.isPresent() ? OtherHost.knownTo(vip.address()) : List.of();
                 return new Place(
@@ -219,9 +219,9 @@ record InitCommand(Output output, Path keepalivedConf) implements Subcommand {
     }
 
     /** Asks for the rest, and writes. */
-    private ExitCode write(ParseResult parsed, Surroundings host, Place place, Path file)
+    private ExitCode write(ParseResult parsed, HostSurvey host, Place place, Path file)
             throws IOException, RefusedException {
-        Optional<Overheard> master = place.master();
+        Optional<ObservedAdvert> master = place.master();
         String address = place.vip().address().toString();
         master.ifPresent(router -> output.err()
                 .println(router.source() + " has " + address + " now, with the virtual router id "
@@ -242,7 +242,7 @@ record InitCommand(Output output, Path keepalivedConf) implements Subcommand {
         FirstConfiguration first = new FirstConfiguration(
                 Proposals.addresses(place.vip(), master, host),
                 place.card().name(), Host.isWireless(place.card().name()), id,
-                master.map(Overheard::settings).orElse(Overheard.Settings.USUAL),
+                master.map(ObservedAdvert::settings).orElse(ObservedAdvert.Settings.USUAL),
                 priorities,
                 peers,
                 parsed.hasMatchedOption("--peers") || isUnicast(master),
@@ -263,11 +263,11 @@ record InitCommand(Output output, Path keepalivedConf) implements Subcommand {
                                         : "Then run holdfast init on the next host: it finds this one and joins it."));
     }
 
-    private static boolean isUnicast(Optional<Overheard> master) {
+    private static boolean isUnicast(Optional<ObservedAdvert> master) {
         return master.filter(router -> router.settings().unicast()).isPresent();
     }
 
-    private Map<String, Integer> priorities(ParseResult parsed, Surroundings host, Place place) {
+    private Map<String, Integer> priorities(ParseResult parsed, HostSurvey host, Place place) {
         if (place.master().isPresent() && !parsed.hasMatchedOption("--nodes")) {
             return Map.of(
                     host.hostName(), Proposals.priorityBelow(place.master().get(), place.known(), place.card()));
@@ -281,7 +281,7 @@ record InitCommand(Output output, Path keepalivedConf) implements Subcommand {
                 text -> Proposals.priorities(list(text)));
     }
 
-    private List<IpAddress> peers(ParseResult parsed, Surroundings host, Place place) throws RefusedException {
+    private List<IpAddress> peers(ParseResult parsed, HostSurvey host, Place place) throws RefusedException {
         IpFamily family = place.vip().address().family();
         if (!isUnicast(place.master())) {
             return peers(
@@ -290,7 +290,7 @@ record InitCommand(Output output, Path keepalivedConf) implements Subcommand {
                     family,
                     host);
         }
-        Overheard master = place.master().orElseThrow();
+        ObservedAdvert master = place.master().orElseThrow();
         List<IpAddress> known = Proposals.peers(master, place.known(), place.card());
         if (known.isEmpty() && !parsed.hasMatchedOption("--peers") && !asks(parsed)) {
             throw new RefusedException(
@@ -312,7 +312,7 @@ record InitCommand(Output output, Path keepalivedConf) implements Subcommand {
                 });
     }
 
-    private static List<IpAddress> peers(String said, boolean needed, IpFamily family, Surroundings host) {
+    private static List<IpAddress> peers(String said, boolean needed, IpFamily family, HostSurvey host) {
         if (!said.equals(SWARM)) {
             return list(said).stream().map(IpAddress::parse).toList();
         }
@@ -325,7 +325,7 @@ record InitCommand(Output output, Path keepalivedConf) implements Subcommand {
         return found;
     }
 
-    private static NetworkCard card(String name, Surroundings host) {
+    private static NetworkCard card(String name, HostSurvey host) {
         return host.cards().stream()
                 .filter(card -> card.name().equals(name))
                 .findFirst()

@@ -11,11 +11,11 @@ record RunCommand(Cli.Runner runner, Output output) implements Subcommand {
 
     @Override
     public CommandSpec spec() {
-        return Specs.command("run", "Runs the agent until TERM or INT; HUP reloads the configuration.")
+        return CommonOptions.command("run", "Runs the agent until TERM or INT; HUP reloads the configuration.")
                 .addArgGroup(ConfigFiles.options())
                 .addOption(ConfigFiles.configId())
-                .addOption(Specs.runDir())
-                .addOption(Specs.path(
+                .addOption(CommonOptions.runDir())
+                .addOption(CommonOptions.path(
                         "--state-dir", "DIR", "for what must outlive a restart (" + DEFAULT_STATE_DIR + ")"));
     }
 
@@ -24,7 +24,7 @@ record RunCommand(Cli.Runner runner, Output output) implements Subcommand {
         try {
             runner.run(
                     ConfigFiles.source(parsed),
-                    Specs.runDir(parsed),
+                    CommonOptions.runDir(parsed),
                     parsed.matchedOptionValue("--state-dir", DEFAULT_STATE_DIR));
             return ExitCode.DONE;
         } catch (ConfigException e) {

@@ -3,7 +3,7 @@ package dev.holdfast.agent.cli;
 import com.fasterxml.jackson.databind.JsonNode;
 import dev.holdfast.agent.control.ControlClient;
 import dev.holdfast.agent.control.ControlException;
-import dev.holdfast.agent.status.AllTable;
+import dev.holdfast.agent.status.ClusterTable;
 import dev.holdfast.agent.status.StatusTable;
 import java.nio.file.Path;
 import java.time.Clock;
@@ -22,7 +22,7 @@ record StatusCommand(Output output) implements Subcommand {
 
     @Override
     public CommandSpec spec() {
-        return Specs.command("status", "Shows who holds each address, who is next, and how each host is.")
+        return CommonOptions.command("status", "Shows who holds each address, who is next, and how each host is.")
                 .addPositional(PositionalParamSpec.builder()
                         .paramLabel("HOST")
                         .type(String.class)
@@ -30,10 +30,10 @@ record StatusCommand(Output output) implements Subcommand {
                         .arity("0..1")
                         .description("all about one host: its name, its address, or " + THIS_HOST)
                         .build())
-                .addOption(Specs.flag("--all", "all hosts, as without it; with --json what each of them says"))
-                .addOption(Specs.flag("--json", "the same as /api/v1/status"))
-                .addOption(Specs.flag("--watch", "draws anew each second until Ctrl-C; on a terminal"))
-                .addOption(Specs.runDir());
+                .addOption(CommonOptions.flag("--all", "all hosts, as without it; with --json what each of them says"))
+                .addOption(CommonOptions.flag("--json", "the same as /api/v1/status"))
+                .addOption(CommonOptions.flag("--watch", "draws anew each second until Ctrl-C; on a terminal"))
+                .addOption(CommonOptions.runDir());
     }
 
     @Override
@@ -83,16 +83,16 @@ record StatusCommand(Output output) implements Subcommand {
     private static String text(ParseResult parsed) throws ControlException {
         String host = parsed.matchedPositionalValue(0, "");
         return host.isEmpty()
-                ? AllTable.of(all(parsed), Clock.system(ZoneId.systemDefault()))
+                ? ClusterTable.of(all(parsed), Clock.system(ZoneId.systemDefault()))
                 : StatusTable.of(one(parsed, host));
     }
 
     private static JsonNode all(ParseResult parsed) throws ControlException {
-        return new ControlClient(Specs.runDir(parsed), Duration.ofSeconds(10)).ask("status-all");
+        return new ControlClient(CommonOptions.runDir(parsed), Duration.ofSeconds(10)).ask("status-all");
     }
 
     private static JsonNode one(ParseResult parsed, String host) throws ControlException {
-        Path runDir = Specs.runDir(parsed);
-        return host.equals(THIS_HOST) ? new ControlClient(runDir).ask("status") : AllTable.statusOf(all(parsed), host);
+        Path runDir = CommonOptions.runDir(parsed);
+        return host.equals(THIS_HOST) ? new ControlClient(runDir).ask("status") : ClusterTable.statusOf(all(parsed), host);
     }
 }

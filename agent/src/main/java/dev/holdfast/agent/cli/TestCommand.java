@@ -11,16 +11,16 @@ import picocli.CommandLine.ParseResult;
 record TestCommand(Output output) implements Subcommand {
     @Override
     public CommandSpec spec() {
-        return Specs.command(
+        return CommonOptions.command(
                         "test", "Tells whether the services are whole: tasks, networks, published ports. Exit 0: yes.")
-                .addOption(Specs.flag("--json", "the same for programs"))
-                .addOption(Specs.runDir());
+                .addOption(CommonOptions.flag("--json", "the same for programs"))
+                .addOption(CommonOptions.runDir());
     }
 
     @Override
     public ExitCode run(ParseResult parsed) {
         try {
-            JsonNode answer = new ControlClient(Specs.runDir(parsed), Duration.ofSeconds(40)).ask("test");
+            JsonNode answer = new ControlClient(CommonOptions.runDir(parsed), Duration.ofSeconds(40)).ask("test");
             boolean whole = answer.path("whole").asBoolean();
             if (parsed.hasMatchedOption("--json")) {
                 output.json(answer);

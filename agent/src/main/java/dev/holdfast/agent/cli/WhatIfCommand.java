@@ -15,7 +15,7 @@ record WhatIfCommand(Output output) implements Subcommand {
 
     @Override
     public CommandSpec spec() {
-        return Specs.command("whatif", "Shows what a loss would do to addresses, Swarm and services. Changes nothing.")
+        return CommonOptions.command("whatif", "Shows what a loss would do to addresses, Swarm and services. Changes nothing.")
                 .addOption(OptionSpec.builder("--lose")
                         .required(true)
                         .paramLabel("WHAT")
@@ -23,15 +23,15 @@ record WhatIfCommand(Output output) implements Subcommand {
                         .splitRegex(",")
                         .description("a host (cube01, 10.0.0.60), a network (eth1, 10.0.1.0/24) or a witness (gateway)")
                         .build())
-                .addOption(Specs.flag("--json", "the same for programs"))
-                .addOption(Specs.runDir());
+                .addOption(CommonOptions.flag("--json", "the same for programs"))
+                .addOption(CommonOptions.runDir());
     }
 
     @Override
     public ExitCode run(ParseResult parsed) {
         String[] lost = parsed.matchedOptionValue("--lose", new String[0]);
         try {
-            JsonNode forecast = new ControlClient(Specs.runDir(parsed), Duration.ofSeconds(30))
+            JsonNode forecast = new ControlClient(CommonOptions.runDir(parsed), Duration.ofSeconds(30))
                     .ask("whatif", Map.of("lose", String.join(",", lost)));
             if (parsed.hasMatchedOption("--json")) {
                 output.json(forecast);

@@ -32,7 +32,7 @@ final class CannotRun {
                 return Optional.of(program + " has no path, which only root may leave out");
             }
             Stream<String> folders =
-                    program.contains("/") ? Stream.of("/") : Stream.of(Writable.SEARCH_PATH.split(":", -1));
+                    program.contains("/") ? Stream.of("/") : Stream.of(WritableByOthers.SEARCH_PATH.split(":", -1));
             Optional<Path> found = folders.map(folder -> Path.of(folder, program))
                     .filter(path -> !Files.notExists(path))
                     .findFirst();

@@ -40,7 +40,7 @@ public interface Host {
     boolean canExecute(Path path);
 
     /** What others than root can change of all that a command runs; empty if there is nothing. */
-    Optional<Writable> writable(Command command);
+    Optional<WritableByOthers> writable(Command command);
 
     /** The beginning of the file; empty if it can't be read or is not there. */
     Optional<String> beginningOf(Path path);
@@ -123,8 +123,8 @@ public interface Host {
         }
 
         @Override
-        public Optional<Writable> writable(Command command) {
-            return Writable.of(command);
+        public Optional<WritableByOthers> writable(Command command) {
+            return WritableByOthers.of(command);
         }
 
         @Override

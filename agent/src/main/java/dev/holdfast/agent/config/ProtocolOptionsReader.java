@@ -2,7 +2,7 @@ package dev.holdfast.agent.config;
 
 import dev.holdfast.config.report.FaultReason;
 import dev.holdfast.vrrp.engine.ReceiveChecks;
-import dev.holdfast.vrrp.engine.Rivals;
+import dev.holdfast.vrrp.engine.RivalPolicy;
 import dev.holdfast.vrrp.engine.VipAddress;
 import dev.holdfast.vrrp.fsm.RouterSettings;
 import dev.holdfast.vrrp.fsm.VrrpState;
@@ -19,8 +19,8 @@ final class ProtocolOptionsReader {
     private final Report report;
     private boolean strict;
     private boolean skipCheckAdvAddr;
-    private boolean lowerPrioNoAdvert = Rivals.USUAL.lowerPriorityNoAdvert();
-    private boolean higherPrioSendAdvert = Rivals.USUAL.higherPrioritySendAdvert();
+    private boolean lowerPrioNoAdvert = RivalPolicy.USUAL.lowerPriorityNoAdvert();
+    private boolean higherPrioSendAdvert = RivalPolicy.USUAL.higherPrioritySendAdvert();
     private boolean higherPrioSendAdvertSaid;
     private int downTimerAdverts = RouterSettings.USUAL_DOWN_TIMER_ADVERTS;
     private boolean v3ChecksumAsV2;
@@ -33,7 +33,7 @@ final class ProtocolOptionsReader {
      * @param downTimerAdverts how many of them it may miss
      * @param v3ChecksumAsV2 whether its own leave the pseudo-header out of the checksum
      */
-    record ProtocolOptions(Rivals rivals, ReceiveChecks checks, int downTimerAdverts, boolean v3ChecksumAsV2) {}
+    record ProtocolOptions(RivalPolicy rivals, ReceiveChecks checks, int downTimerAdverts, boolean v3ChecksumAsV2) {}
 
     ProtocolOptionsReader(Report report) {
         this.report = report;
@@ -66,7 +66,7 @@ final class ProtocolOptionsReader {
             fault(section, "higher-prio-send-advert", "true", "false");
         }
         return new ProtocolOptions(
-                new Rivals(silent, last),
+                new RivalPolicy(silent, last),
                 new ReceiveChecks(ownStrict, skip),
                 downTimerAdverts(section),
                 section.bool(V3_CHECKSUM_AS_V2, v3ChecksumAsV2));

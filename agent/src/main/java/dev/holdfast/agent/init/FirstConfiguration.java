@@ -2,7 +2,7 @@ package dev.holdfast.agent.init;
 
 import com.fasterxml.jackson.databind.node.TextNode;
 import dev.holdfast.config.text.Durations;
-import dev.holdfast.vrrp.engine.Overheard;
+import dev.holdfast.vrrp.engine.ObservedAdvert;
 import dev.holdfast.vrrp.engine.VipAddress;
 import dev.holdfast.vrrp.wire.Authentication;
 import dev.holdfast.vrrp.wire.IpAddress;
@@ -34,7 +34,7 @@ public record FirstConfiguration(
         List<VipAddress> addresses,
         String interfaceName, boolean wireless,
         int virtualRouterId,
-        Overheard.Settings settings,
+        ObservedAdvert.Settings settings,
         Map<String, Integer> priorities,
         List<IpAddress> peers,
         boolean unicast,
@@ -118,7 +118,7 @@ public record FirstConfiguration(
         if (settings.version() == 3 && addresses.getFirst().address().family() == IpFamily.IPV4) {
             lines.add("version = 3");
         }
-        if (!settings.interval().equals(Overheard.Settings.USUAL.interval())) {
+        if (!settings.interval().equals(ObservedAdvert.Settings.USUAL.interval())) {
             lines.add("advert-interval = " + Durations.format(settings.interval()));
         }
         // What JSON quotes, HOCON reads.

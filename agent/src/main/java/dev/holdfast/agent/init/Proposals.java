@@ -1,7 +1,7 @@
 package dev.holdfast.agent.init;
 
 import dev.holdfast.vrrp.engine.NetworkCard;
-import dev.holdfast.vrrp.engine.Overheard;
+import dev.holdfast.vrrp.engine.ObservedAdvert;
 import dev.holdfast.vrrp.engine.VipAddress;
 import dev.holdfast.vrrp.wire.IpAddress;
 import dev.holdfast.vrrp.wire.IpFamily;
@@ -28,7 +28,7 @@ public final class Proposals {
     private Proposals() {}
 
     /** The interface whose network has the address; otherwise that of the default route, or the only one that is up. */
-    public static Optional<NetworkCard> card(IpAddress vip, Surroundings host) {
+    public static Optional<NetworkCard> card(IpAddress vip, HostSurvey host) {
         List<NetworkCard> usable = usable(host);
         return usable.stream()
                 .filter(card -> card.addresses().stream().anyMatch(own -> own.networkContains(vip)))
@@ -40,7 +40,7 @@ public final class Proposals {
                 .or(() -> usable.size() == 1 ? Optional.of(usable.getFirst()) : Optional.empty());
     }
 
-    private static List<NetworkCard> usable(Surroundings host) {
+    private static List<NetworkCard> usable(HostSurvey host) {
         return host.cards().stream()
                 .filter(card -> card.up()
                         && !card.name().equals("lo")
@@ -54,7 +54,7 @@ public final class Proposals {
      * @param text {@code ADDRESS} or {@code ADDRESS/PREFIX}
      * @throws IllegalArgumentException if it is neither, or no virtual one, or has to be said with a prefix; for people
      */
-    public static VipAddress vip(String text, Surroundings host) {
+    public static VipAddress vip(String text, HostSurvey host) {
         if (text.isEmpty()) {
             throw new IllegalArgumentException("--vip ADDRESS[/PREFIX] is missing");
         }
@@ -72,7 +72,7 @@ public final class Proposals {
                         + (address.family() == IpFamily.IPV4 ? "/24" : "/64")));
     }
 
-    private static Optional<VipAddress> inNetwork(IpAddress address, Surroundings host) {
+    private static Optional<VipAddress> inNetwork(IpAddress address, HostSurvey host) {
         return usable(host).stream()
                 .flatMap(card -> card.addresses().stream())
                 .filter(own -> own.networkContains(address))
@@ -81,7 +81,7 @@ public final class Proposals {
     }
 
     /** All addresses of the virtual router that a host joins: it must not lose one of them when it takes over. */
-    public static List<VipAddress> addresses(VipAddress vip, Optional<Overheard> master, Surroundings host) {
+    public static List<VipAddress> addresses(VipAddress vip, Optional<ObservedAdvert> master, HostSurvey host) {
         Stream<VipAddress> others = master.stream()
                 .flatMap(router -> router.addresses().stream())
                 .filter(address -> !address.equals(vip.address()))
@@ -94,7 +94,7 @@ public final class Proposals {
      * A priority for a host that joins: below all that are known. BACKUPs are silent, so two hosts that join one after the
      * other may not know of each other; the last digit of their addresses tells them apart.
      */
-    public static int priorityBelow(Overheard master, List<OtherHost> known, NetworkCard card) {
+    public static int priorityBelow(ObservedAdvert master, List<OtherHost> known, NetworkCard card) {
         int lowest = known.stream()
                 .mapToInt(OtherHost::priority)
                 .filter(priority -> priority > 0)
@@ -114,7 +114,7 @@ public final class Proposals {
      * @param known what the MASTER's agent told, which knows its own peers; empty if it is none
      * @return empty if the other hosts are not known
      */
-    public static List<IpAddress> peers(Overheard master, List<OtherHost> known, NetworkCard card) {
+    public static List<IpAddress> peers(ObservedAdvert master, List<OtherHost> known, NetworkCard card) {
         if (known.isEmpty()) {
             return List.of();
         }
@@ -142,8 +142,8 @@ public final class Proposals {
     }
 
     /** A virtual router id that was not heard. */
-    public static int virtualRouterId(Collection<Overheard> heard) {
-        Set<Integer> used = heard.stream().map(Overheard::virtualRouterId).collect(Collectors.toSet());
+    public static int virtualRouterId(Collection<ObservedAdvert> heard) {
+        Set<Integer> used = heard.stream().map(ObservedAdvert::virtualRouterId).collect(Collectors.toSet());
         int candidate = USUAL_ID;
         while (used.contains(candidate) && used.size() < LARGEST_ID) {
             candidate = candidate % LARGEST_ID + 1;

@@ -8,9 +8,9 @@ import dev.holdfast.swarm.SwarmNode;
 import dev.holdfast.swarm.SwarmObservation;
 import dev.holdfast.swarm.docker.DockerSwarmGateway;
 import dev.holdfast.vrrp.engine.EngineException;
-import dev.holdfast.vrrp.engine.Inspection;
+import dev.holdfast.vrrp.engine.NetworkScan;
 import dev.holdfast.vrrp.engine.NetworkCard;
-import dev.holdfast.vrrp.engine.Overheard;
+import dev.holdfast.vrrp.engine.ObservedAdvert;
 import dev.holdfast.vrrp.engine.Transport;
 import dev.holdfast.vrrp.engine.announce.ArpPing;
 import dev.holdfast.vrrp.engine.ffi.SystemCallException;
@@ -48,7 +48,7 @@ public final class ThisHost {
      * @param docker where the engine listens
      * @throws EngineException if the kernel does not list its interfaces
      */
-    public static Surroundings look(URI docker) throws EngineException {
+    public static HostSurvey look(URI docker) throws EngineException {
         boolean reachable = !"unix".equals(docker.getScheme()) || Files.exists(Path.of(docker.getPath()));
         List<SwarmNode> nodes = List.of();
         boolean inSwarm = false;
@@ -60,9 +60,9 @@ public final class ThisHost {
                         && !info.nodeId().isEmpty();
             }
         }
-        return new Surroundings(
+        return new HostSurvey(
                 ConfigLoader.kernelHostName(),
-                Inspection.networkCards(),
+                NetworkScan.networkCards(),
                 RouteTable.defaultRoute(),
                 reachable,
                 nodes.stream().map(SwarmNode::hostname).distinct().toList(),
@@ -95,33 +95,33 @@ public final class ThisHost {
      *
      * @throws RefusedException if this process may not listen
      */
-    public static Found find(IpAddress vip, NetworkCard card, Surroundings host)
+    public static AddressSurvey find(IpAddress vip, NetworkCard card, HostSurvey host)
             throws RefusedException, InterruptedException {
         if (host.has(Set.of(vip))) {
-            return new Found(holder(vip), Set.of(), false);
+            return new AddressSurvey(holder(vip), Set.of(), false);
         }
-        Set<Overheard> heard = routersOn(card, vip.family(), LISTEN);
+        Set<ObservedAdvert> heard = routersOn(card, vip.family(), LISTEN);
         if (heard.stream().anyMatch(router -> router.addresses().contains(vip)) || !answers(vip)) {
-            return new Found(Found.Here.NOTHING, heard, false);
+            return new AddressSurvey(AddressSurvey.Here.NOTHING, heard, false);
         }
-        return new Found(Found.Here.NOTHING, routersOn(card, vip.family(), LISTEN_ON), true);
+        return new AddressSurvey(AddressSurvey.Here.NOTHING, routersOn(card, vip.family(), LISTEN_ON), true);
     }
 
-    private static Found.Here holder(IpAddress own) throws InterruptedException {
+    private static AddressSurvey.Here holder(IpAddress own) throws InterruptedException {
         if (OtherHost.knownTo(own).stream().anyMatch(host -> host.priority() > 0)) {
-            return Found.Here.HOLDFAST;
+            return AddressSurvey.Here.HOLDFAST;
         }
         boolean keepalived = ProcessHandle.allProcesses()
                 .flatMap(process -> process.info().command().stream())
                 .anyMatch(command -> command.endsWith("/keepalived"));
-        return keepalived ? Found.Here.KEEPALIVED : Found.Here.HOST;
+        return keepalived ? AddressSurvey.Here.KEEPALIVED : AddressSurvey.Here.HOST;
     }
 
-    private static Set<Overheard> routersOn(NetworkCard card, IpFamily family, Duration howLong)
+    private static Set<ObservedAdvert> routersOn(NetworkCard card, IpFamily family, Duration howLong)
             throws RefusedException, InterruptedException {
         Transport.Multicast usual = new Transport.Multicast(Optional.empty());
         try {
-            return Inspection.overhear(card.index(), family, Set.of(usual.group(family)), howLong);
+            return NetworkScan.overhear(card.index(), family, Set.of(usual.group(family)), howLong);
         } catch (EngineException e) {
             throw new RefusedException(
                     Refusal.CAN_NOT_LISTEN,

@@ -2,7 +2,7 @@ package dev.holdfast.agent.script;
 
 import dev.holdfast.agent.config.Command;
 import dev.holdfast.agent.config.ScriptWriters;
-import dev.holdfast.agent.config.Writable;
+import dev.holdfast.agent.config.WritableByOthers;
 import java.io.File;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -20,7 +20,7 @@ import java.util.function.Consumer;
  * with it. Its environment is {@code PATH} and {@code HOME} alone; of its output the last line on stderr is kept.
  */
 public final class ScriptRunner {
-    private static final Map<String, String> ENVIRONMENT = Map.of("PATH", Writable.SEARCH_PATH, "HOME", "/");
+    private static final Map<String, String> ENVIRONMENT = Map.of("PATH", WritableByOthers.SEARCH_PATH, "HOME", "/");
 
     /** For the last words of a script that has ended; they are late only if a service that it started has stderr still open. */
     private static final Duration LAST_WORDS = Duration.ofMillis(100);
@@ -50,8 +50,8 @@ public final class ScriptRunner {
         ErrorOutput errors;
         try {
             Posix.User runner = user(user);
-            Optional<Writable> unsafe = runner.isRoot()
-                    ? Writable.of(command).filter(found -> !writers.accept(found.who()))
+            Optional<WritableByOthers> unsafe = runner.isRoot()
+                    ? WritableByOthers.of(command).filter(found -> !writers.accept(found.who()))
                     : Optional.empty();
             if (unsafe.isPresent()) {
                 outcome.accept(new ScriptResult.Unsafe(

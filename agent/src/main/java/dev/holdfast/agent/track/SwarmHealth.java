@@ -28,7 +28,7 @@ final class SwarmHealth {
      * @param answers whether a port of this host accepts a connection; asked only where it matters
      * @return empty if nothing can be said
      */
-    static Optional<Reading> health(SwarmLooks.Look look, SwarmTracking tracking, IntPredicate answers) {
+    static Optional<Reading> health(LatestSwarmSnapshot.Look look, SwarmTracking tracking, IntPredicate answers) {
         SwarmSnapshot seen = look.snapshot();
         if (look.beforeFirstSwarm()) {
             return good("before its first Swarm, which the MASTER makes");

@@ -18,11 +18,11 @@ final class SwarmProbe implements Probe {
 
     private final String name;
     private final SwarmTracking tracking;
-    private final SwarmLooks looks;
-    private SwarmLooks.@Nullable Look last;
+    private final LatestSwarmSnapshot looks;
+    private LatestSwarmSnapshot.@Nullable Look last;
 
     /** @param name {@link SwarmTracking#HEALTH} or {@link SwarmTracking#LEADER} */
-    SwarmProbe(String name, SwarmTracking tracking, SwarmLooks looks) {
+    SwarmProbe(String name, SwarmTracking tracking, LatestSwarmSnapshot looks) {
         this.name = name;
         this.tracking = tracking.withoutWeights();
         this.looks = looks;
@@ -55,7 +55,7 @@ final class SwarmProbe implements Probe {
 
     @Override
     public void look(Consumer<Reading> outcome) throws InterruptedException {
-        SwarmLooks.Look seen = looks.awaitOther(last);
+        LatestSwarmSnapshot.Look seen = looks.awaitOther(last);
         last = seen;
         Optional<Reading> reading = name.equals(SwarmTracking.LEADER)
                 ? SwarmHealth.leader(seen.snapshot())

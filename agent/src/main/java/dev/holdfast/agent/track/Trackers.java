@@ -37,7 +37,7 @@ public final class Trackers implements AutoCloseable {
 
     private final BiConsumer<String, EffectivePriority> outcome;
     private final Interfaces interfaces;
-    private final SwarmLooks swarm;
+    private final LatestSwarmSnapshot swarm;
     private final Map<String, EffectivePriority> told = new ConcurrentHashMap<>();
     private Map<Probe, Tracker> running = Map.of();
     private List<InstanceConfig> instances = List.of();
@@ -62,14 +62,14 @@ public final class Trackers implements AutoCloseable {
      * @param interfaces what is known of network interfaces
      * @param swarm what is seen of the Swarm
      */
-    public Trackers(BiConsumer<String, EffectivePriority> outcome, Interfaces interfaces, SwarmLooks swarm) {
+    public Trackers(BiConsumer<String, EffectivePriority> outcome, Interfaces interfaces, LatestSwarmSnapshot swarm) {
         this.outcome = outcome;
         this.interfaces = interfaces;
         this.swarm = swarm;
     }
 
     Trackers(BiConsumer<String, EffectivePriority> outcome, Interfaces interfaces) {
-        this(outcome, interfaces, new SwarmLooks());
+        this(outcome, interfaces, new LatestSwarmSnapshot());
     }
 
     /** Makes the running trackers what the configuration says; those it does not change go on with the state they have. */

@@ -98,9 +98,9 @@ class HostChecksTest {
         }
 
         @Override
-        public Optional<Writable> writable(Command command) {
+        public Optional<WritableByOthers> writable(Command command) {
             return command.program().endsWith("open.sh")
-                    ? Optional.of(new Writable(
+                    ? Optional.of(new WritableByOthers(
                             command.program(), ScriptWriters.GROUP, "the user ann can change it", "chown root it"))
                     : Optional.empty();
         }

@@ -9,7 +9,7 @@ import dev.holdfast.config.report.Fault;
 import dev.holdfast.config.report.WarningReason;
 import dev.holdfast.vrrp.engine.InstanceSpec;
 import dev.holdfast.vrrp.engine.ReceiveChecks;
-import dev.holdfast.vrrp.engine.Rivals;
+import dev.holdfast.vrrp.engine.RivalPolicy;
 import dev.holdfast.vrrp.engine.Transport;
 import dev.holdfast.vrrp.engine.VipAddress;
 import dev.holdfast.vrrp.fsm.VrrpState;
@@ -204,7 +204,7 @@ class ImporterProtocolTest {
             throws ConfigException {
         LoadedConfig loaded = load(globals, line);
 
-        assertThat(spec(loaded).rivals()).isEqualTo(new Rivals(silent, lastWord));
+        assertThat(spec(loaded).rivals()).isEqualTo(new RivalPolicy(silent, lastWord));
         assertThat(spec(loaded).receiveChecks()).isEqualTo(new ReceiveChecks(strict, skip));
         assertThat(loaded.warnings()).isEmpty();
     }
@@ -261,7 +261,7 @@ class ImporterProtocolTest {
         assertThat(spec(loaded).initialState()).isEqualTo(VrrpState.BACKUP);
         assertThat(spec(loaded).preemptDelay()).isEqualTo(Duration.ZERO);
         assertThat(spec(loaded).authentication()).isEqualTo(new Authentication.None());
-        assertThat(spec(loaded).rivals()).isEqualTo(new Rivals(true, false));
+        assertThat(spec(loaded).rivals()).isEqualTo(new RivalPolicy(true, false));
         assertThat(loaded.warnings())
                 .allSatisfy(warning -> assertThat(warning.text()).contains("strict mode"))
                 .extracting(ConfigWarning::key)

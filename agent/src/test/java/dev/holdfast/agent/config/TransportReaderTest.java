@@ -7,7 +7,7 @@ import dev.holdfast.config.report.ConfigException;
 import dev.holdfast.config.report.FaultReason;
 import dev.holdfast.vrrp.engine.InstanceSpec;
 import dev.holdfast.vrrp.engine.ReceiveChecks;
-import dev.holdfast.vrrp.engine.Rivals;
+import dev.holdfast.vrrp.engine.RivalPolicy;
 import dev.holdfast.vrrp.engine.Transport;
 import dev.holdfast.vrrp.wire.IpAddress;
 import dev.holdfast.vrrp.wire.IpFamily;
@@ -120,7 +120,7 @@ class TransportReaderTest {
             throws ConfigException {
         InstanceSpec spec = spec(more == null ? "" : more);
 
-        assertThat(spec.rivals()).isEqualTo(new Rivals(silent, lastWord));
+        assertThat(spec.rivals()).isEqualTo(new RivalPolicy(silent, lastWord));
         assertThat(spec.receiveChecks()).isEqualTo(new ReceiveChecks(strict, skip));
     }
 }

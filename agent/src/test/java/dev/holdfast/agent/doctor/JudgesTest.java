@@ -4,11 +4,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.holdfast.agent.Fixtures;
 import dev.holdfast.agent.config.ScriptWriters;
-import dev.holdfast.agent.config.Writable;
+import dev.holdfast.agent.config.WritableByOthers;
 import dev.holdfast.agent.status.Problem;
 import dev.holdfast.vrrp.engine.InstanceSpec;
 import dev.holdfast.vrrp.engine.NetworkCard;
-import dev.holdfast.vrrp.engine.Overheard;
+import dev.holdfast.vrrp.engine.ObservedAdvert;
 import dev.holdfast.vrrp.engine.VipAddress;
 import dev.holdfast.vrrp.wire.IpAddress;
 import java.nio.file.Path;
@@ -33,8 +33,8 @@ class JudgesTest {
         return findings.stream().map(each -> each.kind().label()).toList();
     }
 
-    private static Overheard advert(String source, int id, int priority, String... addresses) {
-        return new Overheard(
+    private static ObservedAdvert advert(String source, int id, int priority, String... addresses) {
+        return new ObservedAdvert(
                 IpAddress.parse(source),
                 id,
                 priority,
@@ -60,26 +60,26 @@ class JudgesTest {
                 carrier,
                 Stream.of(addresses.split(" ", -1)).map(VipAddress::parse).toList());
         Set<IpAddress> virtual = Set.of(IpAddress.parse("10.0.0.70"));
-        assertThat(String.join(" ", labels(NetworkJudge.card(SPEC, List.of(card), virtual, SETTING))))
+        assertThat(String.join(" ", labels(NetworkCheck.card(SPEC, List.of(card), virtual, SETTING))))
                 .isEqualTo(expected);
     }
 
     @Test
     void anInterfaceThatIsAPortOfABridge() {
-        assertThat(HostJudge.port(SPEC, _ -> Optional.empty(), SETTING)).isEmpty();
+        assertThat(SystemCheck.port(SPEC, _ -> Optional.empty(), SETTING)).isEmpty();
         List<Problem> port =
-                HostJudge.port(SPEC, name -> name.equals("eth0") ? Optional.of("br0") : Optional.empty(), SETTING);
+                SystemCheck.port(SPEC, name -> name.equals("eth0") ? Optional.of("br0") : Optional.empty(), SETTING);
         assertThat(labels(port)).containsExactly("interface-is-port");
         assertThat(port.getFirst().remedy()).contains("write br0 as interface of VI_1");
     }
 
     @Test
     void anIdIsTakenWhereAnotherRouterAdvertisesOtherAddressesWithIt() {
-        assertThat(NetworkJudge.wire(SPEC, List.of(advert("10.0.0.61", 51, 90, "10.0.0.70")), SETTING))
+        assertThat(NetworkCheck.wire(SPEC, List.of(advert("10.0.0.61", 51, 90, "10.0.0.70")), SETTING))
                 .isEmpty();
-        assertThat(NetworkJudge.wire(SPEC, List.of(advert("10.0.0.1", 50, 90, "10.0.0.99")), SETTING))
+        assertThat(NetworkCheck.wire(SPEC, List.of(advert("10.0.0.1", 50, 90, "10.0.0.99")), SETTING))
                 .isEmpty();
-        List<Problem> taken = NetworkJudge.wire(
+        List<Problem> taken = NetworkCheck.wire(
                 SPEC,
                 List.of(advert("10.0.0.1", 51, 90, "10.0.0.99"), advert("10.0.0.1", 52, 90, "10.0.0.98")),
                 SETTING);
@@ -92,10 +92,10 @@ class JudgesTest {
 
     @Test
     void twoWhoAdvertiseTheSameAddressesAreTwoMastersUnlessOneResigns() {
-        Overheard one = advert("10.0.0.61", 51, 90, "10.0.0.70");
-        assertThat(labels(NetworkJudge.wire(SPEC, List.of(one, advert("10.0.0.62", 51, 80, "10.0.0.70")), SETTING)))
+        ObservedAdvert one = advert("10.0.0.61", 51, 90, "10.0.0.70");
+        assertThat(labels(NetworkCheck.wire(SPEC, List.of(one, advert("10.0.0.62", 51, 80, "10.0.0.70")), SETTING)))
                 .containsExactly("two-masters");
-        assertThat(NetworkJudge.wire(SPEC, List.of(one, advert("10.0.0.62", 51, 0, "10.0.0.70")), SETTING))
+        assertThat(NetworkCheck.wire(SPEC, List.of(one, advert("10.0.0.62", 51, 0, "10.0.0.70")), SETTING))
                 .isEmpty();
     }
 
@@ -110,38 +110,38 @@ class JudgesTest {
             """)
     void capabilities(String set, boolean realTime, String expected) {
         long effective = Long.parseUnsignedLong(set, 16);
-        assertThat(String.join(" ", labels(HostJudge.capabilities(effective, realTime))))
+        assertThat(String.join(" ", labels(SystemCheck.capabilities(effective, realTime))))
                 .isEqualTo(expected);
     }
 
     @Test
     void arpThatIsNeverAnsweredIsComplainedOf() {
         Map<String, String> kernel = Map.of("net.ipv4.conf.all.arp_ignore", "8", "net.ipv4.conf.eth0.arp_ignore", "1");
-        assertThat(HostJudge.kernel(SPEC, key -> Optional.ofNullable(kernel.get(key))))
+        assertThat(SystemCheck.kernel(SPEC, key -> Optional.ofNullable(kernel.get(key))))
                 .extracting(Problem::remedy)
                 .containsExactly("sysctl -w net.ipv4.conf.all.arp_ignore=0");
-        assertThat(HostJudge.kernel(SPEC, _ -> Optional.of("1"))).isEmpty();
+        assertThat(SystemCheck.kernel(SPEC, _ -> Optional.of("1"))).isEmpty();
     }
 
     @ParameterizedTest
     @ValueSource(strings = {"KeepConfiguration=static", " KeepConfiguration = yes "})
     void networkdThatKeepsAddressesIsLeftAlone(String line) {
         String link = "ADMIN_STATE=configured\nNETWORK_FILE=/etc/systemd/network/10-lan.network\n";
-        assertThat(HostJudge.networkd("eth0", link, "[Network]\n" + line + "\n"))
+        assertThat(SystemCheck.networkd("eth0", link, "[Network]\n" + line + "\n"))
                 .isEmpty();
-        assertThat(HostJudge.networkd("eth0", link, "[Network]\nDHCP=yes\n# " + line + "\n"))
+        assertThat(SystemCheck.networkd("eth0", link, "[Network]\nDHCP=yes\n# " + line + "\n"))
                 .extracting(Problem::remedy)
                 .containsExactly("mkdir -p /etc/systemd/network/10-lan.network.d && printf"
                         + " '[Network]\\nKeepConfiguration=static\\n' >"
                         + " /etc/systemd/network/10-lan.network.d/holdfast.conf && networkctl reload");
-        assertThat(HostJudge.networkd("eth0", "ADMIN_STATE=unmanaged\n", "")).isEmpty();
+        assertThat(SystemCheck.networkd("eth0", "ADMIN_STATE=unmanaged\n", "")).isEmpty();
     }
 
     @Test
     void aKeepalivedBesideUsIsComplainedOfWhereItHasOurRouter() {
-        assertThat(labels(HostJudge.keepalived(SPEC, List.of(Fixtures.spec("other", 51, 1)))))
+        assertThat(labels(SystemCheck.keepalived(SPEC, List.of(Fixtures.spec("other", 51, 1)))))
                 .containsExactly("keepalived-beside");
-        assertThat(HostJudge.keepalived(SPEC, List.of(Fixtures.spec("other", 52, 1))))
+        assertThat(SystemCheck.keepalived(SPEC, List.of(Fixtures.spec("other", 52, 1))))
                 .isEmpty();
     }
 
@@ -166,12 +166,12 @@ class JudgesTest {
     void programs(boolean exists, boolean executable, boolean writable, String expected) {
         assertThat(String.join(
                         " ",
-                        labels(ProgramJudge.judge(new ProgramJudge.Program(
+                        labels(ProgramCheck.judge(new ProgramCheck.Program(
                                 Path.of("/x"),
                                 exists,
                                 executable,
                                 writable
-                                        ? Optional.of(new Writable(
+                                        ? Optional.of(new WritableByOthers(
                                                 Path.of("/x"), ScriptWriters.GROUP, "any user can change /x", "chmod"))
                                         : Optional.empty(),
                                 ScriptWriters.GROUP)))))

@@ -9,7 +9,7 @@ import dev.holdfast.agent.config.HoldfastConfig;
 import dev.holdfast.swarm.RouteTable;
 import dev.holdfast.vrrp.engine.InstanceSpec;
 import dev.holdfast.vrrp.engine.NetworkCard;
-import dev.holdfast.vrrp.engine.Overheard;
+import dev.holdfast.vrrp.engine.ObservedAdvert;
 import dev.holdfast.vrrp.engine.Transport;
 import dev.holdfast.vrrp.engine.VipAddress;
 import dev.holdfast.vrrp.wire.Authentication;
@@ -37,7 +37,7 @@ class FirstConfigurationTest {
     private static final NetworkCard ETH0 = card("eth0", true, "10.0.0.60/22", "fd00::60/64");
     private static final NetworkCard ETH1 = card("eth1", true, "192.168.7.60/24");
     private static final NetworkCard DOWN = card("eth2", false, "172.16.0.1/12");
-    private static final Surroundings HOST = new Surroundings(
+    private static final HostSurvey HOST = new HostSurvey(
             "cube01",
             List.of(LO, ETH0, ETH1, DOWN),
             Optional.of(new RouteTable.DefaultRoute("eth1", InetAddress.ofLiteral("192.168.7.1"))),
@@ -54,8 +54,8 @@ class FirstConfigurationTest {
                 1, name, up, up, Stream.of(addresses).map(VipAddress::parse).toList());
     }
 
-    private static Overheard router(int id) {
-        return new Overheard(IpAddress.parse("10.0.0.9"), id, 100, Set.of());
+    private static ObservedAdvert router(int id) {
+        return new ObservedAdvert(IpAddress.parse("10.0.0.9"), id, 100, Set.of());
     }
 
     @ParameterizedTest
@@ -103,7 +103,7 @@ class FirstConfigurationTest {
         assertThat(Proposals.virtualRouterId(List.of())).isEqualTo(51);
         assertThat(Proposals.virtualRouterId(List.of(router(51), router(52), router(7))))
                 .isEqualTo(53);
-        List<Overheard> all = IntStream.rangeClosed(1, 255)
+        List<ObservedAdvert> all = IntStream.rangeClosed(1, 255)
                 .filter(id -> id != 3)
                 .mapToObj(FirstConfigurationTest::router)
                 .toList();
@@ -163,7 +163,7 @@ class FirstConfigurationTest {
                 List.of(VipAddress.parse(vip)),
                 "eth0.5", false,
                 51,
-                Overheard.Settings.USUAL,
+                ObservedAdvert.Settings.USUAL,
                 Proposals.priorities(List.of("cube01", "cube02.example.org")),
                 peers,
                 unicast,
@@ -227,8 +227,8 @@ class FirstConfigurationTest {
     void whoJoinsHasTheSettingsOfTheOthers(String vip, int version, int millis, String password) throws Exception {
         Authentication authentication =
                 password.isEmpty() ? new Authentication.None() : new Authentication.Pass(password);
-        Overheard.Settings settings =
-                new Overheard.Settings(version, Duration.ofMillis(millis), Optional.of(authentication), false);
+        ObservedAdvert.Settings settings =
+                new ObservedAdvert.Settings(version, Duration.ofMillis(millis), Optional.of(authentication), false);
         FirstConfiguration joins = new FirstConfiguration(
                 List.of(VipAddress.parse(vip)),
                 "eth0", false,
@@ -254,7 +254,7 @@ class FirstConfigurationTest {
 
     @Test
     void whoJoinsTakesAllAddressesOfTheRouter() {
-        Overheard master = new Overheard(
+        ObservedAdvert master = new ObservedAdvert(
                 IpAddress.parse("10.0.0.9"),
                 51,
                 100,
@@ -279,7 +279,7 @@ class FirstConfigurationTest {
 
     @Test
     void whatTheAgentOfTheMasterKnowsGivesPriorityAndPeers() throws Exception {
-        Overheard master = new Overheard(IpAddress.parse("10.0.0.9"), 51, 100, Set.of());
+        ObservedAdvert master = new ObservedAdvert(IpAddress.parse("10.0.0.9"), 51, 100, Set.of());
         IpAddress vip = IpAddress.parse("10.0.0.70");
         List<OtherHost> known = OtherHost.read(new ObjectMapper().readTree(CLUSTER), vip);
 
@@ -298,7 +298,7 @@ class FirstConfigurationTest {
     void whoJoinsIsBelowTheMasterAndUnlikeTheNextOne(int master, String own, int priority) {
         NetworkCard card = card("eth0", true, "fe80::1/64", own + "/24");
         assertThat(Proposals.priorityBelow(
-                        new Overheard(IpAddress.parse("10.0.0.9"), 51, master, Set.of()), List.of(), card))
+                        new ObservedAdvert(IpAddress.parse("10.0.0.9"), 51, master, Set.of()), List.of(), card))
                 .isEqualTo(priority);
     }
 }

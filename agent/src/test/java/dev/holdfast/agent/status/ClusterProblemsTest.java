@@ -146,6 +146,6 @@ class ClusterProblemsTest {
         }
 
         assertThat(ClusterProblems.addTo(all, NOW).toString().length()).isLessThan(1 << 20);
-        assertThat(AllTable.of(all, Clock.systemUTC()).length()).isLessThan(2 << 20);
+        assertThat(ClusterTable.of(all, Clock.systemUTC()).length()).isLessThan(2 << 20);
     }
 }

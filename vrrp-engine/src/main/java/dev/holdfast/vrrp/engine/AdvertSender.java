@@ -1,7 +1,7 @@
 package dev.holdfast.vrrp.engine;
 
 import dev.holdfast.vrrp.engine.raw.AdvertFrames;
-import dev.holdfast.vrrp.engine.raw.Outbox;
+import dev.holdfast.vrrp.engine.raw.SendBatch;
 import dev.holdfast.vrrp.engine.raw.RawSocket;
 import dev.holdfast.vrrp.fsm.RouterSettings;
 import dev.holdfast.vrrp.wire.Advertisement;
@@ -12,9 +12,9 @@ import java.util.function.IntConsumer;
 import org.jspecify.annotations.Nullable;
 
 /** Says an instance's advertisements: each is encoded once, before it is needed, and sent many times. */
-final class AdvertSender implements Outbox.Sender {
+final class AdvertSender implements SendBatch.Sender {
     private final AdvertSigner signer;
-    private final Outbox outbox;
+    private final SendBatch outbox;
     private final IntConsumer troubles;
     private @Nullable AdvertFrames frames;
     private int framesPriority;
@@ -38,7 +38,7 @@ final class AdvertSender implements Outbox.Sender {
     private int unsent;
 
     /** @param troubles told -errno of an advertisement that could not be sent */
-    AdvertSender(AdvertSigner signer, Outbox outbox, IntConsumer troubles) {
+    AdvertSender(AdvertSigner signer, SendBatch outbox, IntConsumer troubles) {
         this.signer = signer;
         this.outbox = outbox;
         this.troubles = troubles;

@@ -10,14 +10,14 @@ import java.nio.file.Path;
 
 /** Tells the neighbours that an instance's addresses are here. */
 final class Announcer implements AnnouncePacer.Voice {
-    private final Host host;
+    private final EngineServices host;
     private final Instance instance;
     private final AnnounceSchedule schedule;
 
     /** When the refresh that is due has its turn. */
     private long refreshAtNanos = Long.MAX_VALUE;
 
-    Announcer(Host host, Instance instance) {
+    Announcer(EngineServices host, Instance instance) {
         this.host = host;
         this.instance = instance;
         this.schedule = new AnnounceSchedule(instance.spec().announcements());

@@ -2,7 +2,7 @@ package dev.holdfast.vrrp.engine;
 
 import dev.holdfast.vrrp.engine.ffi.Errno;
 import dev.holdfast.vrrp.engine.netlink.Ipv4Conf;
-import dev.holdfast.vrrp.engine.netlink.RouteRequests;
+import dev.holdfast.vrrp.engine.netlink.NetlinkClient;
 import java.util.HashMap;
 import java.util.Map;
 import org.slf4j.Logger;
@@ -42,10 +42,10 @@ final class ArpSettings {
         }
     }
 
-    private final RouteRequests requests;
+    private final NetlinkClient requests;
     private final Map<Integer, Entry> byInterface = new HashMap<>();
 
-    ArpSettings(RouteRequests requests) {
+    ArpSettings(NetlinkClient requests) {
         this.requests = requests;
     }
 

@@ -12,7 +12,7 @@ import org.jspecify.annotations.Nullable;
 
 /** Hears on one interface who else claims the addresses that instances have on it. Follows the link, as their sockets do. */
 final class ClaimPort {
-    private final Host host;
+    private final EngineServices host;
     private final String interfaceName;
     private final List<Instance> instances = new ArrayList<>();
     private final List<Ear> ears;
@@ -25,11 +25,11 @@ final class ClaimPort {
         private final IpFamily family;
         private @Nullable ClaimListener listener;
         private Watches.@Nullable Watch watch;
-        private final FloodGate gate;
+        private final FloodLimiter gate;
 
         Ear(IpFamily family) {
             this.family = family;
-            this.gate = new FloodGate(host.deadlines(), () -> listenFor(List.of()), () -> listenFor(addresses()));
+            this.gate = new FloodLimiter(host.deadlines(), () -> listenFor(List.of()), () -> listenFor(addresses()));
         }
 
         private List<IpAddress> addresses() {
@@ -89,7 +89,7 @@ final class ClaimPort {
         }
     }
 
-    ClaimPort(Host host, String interfaceName) {
+    ClaimPort(EngineServices host, String interfaceName) {
         this.host = host;
         this.interfaceName = interfaceName;
         this.ears = List.of(new Ear(IpFamily.IPV4), new Ear(IpFamily.IPV6));

@@ -10,11 +10,11 @@ import org.jspecify.annotations.Nullable;
 
 /** Asks, while an instance is MASTER, whether somebody else holds its addresses, and tells of who does. */
 final class ConflictProbe {
-    private final Host host;
+    private final EngineServices host;
     private final ConflictWatch watch = new ConflictWatch();
     private long probeAtNanos = Long.MAX_VALUE;
 
-    ConflictProbe(Host host) {
+    ConflictProbe(EngineServices host) {
         this.host = host;
     }
 

@@ -33,7 +33,7 @@ final class ConflictWatch {
 
     private static final class Claims {
         private final long firstNanos;
-        private final Moment since = Moment.now();
+        private final EventTime since = EventTime.now();
         private long lastNanos;
         private long mac;
         private int told;

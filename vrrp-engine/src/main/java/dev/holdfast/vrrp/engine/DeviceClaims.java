@@ -8,12 +8,12 @@ import org.jspecify.annotations.Nullable;
 
 /** Hears who else claims the addresses of one instance that go on other interfaces than its own. */
 final class DeviceClaims {
-    private final Host host;
+    private final EngineServices host;
     private final Instance instance;
     private final Map<String, ClaimPort> ports = new HashMap<>();
     private @Nullable InstanceSpec seen;
 
-    DeviceClaims(Host host, Instance instance) {
+    DeviceClaims(EngineServices host, Instance instance) {
         this.host = host;
         this.instance = instance;
     }

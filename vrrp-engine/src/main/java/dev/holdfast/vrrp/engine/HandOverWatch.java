@@ -36,7 +36,7 @@ final class HandOverWatch {
      *
      * @return completes in the turn in which it is over
      */
-    CompletableFuture<HandOverResult> begin(long now, List<VipAddress> addresses, Heard heard) {
+    CompletableFuture<HandOverResult> begin(long now, List<VipAddress> addresses, LastAdvert heard) {
         if (!running) {
             heardBefore = heard.count();
             running = true;
@@ -70,7 +70,7 @@ final class HandOverWatch {
     }
 
     /** To be called after each event of the router. */
-    void settle(long now, String instance, Heard heard) {
+    void settle(long now, String instance, LastAdvert heard) {
         if (!running || router.isHandingOver()) {
             return;
         }

@@ -2,7 +2,7 @@ package dev.holdfast.vrrp.engine;
 
 import dev.holdfast.vrrp.engine.netlink.HostAddress;
 import dev.holdfast.vrrp.engine.netlink.Link;
-import dev.holdfast.vrrp.engine.netlink.RouteMessage;
+import dev.holdfast.vrrp.engine.netlink.NetlinkMessage;
 import dev.holdfast.vrrp.wire.IpAddress;
 import dev.holdfast.vrrp.wire.IpFamily;
 import java.util.ArrayList;
@@ -37,22 +37,22 @@ final class HostNetwork {
      *
      * @return whether something is different now
      */
-    boolean accept(RouteMessage message) {
+    boolean accept(NetlinkMessage message) {
         return switch (message) {
-            case RouteMessage.LinkIs(Link link) -> !link.equals(links.put(link.index(), link));
-            case RouteMessage.LinkGone(int ifindex) -> {
+            case NetlinkMessage.LinkIs(Link link) -> !link.equals(links.put(link.index(), link));
+            case NetlinkMessage.LinkGone(int ifindex) -> {
                 boolean hadAddresses = addresses.removeIf(a -> a.ifindex() == ifindex);
                 yield links.remove(ifindex) != null || hadAddresses;
             }
-            case RouteMessage.AddressIs(HostAddress address) -> put(address);
-            case RouteMessage.AddressGone(HostAddress address, int port) -> {
+            case NetlinkMessage.AddressIs(HostAddress address) -> put(address);
+            case NetlinkMessage.AddressGone(HostAddress address, int port) -> {
                 if (removers.size() >= REMEMBERED) {
                     removers.clear();
                 }
                 removers.put(address.address(), port);
                 yield addresses.removeIf(address::sameEntry);
             }
-            case RouteMessage.OursIs _, RouteMessage.Answer _, RouteMessage.Done _ -> false;
+            case NetlinkMessage.OursIs _, NetlinkMessage.Answer _, NetlinkMessage.Done _ -> false;
         };
     }
 
@@ -118,7 +118,7 @@ final class HostNetwork {
     }
 
     private static boolean isVirtualMac(Link link) {
-        return link.macvlan() != null && LinkMark.parse(link.macvlan().alias()).isPresent();
+        return link.macvlan() != null && VirtualLinkAlias.parse(link.macvlan().alias()).isPresent();
     }
 
     /** The netlink port that removed the address last; 0 if that is not known. */

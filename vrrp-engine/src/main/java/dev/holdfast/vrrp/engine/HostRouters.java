@@ -8,11 +8,11 @@ import dev.holdfast.vrrp.engine.netlink.AddressRequest;
 import dev.holdfast.vrrp.engine.netlink.HostAddress;
 import dev.holdfast.vrrp.engine.netlink.Link;
 import dev.holdfast.vrrp.engine.netlink.RouteEntry;
-import dev.holdfast.vrrp.engine.netlink.RouteEvents;
-import dev.holdfast.vrrp.engine.netlink.RouteMessage;
-import dev.holdfast.vrrp.engine.netlink.RouteRequests;
+import dev.holdfast.vrrp.engine.netlink.NetlinkEvents;
+import dev.holdfast.vrrp.engine.netlink.NetlinkMessage;
+import dev.holdfast.vrrp.engine.netlink.NetlinkClient;
 import dev.holdfast.vrrp.engine.netlink.RuleEntry;
-import dev.holdfast.vrrp.engine.raw.Outbox;
+import dev.holdfast.vrrp.engine.raw.SendBatch;
 import dev.holdfast.vrrp.policy.EffectivePriority;
 import dev.holdfast.vrrp.wire.IpAddress;
 import dev.holdfast.vrrp.wire.IpFamily;
@@ -43,16 +43,16 @@ final class HostRouters {
 
     private final EngineLoop loop;
     private final Arena arena;
-    private final RouteRequests requests;
+    private final NetlinkClient requests;
     private final Arena renewalsArena = Arena.ofShared();
-    private final RouteRequests renewalRequests;
-    private final Renewals renewals;
-    private final RouteEvents events;
+    private final NetlinkClient renewalRequests;
+    private final LifetimeRenewer renewals;
+    private final NetlinkEvents events;
     private final Watches.Watch eventsWatch;
     private final ArpSocket arp;
     private final HostNetwork network = new HostNetwork();
     private final LinkWatch linkWatch = new LinkWatch();
-    private final Host host;
+    private final EngineServices host;
     private final Map<String, Instance> instances = new LinkedHashMap<>();
     private final Map<PortKey, InterfacePort> ports = new HashMap<>();
     private final Set<LinkAddress> virtual = new HashSet<>();
@@ -71,12 +71,12 @@ final class HostRouters {
         Libc libc = new Libc(arena);
         // First, because it needs what is most often missing: CAP_NET_RAW.
         this.arp = new ArpSocket(libc, arena);
-        this.requests = new RouteRequests(libc, arena);
-        this.renewalRequests = new RouteRequests(new Libc(renewalsArena), renewalsArena);
-        this.renewals = new Renewals(renewalRequests::renewAddress);
-        this.events = new RouteEvents(libc, arena);
+        this.requests = new NetlinkClient(libc, arena);
+        this.renewalRequests = new NetlinkClient(new Libc(renewalsArena), renewalsArena);
+        this.renewals = new LifetimeRenewer(renewalRequests::renewAddress);
+        this.events = new NetlinkEvents(libc, arena);
         events.ignoreRenewalsBy(renewalRequests);
-        Outbox outbox = new Outbox(libc, arena);
+        SendBatch outbox = new SendBatch(libc, arena);
         loop.atEndOfTurn(outbox::flush);
         loop.openTimer(libc, arena);
         this.eventsWatch = loop.watch(events.fd(), this::takeEvents);
@@ -86,7 +86,7 @@ final class HostRouters {
                 int result = requests.addAddress(address);
                 if (Errno.EEXIST.is(result)) {
                     // A renewal may have put it back, of which no event tells: only a look says whose it is.
-                    requests.addresses(entry -> network.accept(new RouteMessage.AddressIs(entry)));
+                    requests.addresses(entry -> network.accept(new NetlinkMessage.AddressIs(entry)));
                 }
                 return result;
             }
@@ -109,7 +109,7 @@ final class HostRouters {
                 return requests.removeAddress(ifindex, address, prefixLength);
             }
         });
-        this.host = new Host(
+        this.host = new EngineServices(
                 libc,
                 loop.deadlines(),
                 loop,
@@ -201,9 +201,9 @@ final class HostRouters {
 
     /** What was known stays until everything new has been read. */
     private void lookAtEverything() {
-        List<RouteMessage> seen = new ArrayList<>();
-        int links = requests.links(link -> seen.add(new RouteMessage.LinkIs(link)));
-        int addresses = requests.addresses(address -> seen.add(new RouteMessage.AddressIs(address)));
+        List<NetlinkMessage> seen = new ArrayList<>();
+        int links = requests.links(link -> seen.add(new NetlinkMessage.LinkIs(link)));
+        int addresses = requests.addresses(address -> seen.add(new NetlinkMessage.AddressIs(address)));
         int failure = Math.min(links, addresses);
         if (failure < 0) {
             throw new SystemCallException("links and addresses of this host cannot be read", failure);
@@ -258,7 +258,7 @@ final class HostRouters {
                     && !network.isVirtualMac(link.index())
                     && !isVirtual(link.name(), entry.address())) {
                 requests.removeAddress(entry.ifindex(), entry.address(), entry.prefixLength());
-                network.accept(new RouteMessage.AddressGone(entry, 0));
+                network.accept(new NetlinkMessage.AddressGone(entry, 0));
                 LOG.warn("removed {} from {}, which an earlier run had left behind", entry, link.name());
             }
         }

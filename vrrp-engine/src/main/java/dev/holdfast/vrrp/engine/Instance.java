@@ -1,7 +1,7 @@
 package dev.holdfast.vrrp.engine;
 
 import dev.holdfast.vrrp.engine.ffi.Errno;
-import dev.holdfast.vrrp.engine.raw.Outbox;
+import dev.holdfast.vrrp.engine.raw.SendBatch;
 import dev.holdfast.vrrp.engine.raw.RawSocket;
 import dev.holdfast.vrrp.engine.raw.Received;
 import dev.holdfast.vrrp.fsm.RouterSettings;
@@ -50,20 +50,20 @@ final class Instance {
 
     private static final VrrpState[] STATES = VrrpState.values();
 
-    private final Host host;
+    private final EngineServices host;
     private final InterfacePort port;
     private final VirtualRouter router;
-    private final Footing footing;
+    private final SendingInterface footing;
     private final InstanceAddresses addresses;
     private final Announcer announcer;
     private final ConflictProbe conflicts;
     private final DeviceClaims claims;
     private final AdvertSigner signer;
     private final AdvertSender sender;
-    private final Heard heard;
+    private final LastAdvert heard;
     private final HandOverWatch handOvers;
-    private final Troubles troubles;
-    private final Rejections rejections = new Rejections();
+    private final InstanceErrorLog troubles;
+    private final RejectCounter rejections = new RejectCounter();
     private final RefusedSenders refusedSenders = new RefusedSenders();
     private final long[] transitions = new long[STATES.length];
     private final List<Timer> timers;
@@ -93,19 +93,19 @@ final class Instance {
     private boolean onBeat;
 
     private VrrpAction.@Nullable StateChanged untold;
-    private Moment since = Moment.now();
+    private EventTime since = EventTime.now();
     private TransitionReason reason = TransitionReason.STARTED;
 
-    Instance(Host host, InterfacePort port, InstanceSpec spec) {
+    Instance(EngineServices host, InterfacePort port, InstanceSpec spec) {
         this.host = host;
         this.port = port;
         this.spec = spec;
         this.filter = new AdvertFilter(spec);
         this.signer = new AdvertSigner(spec);
         this.sender = new AdvertSender(signer, host.outbox(), this::advertFailed);
-        this.heard = new Heard(spec.family());
-        this.troubles = new Troubles(host.listener(), () -> this.spec.name());
-        this.footing = new Footing(host, port, spec);
+        this.heard = new LastAdvert(spec.family());
+        this.troubles = new InstanceErrorLog(host.listener(), () -> this.spec.name());
+        this.footing = new SendingInterface(host, port, spec);
         this.addresses = new InstanceAddresses(host, footing, troubles, spec);
         this.announcer = new Announcer(host, this);
         this.conflicts = new ConflictProbe(host);
@@ -143,7 +143,7 @@ final class Instance {
                 spec.downTimerAdverts());
     }
 
-    /** Those that share a beat differ by nanoseconds, so that they always come in the same order ({@link Outbox}). */
+    /** Those that share a beat differ by nanoseconds, so that they always come in the same order ({@link SendBatch}). */
     private static long phaseNanos(InstanceSpec spec) {
         int vrid = spec.virtualRouterId();
         return spec.advertInterval().toNanos() / BEATS * (vrid % BEATS) + vrid;
@@ -484,7 +484,7 @@ final class Instance {
             addressesAgree = agree;
             // Two lists that take turns, as after a forged advert, must not fill the log.
             if (!agree && now - addressesToldUntil >= 0) {
-                addressesToldUntil = now + Rejections.QUIET_NANOS;
+                addressesToldUntil = now + RejectCounter.QUIET_NANOS;
                 trouble(heard.from() + " advertises " + advert.toAdvertisement().addresses() + ", not "
                         + spec.addresses().stream().map(VipAddress::address).toList());
             }
@@ -637,7 +637,7 @@ final class Instance {
                 tellTransition();
                 untold = changed;
                 reason = changed.reason();
-                since = Moment.now();
+                since = EventTime.now();
                 transitions[changed.to().code()]++;
             }
         }

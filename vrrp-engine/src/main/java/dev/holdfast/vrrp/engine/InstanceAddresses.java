@@ -20,14 +20,14 @@ import java.util.stream.Stream;
 final class InstanceAddresses implements VipKeeper.Devices {
     private static final long RETRY_NANOS = 1_000_000_000;
 
-    private final Host host;
-    private final Footing footing;
-    private final Troubles troubles;
+    private final EngineServices host;
+    private final SendingInterface footing;
+    private final InstanceErrorLog troubles;
     private InstanceSpec spec;
     private List<VipAddress> all;
     private final RoutingKeeper routing;
     private final RepairLimit repairs = new RepairLimit();
-    private final Remover remover = new Remover(Path.of("/"));
+    private final RemovalCause remover = new RemovalCause(Path.of("/"));
     private long retryAtNanos = Long.MAX_VALUE;
     private long renewAtNanos = Long.MAX_VALUE;
     private long renewedAtNanos;
@@ -38,7 +38,7 @@ final class InstanceAddresses implements VipKeeper.Devices {
     /** The link that they were put on last: where they are still, if it has another name now. */
     private int placedOn;
 
-    InstanceAddresses(Host host, Footing footing, Troubles troubles, InstanceSpec spec) {
+    InstanceAddresses(EngineServices host, SendingInterface footing, InstanceErrorLog troubles, InstanceSpec spec) {
         this.host = host;
         this.footing = footing;
         this.troubles = troubles;

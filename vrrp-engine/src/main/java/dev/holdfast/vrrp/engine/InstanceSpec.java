@@ -65,7 +65,7 @@ public record InstanceSpec(
         Duration vipLifetime,
         Announcements announcements,
         Optional<HmacSettings> hmac,
-        Rivals rivals,
+        RivalPolicy rivals,
         ReceiveChecks receiveChecks,
         boolean v3ChecksumAsV2,
         int number,
@@ -135,7 +135,7 @@ public record InstanceSpec(
         private Announcements announcements = Announcements.DEFAULT;
         private Optional<VirtualMac> virtualMac = Optional.empty();
 
-        private Rivals rivals = Rivals.USUAL;
+        private RivalPolicy rivals = RivalPolicy.USUAL;
         private ReceiveChecks receiveChecks = ReceiveChecks.USUAL;
         private boolean v3ChecksumAsV2;
         private int number;
@@ -237,7 +237,7 @@ public record InstanceSpec(
             return this;
         }
 
-        public Builder rivals(Rivals value) {
+        public Builder rivals(RivalPolicy value) {
             rivals = value;
             return this;
         }

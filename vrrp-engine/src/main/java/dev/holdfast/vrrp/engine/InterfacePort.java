@@ -36,20 +36,20 @@ final class InterfacePort {
     /** So many senders are shut out at a time; who makes up more costs processor time. */
     private static final int MOST_SHUT_OUT = 16;
 
-    private final Host host;
+    private final EngineServices host;
     private final String interfaceName;
     private final IpFamily family;
     private final @Nullable Instance[] byVrid = new @Nullable Instance[VRIDS];
     /** Further ones with the same id, which talk to other peers. Hardly anybody has any. */
     private final List<Instance> sharing = new ArrayList<>();
 
-    private final Rejections rejections = new Rejections();
+    private final RejectCounter rejections = new RejectCounter();
     private final ClaimPort claims;
-    private final FloodGate strays;
+    private final FloodLimiter strays;
     private boolean hearsOwnAlone;
 
     /** For adverts of the virtual routers here that are refused. */
-    private final FloodGate refusals;
+    private final FloodLimiter refusals;
 
     private final Set<IpAddress> shutOut = new HashSet<>();
     private long refusedHigh;
@@ -62,13 +62,13 @@ final class InterfacePort {
     private Watches.@Nullable Watch claimantWatch;
     private @Nullable String fault;
 
-    InterfacePort(Host host, String interfaceName, IpFamily family) {
+    InterfacePort(EngineServices host, String interfaceName, IpFamily family) {
         this.host = host;
         this.interfaceName = interfaceName;
         this.family = family;
         this.claims = new ClaimPort(host, interfaceName);
-        this.strays = new FloodGate(host.deadlines(), () -> hearOwnAlone(true), () -> hearOwnAlone(false));
-        this.refusals = new FloodGate(host.deadlines(), this::shutOut, this::hearAll);
+        this.strays = new FloodLimiter(host.deadlines(), () -> hearOwnAlone(true), () -> hearOwnAlone(false));
+        this.refusals = new FloodLimiter(host.deadlines(), this::shutOut, this::hearAll);
     }
 
     void attach(Instance instance) {

@@ -12,7 +12,7 @@ public record NextHop(Optional<IpAddress> gateway, Optional<String> device, int 
     private static final int MAX_WEIGHT = 256;
 
     /** Reads the words up to the following {@code nexthop}. Without a {@code dev} it uses that of the route. */
-    static NextHop read(RoutingWords words, Optional<String> routeDevice) {
+    static NextHop read(RouteSyntax words, Optional<String> routeDevice) {
         Optional<IpAddress> gateway = Optional.empty();
         Optional<String> device = routeDevice;
         int weight = 1;

@@ -9,10 +9,10 @@ import dev.holdfast.vrrp.engine.netlink.AddressRequest;
 import dev.holdfast.vrrp.engine.netlink.HostAddress;
 import dev.holdfast.vrrp.engine.netlink.Link;
 import dev.holdfast.vrrp.engine.netlink.RouteEntry;
-import dev.holdfast.vrrp.engine.netlink.RouteMessage;
-import dev.holdfast.vrrp.engine.netlink.RouteRequests;
+import dev.holdfast.vrrp.engine.netlink.NetlinkMessage;
+import dev.holdfast.vrrp.engine.netlink.NetlinkClient;
 import dev.holdfast.vrrp.engine.netlink.RuleEntry;
-import dev.holdfast.vrrp.engine.raw.Outbox;
+import dev.holdfast.vrrp.engine.raw.SendBatch;
 import dev.holdfast.vrrp.engine.raw.RawSocket;
 import dev.holdfast.vrrp.engine.raw.Received;
 import dev.holdfast.vrrp.fsm.TransitionReason;
@@ -90,8 +90,8 @@ final class Rehearsal implements AutoCloseable {
     private final DeadlineQueue deadlines = new DeadlineQueue(0, () -> 0);
     private final MemorySegment timerSetting = arena.allocate(Layouts.ITIMERSPEC);
     private final ByteBuffer higher;
-    private final RouteRequests requests;
-    private final Outbox outbox;
+    private final NetlinkClient requests;
+    private final SendBatch outbox;
     private final ArpSocket arp;
     private final InterfacePort port;
     private final Instance instance;
@@ -105,7 +105,7 @@ final class Rehearsal implements AutoCloseable {
         this.scene = scene;
         this.higher = advertOfTheOther(scene);
         Libc libc = new Libc(arena);
-        this.requests = new RouteRequests(libc, arena);
+        this.requests = new NetlinkClient(libc, arena);
         try {
             this.arp = new ArpSocket(libc, arena);
         } catch (RuntimeException e) {
@@ -113,9 +113,9 @@ final class Rehearsal implements AutoCloseable {
             arena.close();
             throw e;
         }
-        this.outbox = new Outbox(libc, arena);
+        this.outbox = new SendBatch(libc, arena);
         HostNetwork network = new HostNetwork();
-        Host host = new Host(
+        EngineServices host = new EngineServices(
                 libc,
                 deadlines,
                 (_, _) -> () -> {},
@@ -132,9 +132,9 @@ final class Rehearsal implements AutoCloseable {
                 new SafeListener(new NobodyToTell()),
                 (_, _) -> false,
                 (_, _) -> {});
-        network.accept(new RouteMessage.LinkIs(
+        network.accept(new NetlinkMessage.LinkIs(
                 new Link(NOWHERE, LINK, Link.IFF_UP | Link.IFF_RUNNING | Link.IFF_LOWER_UP, MAC)));
-        network.accept(new RouteMessage.AddressIs(new HostAddress(NOWHERE, scene.self, 128, 0, 0, 0)));
+        network.accept(new NetlinkMessage.AddressIs(new HostAddress(NOWHERE, scene.self, 128, 0, 0, 0)));
         this.port = new InterfacePort(host, LINK, scene.family());
         this.instance = new Instance(host, port, scene.spec());
         port.attach(instance);

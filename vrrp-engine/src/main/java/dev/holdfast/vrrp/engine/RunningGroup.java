@@ -20,7 +20,7 @@ final class RunningGroup {
     private final List<Instance> members;
     private final SyncGroup sync;
     private VrrpState told;
-    private Moment since;
+    private EventTime since;
     private boolean apart;
 
     /**
@@ -39,7 +39,7 @@ final class RunningGroup {
                 members.stream().sorted(SAME_ON_ALL_HOSTS).map(Instance::router).toList();
         this.sync = new SyncGroup(name, routers, torn);
         this.told = before == null ? VrrpState.INIT : before.told;
-        this.since = before == null ? Moment.now() : before.since;
+        this.since = before == null ? EventTime.now() : before.since;
         this.members.forEach(member -> member.joined(this));
     }
 
@@ -92,7 +92,7 @@ final class RunningGroup {
         if (state != told) {
             VrrpState from = told;
             told = state;
-            since = Moment.now();
+            since = EventTime.now();
             listener.groupChanged(sync.name(), from, state);
         }
     }

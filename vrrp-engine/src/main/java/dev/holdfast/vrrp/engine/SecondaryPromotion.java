@@ -3,7 +3,7 @@ package dev.holdfast.vrrp.engine;
 import dev.holdfast.vrrp.engine.ffi.Errno;
 import dev.holdfast.vrrp.engine.netlink.Ipv4Conf;
 import dev.holdfast.vrrp.engine.netlink.Link;
-import dev.holdfast.vrrp.engine.netlink.RouteRequests;
+import dev.holdfast.vrrp.engine.netlink.NetlinkClient;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.Map;
@@ -17,11 +17,11 @@ import java.util.Set;
  * own and stays.
  */
 final class SecondaryPromotion {
-    private final RouteRequests requests;
+    private final NetlinkClient requests;
     private final Map<Integer, Set<InstanceAddresses>> instancesByLink = new HashMap<>();
     private final Set<Integer> setHere = new HashSet<>();
 
-    SecondaryPromotion(RouteRequests requests) {
+    SecondaryPromotion(NetlinkClient requests) {
         this.requests = requests;
     }
 

@@ -3,7 +3,7 @@ package dev.holdfast.vrrp.engine;
 import dev.holdfast.vrrp.engine.ffi.Errno;
 import dev.holdfast.vrrp.engine.netlink.AddressRequest;
 import dev.holdfast.vrrp.engine.netlink.HostAddress;
-import dev.holdfast.vrrp.engine.netlink.RouteMessage;
+import dev.holdfast.vrrp.engine.netlink.NetlinkMessage;
 import dev.holdfast.vrrp.wire.IpAddress;
 import dev.holdfast.vrrp.wire.IpFamily;
 import java.util.ArrayList;
@@ -105,7 +105,7 @@ final class VipKeeper {
                     network.find(ifindex, vip.address()).stream().findFirst().orElse(null);
             if (refused != null) {
                 table.remove(ifindex, refused.address(), refused.prefixLength());
-                network.accept(new RouteMessage.AddressGone(refused, 0));
+                network.accept(new NetlinkMessage.AddressGone(refused, 0));
             }
             AddressRequest request = refused == null || refused.isOurs()
                     ? request(entryFor(ifindex, vip), vip, lifetimeSeconds)
@@ -113,10 +113,10 @@ final class VipKeeper {
             HostAddress entry = request.entry();
             int result = table.add(request);
             if (result == 0) {
-                network.accept(new RouteMessage.AddressIs(entry));
+                network.accept(new NetlinkMessage.AddressIs(entry));
             } else if (Errno.EEXIST.is(result) && !network.has(ifindex, vip.address())) {
                 // Somebody else was faster. Whose it is the kernel tells in a moment.
-                network.accept(new RouteMessage.AddressIs(new HostAddress(
+                network.accept(new NetlinkMessage.AddressIs(new HostAddress(
                         ifindex, entry.address(), entry.prefixLength(), entry.flags(), entry.scope(), 0)));
             }
             if (result == 0) {
@@ -182,7 +182,7 @@ final class VipKeeper {
                 int result = table.remove(entry.ifindex(), entry.address(), entry.prefixLength());
                 boolean gone = result == 0 || Errno.EADDRNOTAVAIL.is(result) || Errno.ENODEV.is(result);
                 if (gone) {
-                    network.accept(new RouteMessage.AddressGone(entry, 0));
+                    network.accept(new NetlinkMessage.AddressGone(entry, 0));
                 } else {
                     outcome.failed().add(new Failure(vip, Change.REMOVE, result));
                 }

@@ -4,8 +4,8 @@ import dev.holdfast.vrrp.engine.ffi.Errno;
 import dev.holdfast.vrrp.engine.ffi.SystemCallException;
 import dev.holdfast.vrrp.engine.netlink.Ipv4Conf;
 import dev.holdfast.vrrp.engine.netlink.Link;
-import dev.holdfast.vrrp.engine.netlink.RouteMessage;
-import dev.holdfast.vrrp.engine.netlink.RouteRequests;
+import dev.holdfast.vrrp.engine.netlink.NetlinkMessage;
+import dev.holdfast.vrrp.engine.netlink.NetlinkClient;
 import dev.holdfast.vrrp.engine.raw.RawSocket;
 import dev.holdfast.vrrp.wire.IpFamily;
 import java.io.IOException;
@@ -33,8 +33,8 @@ final class VirtualLink {
     private static final Map<Ipv4Conf, Integer> IPV4_SETTINGS =
             Map.of(Ipv4Conf.ARP_IGNORE, 1, Ipv4Conf.RP_FILTER, 2, Ipv4Conf.PROMOTE_SECONDARIES, 1);
 
-    private final Host host;
-    private final RouteRequests requests;
+    private final EngineServices host;
+    private final NetlinkClient requests;
     private final ArpSettings arp;
     private final VirtualMac virtual;
     private int ifindex;
@@ -45,7 +45,7 @@ final class VirtualLink {
     private @Nullable String refused;
     private boolean ipv6;
 
-    VirtualLink(Host host, VirtualMac virtual) {
+    VirtualLink(EngineServices host, VirtualMac virtual) {
         this.host = host;
         this.requests = host.requests();
         this.arp = host.arpSettings();
@@ -104,7 +104,7 @@ final class VirtualLink {
         if (isFit(link, base)) {
             return link;
         }
-        Optional<LinkMark> mark = mark(link);
+        Optional<VirtualLinkAlias> mark = mark(link);
         if (mark.isEmpty() || mark.get().isAnothers()) {
             fault = "interface " + link.name() + " exists and is not the virtual MAC of this instance"
                     + mark.map(other -> ", but that of process " + other.process() + " (" + other.instance() + ")")
@@ -115,8 +115,8 @@ final class VirtualLink {
         return make(base);
     }
 
-    private static Optional<LinkMark> mark(Link link) {
-        return Optional.ofNullable(link.macvlan()).map(Link.Macvlan::alias).flatMap(LinkMark::parse);
+    private static Optional<VirtualLinkAlias> mark(Link link) {
+        return Optional.ofNullable(link.macvlan()).map(Link.Macvlan::alias).flatMap(VirtualLinkAlias::parse);
     }
 
     /** Whether it is the one that this class would make; one without a mark was made a moment before its maker was killed. */
@@ -140,7 +140,7 @@ final class VirtualLink {
         int result = requests.addMacvlan(virtual.interfaceName(), virtual.addressBytes(), base.index());
         if (result == 0 || Errno.EEXIST.is(result)) {
             result = requests.link(
-                    virtual.interfaceName(), made -> host.network().accept(new RouteMessage.LinkIs(made)));
+                    virtual.interfaceName(), made -> host.network().accept(new NetlinkMessage.LinkIs(made)));
         }
         Link made = host.network().link(virtual.interfaceName());
         if (result < 0 || made == null) {
@@ -159,7 +159,7 @@ final class VirtualLink {
             arp.release(before);
         }
         if (quietBase != 0 && quietBase != before) {
-            mark(link).flatMap(LinkMark::before).ifPresent(own -> arp.inherit(quietBase, own));
+            mark(link).flatMap(VirtualLinkAlias::before).ifPresent(own -> arp.inherit(quietBase, own));
         }
         // Before the change: who is killed after it has left word of it.
         mark(link, base, spec);
@@ -171,13 +171,13 @@ final class VirtualLink {
     private void mark(Link link, Link base, InstanceSpec spec) {
         Optional<ArpSettings.Values> before =
                 quietBase == 0 ? Optional.empty() : Optional.of(arp.own(quietBase, base.name()));
-        String alias = new LinkMark(ProcessHandle.current().pid(), before, spec.name()).toString();
+        String alias = new VirtualLinkAlias(ProcessHandle.current().pid(), before, spec.name()).toString();
         if (link.macvlan() != null && !link.macvlan().alias().equals(alias)) {
             int result = requests.setAlias(link.index(), alias);
             if (result < 0) {
                 LOG.warn("{} can't be marked: {}", link.name(), requests.describe(result));
             } else {
-                host.network().accept(new RouteMessage.LinkIs(link.withAlias(alias)));
+                host.network().accept(new NetlinkMessage.LinkIs(link.withAlias(alias)));
             }
         }
     }
@@ -263,7 +263,7 @@ final class VirtualLink {
         raised = up;
         Link link = host.network().link(virtual.interfaceName());
         if (link != null) {
-            host.network().accept(new RouteMessage.LinkIs(link.withUp(up)));
+            host.network().accept(new NetlinkMessage.LinkIs(link.withUp(up)));
         }
         return 0;
     }
@@ -273,7 +273,7 @@ final class VirtualLink {
         Link link = host.network().link(virtual.interfaceName());
         if (link != null && link.index() == ifindex) {
             requests.removeLink(ifindex);
-            host.network().accept(new RouteMessage.LinkGone(ifindex));
+            host.network().accept(new NetlinkMessage.LinkGone(ifindex));
         }
         forget();
     }
@@ -294,23 +294,23 @@ final class VirtualLink {
     }
 
     /** Removes a macvlan that a run left behind which is over, and gives the interface below back what it had. */
-    private static void remove(Host host, Link link) {
+    private static void remove(EngineServices host, Link link) {
         Link.Macvlan macvlan = link.macvlan();
         if (macvlan == null) {
             return;
         }
         mark(link)
-                .flatMap(LinkMark::before)
+                .flatMap(VirtualLinkAlias::before)
                 .ifPresent(before -> host.arpSettings().inherit(macvlan.base(), before));
         int result = host.requests().removeLink(link.index());
         if (result == 0 || Errno.ENODEV.is(result)) {
-            host.network().accept(new RouteMessage.LinkGone(link.index()));
+            host.network().accept(new NetlinkMessage.LinkGone(link.index()));
         }
         LOG.info("{}, left behind by an agent that is gone, is removed", link.name());
     }
 
     /** Removes what runs left behind that are over and no instance wants. */
-    static void removeLeftovers(Host host, Iterable<InstanceSpec> wanted) {
+    static void removeLeftovers(EngineServices host, Iterable<InstanceSpec> wanted) {
         for (Link link : host.network().links()) {
             if (mark(link).filter(mark -> !mark.isAnothers()).isPresent() && !isWanted(link, wanted)) {
                 remove(host, link);

@@ -99,7 +99,7 @@ public record VirtualRoute(
         private Optional<IpAddress> gateway = Optional.empty();
         private Optional<String> device = Optional.empty();
         private Optional<IpAddress> source = Optional.empty();
-        private int table = RoutingWords.MAIN_TABLE;
+        private int table = RouteSyntax.MAIN_TABLE;
         private OptionalLong metric = OptionalLong.empty();
         private OptionalInt scope = OptionalInt.empty();
         private boolean onlink;
@@ -115,7 +115,7 @@ public record VirtualRoute(
      * @throws IllegalArgumentException saying what is wrong
      */
     public static VirtualRoute parse(String text) {
-        RoutingWords words = new RoutingWords(text);
+        RouteSyntax words = new RouteSyntax(text);
         Draft draft = new Draft();
         for (Type type : Type.values()) {
             if (words.peek().equals(type.word())) {
@@ -157,7 +157,7 @@ public record VirtualRoute(
                 draft.nextHops);
     }
 
-    private static void read(RoutingWords words, String option, Draft draft) {
+    private static void read(RouteSyntax words, String option, Draft draft) {
         switch (option) {
             case "to" -> {
                 words.once(option);
@@ -246,11 +246,11 @@ public record VirtualRoute(
         gateway.ifPresent(address -> text.append(" via ").append(address));
         device.ifPresent(name -> text.append(" dev ").append(name));
         source.ifPresent(address -> text.append(" src ").append(address));
-        if (table != RoutingWords.MAIN_TABLE) {
-            text.append(" table ").append(RoutingWords.tableName(table));
+        if (table != RouteSyntax.MAIN_TABLE) {
+            text.append(" table ").append(RouteSyntax.tableName(table));
         }
         metric.ifPresent(number -> text.append(" metric ").append(number));
-        scope.ifPresent(number -> text.append(" scope ").append(RoutingWords.scopeName(number)));
+        scope.ifPresent(number -> text.append(" scope ").append(RouteSyntax.scopeName(number)));
         if (onlink) {
             text.append(" onlink");
         }

@@ -78,7 +78,7 @@ public record VirtualRule(
      * @throws IllegalArgumentException saying what is wrong
      */
     public static VirtualRule parse(String text) {
-        RoutingWords words = new RoutingWords(text);
+        RouteSyntax words = new RouteSyntax(text);
         Draft draft = new Draft();
         while (words.hasNext()) {
             read(words, words.next(), draft);
@@ -99,7 +99,7 @@ public record VirtualRule(
                 draft.output);
     }
 
-    private static void read(RoutingWords words, String option, Draft draft) {
+    private static void read(RouteSyntax words, String option, Draft draft) {
         switch (option) {
             case "from" -> {
                 words.once(option);
@@ -180,7 +180,7 @@ public record VirtualRule(
         output.ifPresent(name -> text.append(" oif ").append(name));
         text.append(' ').append(action.word());
         if (action == Action.TABLE) {
-            text.append(' ').append(RoutingWords.tableName(table));
+            text.append(' ').append(RouteSyntax.tableName(table));
         }
         text.append(" priority ").append(priority);
         boolean noAddress = from.isEmpty() && to.isEmpty();

@@ -3,7 +3,7 @@ package dev.holdfast.vrrp.engine;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.holdfast.vrrp.engine.netlink.Link;
-import dev.holdfast.vrrp.engine.netlink.RouteMessage;
+import dev.holdfast.vrrp.engine.netlink.NetlinkMessage;
 import org.junit.jupiter.api.Test;
 
 /** What is told of links, and that nothing is told twice. */
@@ -15,7 +15,7 @@ class LinkWatchTest {
     private final LinkWatch watch = new LinkWatch();
 
     private void link(int index, String name, int flags) {
-        network.accept(new RouteMessage.LinkIs(new Link(index, name, flags, 0)));
+        network.accept(new NetlinkMessage.LinkIs(new Link(index, name, flags, 0)));
         watch.look(network, listener);
     }
 
@@ -25,7 +25,7 @@ class LinkWatchTest {
         link(2, "eth0", UP);
         link(2, "eth0", UP | 0x1000);
         link(2, "eth0", 0);
-        network.accept(new RouteMessage.LinkGone(2));
+        network.accept(new NetlinkMessage.LinkGone(2));
         watch.look(network, listener);
         watch.look(network, listener);
 
@@ -35,7 +35,7 @@ class LinkWatchTest {
     @Test
     void aLinkThatIsMadeAgainOrRenamedIsFollowedByItsName() {
         link(2, "eth0", UP);
-        network.accept(new RouteMessage.LinkGone(2));
+        network.accept(new NetlinkMessage.LinkGone(2));
         link(3, "eth0", UP);
         assertThat(listener.links).as("it never was another one").containsExactly("eth0 UP");
 

@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.holdfast.vrrp.engine.ffi.Errno;
 import dev.holdfast.vrrp.engine.ffi.Libc;
 import dev.holdfast.vrrp.engine.raw.AdvertFrames;
-import dev.holdfast.vrrp.engine.raw.Outbox;
+import dev.holdfast.vrrp.engine.raw.SendBatch;
 import dev.holdfast.vrrp.engine.raw.RawSocket;
 import dev.holdfast.vrrp.wire.AdvertisementReader;
 import dev.holdfast.vrrp.wire.IpAddress;
@@ -57,7 +57,7 @@ class OutboxTest {
         private final Libc libc = new Libc(arena);
         private final IpFamily family;
         private final IpAddress home;
-        final Outbox outbox = new Outbox(libc, arena);
+        final SendBatch outbox = new SendBatch(libc, arena);
         final RawSocket sender;
         final RawSocket other;
         final RawSocket hearer;

@@ -6,9 +6,9 @@ import dev.holdfast.vrrp.engine.ffi.Libc;
 import dev.holdfast.vrrp.engine.netlink.AddressRequest;
 import dev.holdfast.vrrp.engine.netlink.HostAddress;
 import dev.holdfast.vrrp.engine.netlink.Link;
-import dev.holdfast.vrrp.engine.netlink.RouteEvents;
-import dev.holdfast.vrrp.engine.netlink.RouteMessage;
-import dev.holdfast.vrrp.engine.netlink.RouteRequests;
+import dev.holdfast.vrrp.engine.netlink.NetlinkEvents;
+import dev.holdfast.vrrp.engine.netlink.NetlinkMessage;
+import dev.holdfast.vrrp.engine.netlink.NetlinkClient;
 import dev.holdfast.vrrp.wire.IpAddress;
 import java.lang.foreign.Arena;
 import java.util.ArrayList;
@@ -49,9 +49,9 @@ class RouteEventsTest {
     private static void changeAndListen(TestNet net) {
         try (Arena arena = Arena.ofConfined()) {
             Libc libc = new Libc(arena);
-            try (RouteRequests requests = new RouteRequests(libc, arena);
-                    RouteRequests renewals = new RouteRequests(libc, arena);
-                    RouteEvents events = new RouteEvents(libc, arena)) {
+            try (NetlinkClient requests = new NetlinkClient(libc, arena);
+                    NetlinkClient renewals = new NetlinkClient(libc, arena);
+                    NetlinkEvents events = new NetlinkEvents(libc, arena)) {
                 events.ignoreRenewalsBy(renewals);
                 List<Link> links = new ArrayList<>();
                 requests.links(links::add);
@@ -84,23 +84,23 @@ class RouteEventsTest {
                 assertThat(heard(events))
                         .as("a link that has left a bridge is still there")
                         .isNotEmpty()
-                        .doesNotContain(new RouteMessage.LinkGone(eth0));
+                        .doesNotContain(new NetlinkMessage.LinkGone(eth0));
                 net.on(11, "ip link del eth0");
-                assertThat(heard(events)).as("a link that is gone").contains(new RouteMessage.LinkGone(eth0));
+                assertThat(heard(events)).as("a link that is gone").contains(new NetlinkMessage.LinkGone(eth0));
             }
         }
     }
 
     /** What has been told of the address; a link that has just come up is told of at any time. */
-    private static List<RouteMessage> heardOfAddresses(RouteEvents events) {
+    private static List<NetlinkMessage> heardOfAddresses(NetlinkEvents events) {
         return heard(events).stream()
                 .filter(message ->
-                        message instanceof RouteMessage.AddressIs || message instanceof RouteMessage.AddressGone)
+                        message instanceof NetlinkMessage.AddressIs || message instanceof NetlinkMessage.AddressGone)
                 .toList();
     }
 
-    private static List<RouteMessage> heard(RouteEvents events) {
-        List<RouteMessage> heard = new ArrayList<>();
+    private static List<NetlinkMessage> heard(NetlinkEvents events) {
+        List<NetlinkMessage> heard = new ArrayList<>();
         assertThat(events.drain(heard::add)).isTrue();
         return heard;
     }

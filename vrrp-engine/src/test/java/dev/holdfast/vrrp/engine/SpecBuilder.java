@@ -32,7 +32,7 @@ final class SpecBuilder {
     Routing routing = Routing.NONE;
     boolean promoteSecondaries = true;
     boolean followsInterface = true;
-    Rivals rivals = Rivals.USUAL;
+    RivalPolicy rivals = RivalPolicy.USUAL;
     ReceiveChecks checks = ReceiveChecks.USUAL;
     Optional<Duration> vipLifetime = Optional.empty();
     Optional<VirtualMac.Transmit> virtualMac = Optional.empty();
@@ -172,7 +172,7 @@ final class SpecBuilder {
         return this;
     }
 
-    SpecBuilder rivals(Rivals value) {
+    SpecBuilder rivals(RivalPolicy value) {
         rivals = value;
         return this;
     }

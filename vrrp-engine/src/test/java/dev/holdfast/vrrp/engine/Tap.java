@@ -21,13 +21,13 @@ final class Tap implements AutoCloseable {
     private static final Pattern LINK = Pattern.compile("^(\\d+): eth0", Pattern.MULTILINE);
 
     /** A frame that was heard. */
-    record Heard(long atNanos, AddressClaim claim) {
+    record LastAdvert(long atNanos, AddressClaim claim) {
         String address() {
             return claim.address().toString();
         }
     }
 
-    final List<Heard> heard = new CopyOnWriteArrayList<>();
+    final List<LastAdvert> heard = new CopyOnWriteArrayList<>();
     private final Thread thread;
     private volatile boolean closed;
 
@@ -44,7 +44,7 @@ final class Tap implements AutoCloseable {
                 listener.listenFor(addresses.stream().map(IpAddress::parse).toList());
                 open.countDown();
                 while (!closed) {
-                    listener.drain(claim -> heard.add(new Heard(System.nanoTime(), claim)));
+                    listener.drain(claim -> heard.add(new LastAdvert(System.nanoTime(), claim)));
                     LockSupport.parkNanos(LOOK_AGAIN_NANOS);
                 }
             }
@@ -68,7 +68,7 @@ final class Tap implements AutoCloseable {
     }
 
     /** The frames about one address. */
-    List<Heard> about(String address) {
+    List<LastAdvert> about(String address) {
         return heard.stream().filter(frame -> frame.address().equals(address)).toList();
     }
 

@@ -146,7 +146,7 @@ class TransportOnHostsTest extends TwoEngines {
     void aMasterGivesWayWithALastWordOrWithout(boolean lastWord) {
         one.apply(List.of(spec().priority(255)
                         .v3(SLOW)
-                        .rivals(new Rivals(false, lastWord))
+                        .rivals(new RivalPolicy(false, lastWord))
                         .build()))
                 .join();
         // As an owner too; its address is the higher one.
@@ -160,7 +160,7 @@ class TransportOnHostsTest extends TwoEngines {
     void aMasterAnswersALosingRivalAtOnceOrKeepsSilent(boolean silent) {
         two.apply(List.of(spec().priority(255)
                         .v3(SLOW)
-                        .rivals(new Rivals(silent, true))
+                        .rivals(new RivalPolicy(silent, true))
                         .build()))
                 .join();
         one.apply(List.of(spec().priority(255).v3(TENTH).build())).join();

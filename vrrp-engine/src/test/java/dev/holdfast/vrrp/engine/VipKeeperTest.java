@@ -6,7 +6,7 @@ import dev.holdfast.vrrp.engine.ffi.Errno;
 import dev.holdfast.vrrp.engine.netlink.AddressRequest;
 import dev.holdfast.vrrp.engine.netlink.HostAddress;
 import dev.holdfast.vrrp.engine.netlink.Link;
-import dev.holdfast.vrrp.engine.netlink.RouteMessage;
+import dev.holdfast.vrrp.engine.netlink.NetlinkMessage;
 import dev.holdfast.vrrp.wire.IpAddress;
 import java.util.ArrayList;
 import java.util.List;
@@ -55,7 +55,7 @@ class VipKeeperTest {
     }
 
     private void there(String address, int prefixLength, int protocol) {
-        network.accept(new RouteMessage.AddressIs(
+        network.accept(new NetlinkMessage.AddressIs(
                 new HostAddress(ETH0, IpAddress.parse(address), prefixLength, 0, 0, protocol)));
     }
 
@@ -132,11 +132,11 @@ class VipKeeperTest {
 
     @Test
     void anInterfaceForAVirtualMacMayLoseItsOnlyAddressAlsoWhereTheKernelKeepsNoMark() {
-        String alias = new LinkMark(1, Optional.empty(), "VI_1").toString();
-        network.accept(new RouteMessage.LinkIs(
+        String alias = new VirtualLinkAlias(1, Optional.empty(), "VI_1").toString();
+        network.accept(new NetlinkMessage.LinkIs(
                 new Link(9, "vrrp.51", 0, 0x00005e000133L, new Link.Macvlan(ETH0, Link.Macvlan.BRIDGE, alias))));
         network.accept(
-                new RouteMessage.AddressIs(new HostAddress(9, VIP.getFirst().address(), 24, 0, 0, 0)));
+                new NetlinkMessage.AddressIs(new HostAddress(9, VIP.getFirst().address(), 24, 0, 0, 0)));
         keeper.release(_ -> 9, VIP, false);
         assertThat(calls).containsExactly("remove 10.77.0.100/24");
     }

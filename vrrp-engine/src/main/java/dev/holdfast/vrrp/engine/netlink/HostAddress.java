@@ -11,7 +11,7 @@ import dev.holdfast.vrrp.wire.IpAddress;
  * @param flags IFA_F_*
  * @param scope RT_SCOPE_*
  * @param protocol who put it there (IFA_PROTO), 0 if unknown; {@link #HOLDFAST} also on a kernel that does not keep it, see
- *     {@link OurMark}
+ *     {@link AddressOwnership}
  */
 public record HostAddress(int ifindex, IpAddress address, int prefixLength, int flags, int scope, int protocol) {
     /** IFA_PROTO of the addresses that we add: how a later run knows what an earlier one left behind. */

@@ -54,7 +54,7 @@ final class RoutingCodec {
 
     /** Appends the request to add a route, before others to the same destination with the same metric. */
     static void addRoute(ByteBuffer out, int sequence, RouteEntry route) {
-        route(out, RTM_NEWROUTE, RouteCodec.NLM_F_CREATE, sequence, route);
+        route(out, RTM_NEWROUTE, AddressCodec.NLM_F_CREATE, sequence, route);
     }
 
     /** Appends the request to remove a route, if it is there as described and is ours. */
@@ -64,7 +64,7 @@ final class RoutingCodec {
 
     /** Appends the request to add a rule that is not there. */
     static void addRule(ByteBuffer out, int sequence, RuleEntry rule) {
-        rule(out, RTM_NEWRULE, RouteCodec.NLM_F_CREATE | RouteCodec.NLM_F_EXCL, sequence, rule);
+        rule(out, RTM_NEWRULE, AddressCodec.NLM_F_CREATE | AddressCodec.NLM_F_EXCL, sequence, rule);
     }
 
     /** Appends the request to remove a rule, if it is there as described and is ours. */
@@ -74,20 +74,20 @@ final class RoutingCodec {
 
     /** Appends the request for all routes or rules of a family. */
     static void dump(ByteBuffer out, int type, int sequence, IpFamily family) {
-        int start = RouteCodec.header(out, type, RouteCodec.NLM_F_REQUEST | RouteCodec.NLM_F_DUMP, sequence);
+        int start = AddressCodec.header(out, type, AddressCodec.NLM_F_REQUEST | AddressCodec.NLM_F_DUMP, sequence);
         out.put((byte) number(family)).put(new byte[BODY - 1]);
-        RouteCodec.finish(out, start);
+        AddressCodec.finish(out, start);
     }
 
     /** Appends the request to remove what a dump told of. */
     static void removeTold(ByteBuffer out, int type, int sequence, ByteBuffer body) {
-        int start = RouteCodec.header(out, type, RouteCodec.NLM_F_REQUEST | RouteCodec.NLM_F_ACK, sequence);
+        int start = AddressCodec.header(out, type, AddressCodec.NLM_F_REQUEST | AddressCodec.NLM_F_ACK, sequence);
         out.put(body.duplicate());
-        RouteCodec.finish(out, start);
+        AddressCodec.finish(out, start);
     }
 
     private static void route(ByteBuffer out, int type, int flags, int sequence, RouteEntry route) {
-        int start = RouteCodec.header(out, type, RouteCodec.NLM_F_REQUEST | RouteCodec.NLM_F_ACK | flags, sequence);
+        int start = AddressCodec.header(out, type, AddressCodec.NLM_F_REQUEST | AddressCodec.NLM_F_ACK | flags, sequence);
         out.put((byte) number(route.destination().family()));
         out.put((byte) route.prefixLength()).put((byte) 0).put((byte) 0);
         // A table beyond one byte is in the attribute alone.
@@ -106,7 +106,7 @@ final class RoutingCodec {
         route.metric().ifPresent(metric -> number(out, RTA_PRIORITY, (int) metric));
         metrics(out, route);
         hops(out, route);
-        RouteCodec.finish(out, start);
+        AddressCodec.finish(out, start);
     }
 
     private static void hops(ByteBuffer out, RouteEntry route) {
@@ -114,7 +114,7 @@ final class RoutingCodec {
             return;
         }
         int start = out.position();
-        RouteCodec.attribute(out, RTA_MULTIPATH, 0);
+        AddressCodec.attribute(out, RTA_MULTIPATH, 0);
         for (RouteEntry.Hop hop : route.hops()) {
             int hopStart = out.position();
             out.putShort((short) 0).put((byte) (hop.onlink() ? RTNH_F_ONLINK : 0));
@@ -130,14 +130,14 @@ final class RoutingCodec {
             return;
         }
         int start = out.position();
-        RouteCodec.attribute(out, RTA_METRICS, 0);
+        AddressCodec.attribute(out, RTA_METRICS, 0);
         number(out, RTAX_MTU, route.mtu());
         number(out, RTAX_ADVMSS, route.advmss());
         out.putShort(start, (short) (out.position() - start));
     }
 
     private static void rule(ByteBuffer out, int type, int flags, int sequence, RuleEntry rule) {
-        int start = RouteCodec.header(out, type, RouteCodec.NLM_F_REQUEST | RouteCodec.NLM_F_ACK | flags, sequence);
+        int start = AddressCodec.header(out, type, AddressCodec.NLM_F_REQUEST | AddressCodec.NLM_F_ACK | flags, sequence);
         out.put((byte) number(rule.family()));
         out.put((byte) rule.destinationLength()).put((byte) rule.sourceLength()).put((byte) 0);
         out.put((byte) (rule.table() < 256 ? rule.table() : 0)).putShort((short) 0);
@@ -150,11 +150,11 @@ final class RoutingCodec {
         number(out, FRA_PRIORITY, (int) rule.priority());
         number(out, FRA_FWMARK, rule.mark());
         number(out, FRA_FWMASK, rule.mask());
-        rule.input().ifPresent(name -> RouteCodec.string(out, FRA_IIFNAME, name));
-        rule.output().ifPresent(name -> RouteCodec.string(out, FRA_OIFNAME, name));
-        RouteCodec.attribute(out, FRA_PROTOCOL, 1);
+        rule.input().ifPresent(name -> AddressCodec.string(out, FRA_IIFNAME, name));
+        rule.output().ifPresent(name -> AddressCodec.string(out, FRA_OIFNAME, name));
+        AddressCodec.attribute(out, FRA_PROTOCOL, 1);
         out.put((byte) HostAddress.HOLDFAST).put(new byte[3]);
-        RouteCodec.finish(out, start);
+        AddressCodec.finish(out, start);
     }
 
     private static int number(IpFamily family) {
@@ -166,12 +166,12 @@ final class RoutingCodec {
     }
 
     private static void number(ByteBuffer out, int type, int value) {
-        RouteCodec.attribute(out, type, Integer.BYTES);
+        AddressCodec.attribute(out, type, Integer.BYTES);
         out.putInt(value);
     }
 
     private static void address(ByteBuffer out, int type, IpAddress address) {
-        RouteCodec.attribute(out, type, address.family().addressBytes());
+        AddressCodec.attribute(out, type, address.family().addressBytes());
         ByteOrder order = out.order();
         address.writeTo(out.order(ByteOrder.BIG_ENDIAN));
         out.order(order);
@@ -183,17 +183,17 @@ final class RoutingCodec {
     }
 
     /** A route or rule if it is ours, else null; not to be called for one that {@link #isCut}. */
-    static RouteMessage.@Nullable OursIs readOurs(ByteBuffer in, int type, int body, int end) {
+    static NetlinkMessage.@Nullable OursIs readOurs(ByteBuffer in, int type, int body, int end) {
         int protocol = in.get(body + PROTOCOL_AT) & 0xFF;
         if (type == RTM_NEWRULE) {
-            int at = RouteCodec.findAttribute(in, body + BODY, end, FRA_PROTOCOL);
-            protocol = at < 0 || RouteCodec.valueLength(in, at) < 1 ? 0 : in.get(at + RouteCodec.RTATTR) & 0xFF;
+            int at = AddressCodec.findAttribute(in, body + BODY, end, FRA_PROTOCOL);
+            protocol = at < 0 || AddressCodec.valueLength(in, at) < 1 ? 0 : in.get(at + AddressCodec.RTATTR) & 0xFF;
         }
         if (protocol != HostAddress.HOLDFAST) {
             return null;
         }
         byte[] bytes = new byte[end - body];
         in.get(body, bytes);
-        return new RouteMessage.OursIs(type == RTM_NEWRULE, ByteBuffer.wrap(bytes));
+        return new NetlinkMessage.OursIs(type == RTM_NEWRULE, ByteBuffer.wrap(bytes));
     }
 }

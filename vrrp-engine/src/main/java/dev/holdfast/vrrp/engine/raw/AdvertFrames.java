@@ -23,7 +23,7 @@ public final class AdvertFrames implements AutoCloseable {
     private static final int NANOS_PER_MILLI = 1_000_000;
 
     private final Arena arena = Arena.ofConfined();
-    private final Outbox.Message[] messages;
+    private final SendBatch.Message[] messages;
     private final ByteBuffer[] contents;
     private final IpAddress source;
     private final List<IpAddress> destinations;
@@ -55,13 +55,13 @@ public final class AdvertFrames implements AutoCloseable {
      * @param hmac what signs it; null if nothing does
      * @param sender is told of each that could not be sent
      */
-    public AdvertFrames(Advertisement advertisement, Way way, @Nullable HmacAuthentication hmac, Outbox.Sender sender) {
+    public AdvertFrames(Advertisement advertisement, Way way, @Nullable HmacAuthentication hmac, SendBatch.Sender sender) {
         boolean signs = hmac != null && hmac.trailerLength() > 0;
         int length = AdvertisementCodec.length(advertisement) + (signs ? HmacAuthentication.TRAILER_LENGTH : 0);
         this.source = way.source();
         this.destinations = way.destinations();
         this.hmac = signs ? hmac : null;
-        this.messages = new Outbox.Message[destinations.size()];
+        this.messages = new SendBatch.Message[destinations.size()];
         this.contents = new ByteBuffer[destinations.size()];
         for (int i = 0; i < messages.length; i++) {
             IpAddress destination = destinations.get(i);
@@ -76,7 +76,7 @@ public final class AdvertFrames implements AutoCloseable {
                             : destination,
                     way.pseudoHeader(),
                     contents[i].duplicate());
-            messages[i] = new Outbox.Message(message(data, destination, way), sender);
+            messages[i] = new SendBatch.Message(message(data, destination, way), sender);
         }
     }
 
@@ -109,11 +109,11 @@ public final class AdvertFrames implements AutoCloseable {
     }
 
     /** Gives it to an outbox, for every destination. */
-    public void post(Outbox outbox, RawSocket socket) {
+    public void post(SendBatch outbox, RawSocket socket) {
         if (hmac != null) {
             sign(hmac);
         }
-        for (Outbox.Message message : messages) {
+        for (SendBatch.Message message : messages) {
             outbox.post(socket, message);
         }
     }

@@ -19,47 +19,47 @@ class RouteCodecFuzzTest {
     private static final int SHORTEST_MESSAGE = 16;
 
     static Stream<byte[]> recordings() {
-        return RouteCodecTest.RECORDED.values().stream();
+        return AddressCodecTest.RECORDED.values().stream();
     }
 
     @MethodSource("recordings")
     @FuzzTest
     void anyBytesAreReadWithinTheirLimit(byte[] bytes) {
         ByteBuffer exact = ByteBuffer.wrap(bytes).asReadOnlyBuffer();
-        List<RouteMessage> messages = new ArrayList<>();
-        boolean complete = RouteCodec.read(exact, messages::add);
+        List<NetlinkMessage> messages = new ArrayList<>();
+        boolean complete = AddressCodec.read(exact, messages::add);
 
         assertThat(exact.limit()).isEqualTo(bytes.length);
         assertThat(complete).isNotEqualTo(exact.hasRemaining());
         assertThat(messages.size()).isLessThanOrEqualTo(bytes.length / SHORTEST_MESSAGE);
         whatSurroundsThemDoesNotMatter(bytes, complete, messages);
-        for (RouteMessage message : messages) {
+        for (NetlinkMessage message : messages) {
             switch (message) {
-                case RouteMessage.AddressIs(HostAddress address) -> readsBack(address);
-                case RouteMessage.AddressGone(HostAddress address, int _) -> readsBack(address);
-                case RouteMessage.LinkIs(Link link) -> {
+                case NetlinkMessage.AddressIs(HostAddress address) -> readsBack(address);
+                case NetlinkMessage.AddressGone(HostAddress address, int _) -> readsBack(address);
+                case NetlinkMessage.LinkIs(Link link) -> {
                     assertThat(link.mac() >>> 48).isZero();
                     assertThat(link.macBytes()).hasSize(6);
                     assertThat(link.name()).doesNotContain("\0");
                 }
-                case RouteMessage.Answer(int _, int _, String text) ->
+                case NetlinkMessage.Answer(int _, int _, String text) ->
                     assertThat(text).doesNotContain("\0");
-                case RouteMessage.OursIs(boolean _, ByteBuffer body) ->
+                case NetlinkMessage.OursIs(boolean _, ByteBuffer body) ->
                     assertThat(body.remaining()).isGreaterThanOrEqualTo(12);
-                case RouteMessage.LinkGone _, RouteMessage.Done _ -> {}
+                case NetlinkMessage.LinkGone _, NetlinkMessage.Done _ -> {}
             }
         }
     }
 
-    private static void whatSurroundsThemDoesNotMatter(byte[] bytes, boolean complete, List<RouteMessage> expected) {
+    private static void whatSurroundsThemDoesNotMatter(byte[] bytes, boolean complete, List<NetlinkMessage> expected) {
         for (int filling : new int[] {0x00, 0xFF}) {
             ByteBuffer larger = ByteBuffer.allocateDirect(bytes.length + 64);
             while (larger.hasRemaining()) {
                 larger.put((byte) filling);
             }
             larger.put(8, bytes).limit(8 + bytes.length).position(8);
-            List<RouteMessage> messages = new ArrayList<>();
-            assertThat(RouteCodec.read(larger, messages::add)).isEqualTo(complete);
+            List<NetlinkMessage> messages = new ArrayList<>();
+            assertThat(AddressCodec.read(larger, messages::add)).isEqualTo(complete);
             assertThat(messages).isEqualTo(expected);
         }
     }
@@ -67,14 +67,14 @@ class RouteCodecFuzzTest {
     /** A request to put the address there says the same of it, apart from what is the kernel's to say. */
     private static void readsBack(HostAddress address) {
         assertThat(address.address().family()).isIn((Object[]) IpFamily.values());
-        ByteBuffer request = ByteBuffer.allocate(RouteCodec.MAX_REQUEST);
-        RouteCodec.addAddress(request, 1, AddressRequest.of(address, 4));
-        List<RouteMessage> messages = new ArrayList<>();
-        assertThat(RouteCodec.read(request.flip(), messages::add)).isTrue();
+        ByteBuffer request = ByteBuffer.allocate(AddressCodec.MAX_REQUEST);
+        AddressCodec.addAddress(request, 1, AddressRequest.of(address, 4));
+        List<NetlinkMessage> messages = new ArrayList<>();
+        assertThat(AddressCodec.read(request.flip(), messages::add)).isTrue();
         assertThat(messages)
                 .singleElement()
                 .isInstanceOfSatisfying(
-                        RouteMessage.AddressIs.class,
+                        NetlinkMessage.AddressIs.class,
                         added -> assertThat(added.address().sameEntry(address)).isTrue());
     }
 }

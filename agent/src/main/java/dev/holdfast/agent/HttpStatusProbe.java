@@ -1,0 +1,165 @@
+package dev.holdfast.agent;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import dev.holdfast.swarm.Endpoint;
+import dev.holdfast.swarm.HealMode;
+import dev.holdfast.swarm.Manager;
+import dev.holdfast.swarm.OpenStatusProbe;
+import dev.holdfast.swarm.StateFolder;
+import dev.holdfast.swarm.SwarmState;
+import dev.holdfast.swarm.peer.AgentReport;
+import dev.holdfast.swarm.peer.StateVersion;
+import java.io.IOException;
+import java.net.InetAddress;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Asks the other agents over plain HTTP, at every address that one of them ever named as its own: where the Swarm has a network of its own and that
+ * one is cut, they still answer on another. The addresses are kept in {@value #FILE}.
+ */
+final class HttpStatusProbe implements OpenStatusProbe {
+    static final String FILE = "agents.json";
+
+    /** Whoever names more is asked at the first ones. */
+    private static final int MOST_ADDRESSES = 8;
+
+    private static final int MOST_AGENTS = 32;
+    private static final Logger LOG = LoggerFactory.getLogger(HttpStatusProbe.class);
+
+    private final Source source;
+    private final StateFolder folder;
+    private Map<String, List<String>> addresses;
+
+    /** How others are asked. */
+    interface Source {
+        /**
+         * {@link ClusterStatus#gather}: this agent's status first, then those of the others.
+         *
+         * @param more where to ask besides the agents that are known anyway
+         */
+        ObjectNode ask(List<InetAddress> more) throws InterruptedException;
+    }
+
+    /** What is on disk. */
+    private record Known(Map<String, List<String>> agents) {}
+
+    HttpStatusProbe(Source source, StateFolder folder) {
+        this.source = source;
+        this.folder = folder;
+        Map<String, List<String>> read = new LinkedHashMap<>();
+        try {
+            Known known = folder.load(FILE, Known.class);
+            read.putAll(known == null ? Map.of() : known.agents());
+        } catch (IOException e) {
+            LOG.warn("cannot read where other agents are: {}", e.toString());
+        }
+        addresses = read;
+    }
+
+    @Override
+    public List<AgentReport> ask(List<Manager> managers) {
+        Set<InetAddress> more = new LinkedHashSet<>();
+        for (Manager manager : managers) {
+            Endpoint endpoint = manager.endpoint();
+            InetAddress address = endpoint == null ? null : endpoint.address();
+            if (address != null) {
+                more.add(address);
+            }
+        }
+        Set<String> beside = more.stream().map(InetAddress::getHostAddress).collect(Collectors.toSet());
+        synchronized (this) {
+            addresses.values().forEach(list -> list.forEach(text -> more.add(InetAddress.ofLiteral(text))));
+        }
+        Set<String> known = more.stream().map(InetAddress::getHostAddress).collect(Collectors.toSet());
+        try {
+            List<AgentReport> reports = new ArrayList<>();
+            source.ask(List.copyOf(more)).path("agents").valueStream().skip(1).forEach(agent -> {
+                JsonNode status = agent.path("status");
+                if (status.isObject()) {
+                    String address = agent.path("address").asText();
+                    // Whoever sits at no manager's address can't send this agent to other ones.
+                    if (beside.contains(address)) {
+                        remember(address, status);
+                    }
+                    reports.add(report(status, known.contains(address) ? address : ""));
+                }
+            });
+            return reports;
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+            return List.of();
+        }
+    }
+
+    /** Under the address that was asked: whoever answers there speaks for himself, whatever he calls himself. */
+    private synchronized void remember(String asked, JsonNode status) {
+        List<String> told = new ArrayList<>();
+        for (JsonNode address : status.path("addresses")) {
+            if (told.size() < MOST_ADDRESSES && isLiteral(address.asText(""))) {
+                told.add(address.asText());
+            }
+        }
+        if (told.isEmpty()
+                || told.equals(addresses.get(asked))
+                || (addresses.size() >= MOST_AGENTS && !addresses.containsKey(asked))) {
+            return;
+        }
+        addresses.put(asked, List.copyOf(told));
+        try {
+            folder.save(FILE, new Known(addresses));
+        } catch (IOException e) {
+            LOG.warn("cannot save where other agents are: {}", e.toString());
+        }
+    }
+
+    private static boolean isLiteral(String text) {
+        try {
+            return !InetAddress.ofLiteral(text).isAnyLocalAddress();
+        } catch (IllegalArgumentException e) {
+            return false;
+        }
+    }
+
+    /**
+     * {@return what an agent tells everybody, in the form of a report over the channel}
+     *
+     * @param address where it was asked; empty if no manager's agent is known to be there
+     */
+    static AgentReport report(JsonNode status, String address) {
+        JsonNode swarm = status.path("swarm");
+        JsonNode lineage = swarm.path("lineage");
+        return new AgentReport(
+                status.path("node").asText(""),
+                swarm.path("master").asBoolean(),
+                state(swarm.path("state").asText("")),
+                0,
+                swarm.path("nodeId").asText(""),
+                address,
+                swarm.path("clusterId").asText(""),
+                swarm.path("leader").asText(""),
+                new StateVersion(
+                        Math.max(0, lineage.path("epoch").asLong()),
+                        Math.max(0, lineage.path("index").asLong())),
+                true,
+                swarm.path("policy").asText().equals(HealMode.OBSERVE.label()));
+    }
+
+    private static @Nullable SwarmState state(String name) {
+        for (SwarmState state : SwarmState.values()) {
+            if (state.name().equals(name)) {
+                return state;
+            }
+        }
+        return null;
+    }
+}

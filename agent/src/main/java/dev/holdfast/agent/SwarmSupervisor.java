@@ -1,0 +1,240 @@
+package dev.holdfast.agent;
+
+import dev.holdfast.agent.config.Command;
+import dev.holdfast.agent.config.ScriptWriters;
+import dev.holdfast.agent.script.ScriptResult;
+import dev.holdfast.agent.script.ScriptRunner;
+import dev.holdfast.swarm.ApiReply;
+import dev.holdfast.swarm.EngineFault;
+import dev.holdfast.swarm.HealClock;
+import dev.holdfast.swarm.HealListener;
+import dev.holdfast.swarm.HealPorts;
+import dev.holdfast.swarm.HealStatus;
+import dev.holdfast.swarm.LocalAddresses;
+import dev.holdfast.swarm.OpenStatusProbe;
+import dev.holdfast.swarm.Reason;
+import dev.holdfast.swarm.StateFolder;
+import dev.holdfast.swarm.SwarmConfig;
+import dev.holdfast.swarm.SwarmHealer;
+import dev.holdfast.swarm.TcpManagerProbe;
+import dev.holdfast.swarm.docker.DockerOnceEngine;
+import dev.holdfast.swarm.docker.DockerServiceGateway;
+import dev.holdfast.swarm.docker.DockerSwarmAdministration;
+import dev.holdfast.swarm.docker.DockerSwarmGateway;
+import dev.holdfast.swarm.managers.KeeperPorts;
+import dev.holdfast.swarm.managers.Keepers;
+import dev.holdfast.swarm.managers.ManagersConfig;
+import dev.holdfast.swarm.managers.ManagersStatus;
+import dev.holdfast.swarm.once.OnceKeeper;
+import dev.holdfast.swarm.peer.PeerAnswers;
+import dev.holdfast.swarm.peer.PeerReply;
+import dev.holdfast.swarm.peer.PeerRequest;
+import dev.holdfast.swarm.peer.Peers;
+import dev.holdfast.swarm.peer.StateVersion;
+import dev.holdfast.vrrp.engine.announce.ArpPing;
+import dev.holdfast.vrrp.engine.ffi.SystemCallException;
+import dev.holdfast.vrrp.wire.IpAddress;
+import java.io.UncheckedIOException;
+import java.net.InetAddress;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.Supplier;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Runs the healer that the configuration asks for, and the keepers of managers beside it; others when a reload names another engine,
+ * or none.
+ */
+final class SwarmSupervisor implements AutoCloseable {
+    private static final Logger LOG = LoggerFactory.getLogger(SwarmSupervisor.class);
+
+    /** An engine that is restarted waits for its containers, 10 s each, side by side. */
+    private static final Duration COMMAND_LIMIT = Duration.ofMinutes(2);
+
+    private final Path stateDir;
+    private final Mastership mastership;
+    private final HealListener listener;
+    private final Supplier<Peers> peers;
+    private final OpenStatusProbe statuses;
+    private @Nullable SwarmHealer healer;
+    private @Nullable Keepers keepers;
+    private @Nullable OnceKeeper once;
+    private @Nullable SwarmConfig running;
+    private boolean closely;
+
+    /**
+     * A watch over nothing until the first {@link #apply}.
+     *
+     * @param listener hears of each look
+     * @param peers the other agents; asked for when a watch begins
+     * @param statuses the same over plain HTTP
+     */
+    SwarmSupervisor(
+            Path stateDir,
+            Mastership mastership,
+            HealListener listener,
+            Supplier<Peers> peers,
+            OpenStatusProbe statuses) {
+        this.stateDir = stateDir;
+        this.mastership = mastership;
+        this.listener = listener;
+        this.peers = peers;
+        this.statuses = statuses;
+    }
+
+    /** Makes the running healer what the configuration says. */
+    synchronized void apply(SwarmConfig wanted, ManagersConfig managers) {
+        if (healer != null && running != null && running.dockerHost().equals(wanted.dockerHost()) && wanted.enabled()) {
+            running = wanted;
+            healer.reconfigure(wanted);
+            if (keepers != null) {
+                keepers.reconfigure(managers, wanted);
+            }
+            return;
+        }
+        close();
+        if (wanted.enabled()) {
+            OnceKeeper guardian =
+                    new OnceKeeper(new DockerOnceEngine(wanted.dockerHost()), peers.get(), StateFolder.in(stateDir));
+            once = guardian;
+            AtomicReference<SwarmHealer> made = new AtomicReference<>();
+            Keepers beside = new Keepers(
+                    managers,
+                    wanted,
+                    new KeeperPorts(
+                            new DockerSwarmAdministration(wanted.dockerHost()),
+                            peers.get(),
+                            () -> Optional.ofNullable(made.get())
+                                    .map(SwarmHealer::lineage)
+                                    .orElse(StateVersion.NONE),
+                            new TcpManagerProbe(),
+                            LocalAddresses.ofThisHost(),
+                            HealClock.system()),
+                    StateFolder.in(stateDir));
+            SwarmHealer fresh = new SwarmHealer(
+                    wanted,
+                    HealPorts.ofThisHost(
+                            new DockerSwarmGateway(wanted.dockerHost()),
+                            new DockerServiceGateway(wanted.dockerHost(), guardian::isFrozen),
+                            peers.get(),
+                            statuses,
+                            SwarmSupervisor::answersByArp,
+                            SwarmSupervisor::runCommand),
+                    stateDir,
+                    listener,
+                    beside);
+            made.set(fresh);
+            keepers = beside;
+            fresh.watchClosely(closely);
+            healer = fresh;
+            running = wanted;
+            mastership.follow(new Mastership.Follower() {
+                @Override
+                public void masterSince(long nanos) {
+                    fresh.masterSince(nanos);
+                }
+
+                @Override
+                public void notMaster() {
+                    fresh.notMaster();
+                }
+            });
+            fresh.start();
+            guardian.start();
+        }
+    }
+
+    /** Whether somebody goes by what is seen, so that it must be fresh also while this host is not MASTER. */
+    synchronized void watchClosely(boolean wanted) {
+        closely = wanted;
+        if (healer != null) {
+            healer.watchClosely(wanted);
+        }
+    }
+
+    /** The healer that runs; empty if the watch is off. */
+    synchronized Optional<SwarmHealer> healer() {
+        return Optional.ofNullable(healer);
+    }
+
+    /** What healing sees and means to do; empty if the watch is off. */
+    synchronized Optional<HealStatus> status() {
+        return Optional.ofNullable(healer).map(SwarmHealer::status);
+    }
+
+    /** What is done for the managers; empty if the watch is off. */
+    synchronized Optional<ManagersStatus> managers() {
+        OnceKeeper guardian = once;
+        return Optional.ofNullable(keepers)
+                .map(Keepers::status)
+                .map(status -> guardian == null
+                        ? status
+                        : new ManagersStatus(
+                                status.mode(),
+                                status.wanted(),
+                                Stream.concat(status.tasks().stream(), guardian.status().stream())
+                                        .toList(),
+                                status.repairs()));
+    }
+
+    /** Answers the other agents what concerns the managers. */
+    PeerAnswers answers() {
+        return (from, request) -> {
+            PeerAnswers asked;
+            synchronized (this) {
+                asked = request instanceof PeerRequest.Word ? once : keepers;
+            }
+            return asked == null
+                    ? new PeerReply.Refused(Reason.NO_LEADER.label(), "the Swarm is not watched")
+                    : asked.answer(from, request);
+        };
+    }
+
+    @Override
+    public synchronized void close() {
+        mastership.unfollow();
+        if (healer != null) {
+            healer.notMaster();
+            healer.close();
+            healer = null;
+            running = null;
+        }
+        if (keepers != null) {
+            keepers.close();
+            keepers = null;
+        }
+        if (once != null) {
+            once.close();
+            once = null;
+        }
+    }
+
+    private static ApiReply<String> runCommand(List<String> words) {
+        AtomicReference<ScriptResult> result = new AtomicReference<>(new ScriptResult.NotStarted("interrupted"));
+        try {
+            ScriptRunner.run(new Command(words), Optional.empty(), ScriptWriters.GROUP, COMMAND_LIMIT, result::set);
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+        }
+        return result.get().success()
+                ? new ApiReply.Ok<>(words + " succeeded")
+                : new ApiReply.Failed<>(
+                        EngineFault.NOT_RUNNING, words + ": " + result.get().explain());
+    }
+
+    /** For witnesses: a gateway often drops ICMP and can't drop ARP. */
+    static boolean answersByArp(InetAddress address, Duration timeout) {
+        try {
+            return ArpPing.answers(IpAddress.of(address.getAddress()), timeout);
+        } catch (SystemCallException | UncheckedIOException e) {
+            LOG.warn("{} can't be asked by ARP: {}", address.getHostAddress(), e.getMessage());
+            return false;
+        }
+    }
+}

@@ -1,0 +1,198 @@
+package dev.holdfast.agent.config;
+
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.file.Files;
+import java.nio.file.LinkOption;
+import java.nio.file.Path;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.Deque;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.regex.Pattern;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Something by which others than root can change what a command runs: the program itself, or a folder or link on its way.
+ *
+ * @param path what they can change
+ * @param who who they are
+ * @param text the same as a sentence without an end
+ * @param remedy the command that ends it
+ */
+public record WritableByOthers(Path path, ScriptWriters who, String text, String remedy) {
+    /** Where programs are looked for that are named without a folder. */
+    public static final String SEARCH_PATH = "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin";
+
+    /** What may stand around a path in a line for a shell. */
+    private static final Pattern BETWEEN = Pattern.compile("[\\s'\"`;|&()<>{}=$]+");
+
+    /** Programs that run what is in a file, and a shell's own words for it. */
+    private static final Pattern INTERPRETER =
+            Pattern.compile("^(?:.*/)?(?:(?:ba|da|k|z|a|fi)?sh|(?:python|perl|ruby|node|php|lua)[\\d.]*|source|\\.)$");
+
+    /** As many as the kernel follows. */
+    private static final int MOST_LINKS = 40;
+
+    // File types and permissions as stat(2) has them.
+    private static final int TYPE = 0170000;
+    private static final int LINK = 0120000;
+    private static final int FOLDER = 0040000;
+    private static final int STICKY = 01000;
+    private static final int BY_GROUP = 0020;
+    private static final int BY_OTHERS = 0002;
+
+    /** Who can change what, and what follows where {@code accepted} may. */
+    public String consequence(ScriptWriters accepted) {
+        return text + (accepted.accept(who) ? ", which runs as root" : ", so it does not run as root");
+    }
+
+    /** What most users can change of all that a command runs; empty if root alone can. */
+    public static Optional<WritableByOthers> of(Command command) {
+        return programs(command).flatMap(WritableByOthers::onTheWay).max(Comparator.comparing(WritableByOthers::who));
+    }
+
+    /** The program, and those among its words: {@code sh}, {@code env}, {@code timeout} and the like run others. */
+    private static Stream<Path> programs(Command command) {
+        boolean searches = command.program().endsWith("env");
+        List<Path> programs = new ArrayList<>(List.of(command.program()));
+        programs.addAll(inFolder(command.program()));
+        boolean reads = INTERPRETER.matcher(command.program().toString()).find();
+        for (String word : command.argv().stream()
+                .skip(1)
+                // What is written to is not run.
+                .map(text -> text.replaceAll(">+\\s*[\\w./-]+", " "))
+                .flatMap(BETWEEN::splitAsStream)
+                .toList()) {
+            Path path = word.startsWith("/") ? Path.of(word) : searches ? search(word) : null;
+            // What an interpreter reads is a program whatever it looks like, or else whoever can write it decides what
+            // it looks like.
+            if (path != null && ((reads && !Files.isDirectory(path)) || isProgram(path))) {
+                programs.add(path);
+            }
+            // After "-c", "-e" and "-m" comes a text or a name.
+            reads = INTERPRETER.matcher(word).find() || (reads && word.startsWith("-") && !word.matches("-\\w*[cem]"));
+        }
+        return programs.stream();
+    }
+
+    /** What a directory of hooks runs; nothing if it is no directory. */
+    private static List<Path> inFolder(Path folder) {
+        if (!Files.isDirectory(folder)) {
+            return List.of();
+        }
+        try (Stream<Path> files = Files.list(folder)) {
+            return files.filter(WritableByOthers::isProgram).toList();
+        } catch (IOException | UncheckedIOException e) {
+            return List.of();
+        }
+    }
+
+    private static @Nullable Path search(String name) {
+        return Stream.of(SEARCH_PATH.split(":", -1))
+                .map(folder -> Path.of(folder, name))
+                .filter(Files::isExecutable)
+                .findFirst()
+                .orElse(null);
+    }
+
+    private static boolean isProgram(Path path) {
+        if (!Files.isRegularFile(path)) {
+            return false;
+        }
+        if (Files.isExecutable(path)) {
+            return true;
+        }
+        // What a shell is to read need not be executable.
+        try (var in = Files.newInputStream(path)) {
+            return in.read() == '#' && in.read() == '!';
+        } catch (IOException e) {
+            return false;
+        }
+    }
+
+    /** Goes the way that the kernel goes, link by link. */
+    private static Stream<WritableByOthers> onTheWay(Path program) {
+        Stream.Builder<WritableByOthers> found = Stream.builder();
+        Path root = Path.of("/");
+        Path at = root;
+        Deque<Path> ahead = new ArrayDeque<>();
+        program.forEach(ahead::add);
+        int links = 0;
+        try {
+            look(root).ifPresent(found);
+            while (!ahead.isEmpty() && links <= MOST_LINKS) {
+                String step = ahead.removeFirst().toString();
+                if (step.equals("..")) {
+                    at = Objects.requireNonNullElse(at.getParent(), root);
+                } else if (!step.isEmpty() && !step.equals(".")) {
+                    Path next = at.resolve(step);
+                    if (!Files.exists(next, LinkOption.NOFOLLOW_LINKS)) {
+                        mayMake(at, next).ifPresent(found);
+                        return found.build();
+                    }
+                    look(next).ifPresent(found);
+                    if (Files.isSymbolicLink(next)) {
+                        links++;
+                        Path target = Files.readSymbolicLink(next);
+                        at = target.isAbsolute() ? root : at;
+                        List<Path> steps = new ArrayList<>();
+                        target.forEach(steps::add);
+                        steps.reversed().forEach(ahead::addFirst);
+                    } else {
+                        at = next;
+                    }
+                }
+            }
+        } catch (IOException e) {
+            // It can't be reached: then it does not run.
+        }
+        return found.build();
+    }
+
+    /** Where something is missing, others may make it, the very moment before it is run. */
+    private static Optional<WritableByOthers> mayMake(Path folder, Path missing) throws IOException {
+        boolean byOthers = (number(Files.readAttributes(folder, "unix:mode"), "mode") & BY_OTHERS) != 0;
+        return byOthers
+                ? Optional.of(new WritableByOthers(
+                        missing,
+                        ScriptWriters.EVERYBODY,
+                        missing + " does not exist, and any user can make it",
+                        "keep programs where root alone can write"))
+                : Optional.empty();
+    }
+
+    private static Optional<WritableByOthers> look(Path path) throws IOException {
+        Map<String, Object> attributes = Files.readAttributes(path, "unix:mode,uid,gid", LinkOption.NOFOLLOW_LINKS);
+        int mode = number(attributes, "mode");
+        int type = mode & TYPE;
+        // Everybody may put files into a sticky folder, and nobody can replace those of others. A link has no
+        // permissions.
+        boolean permissionsCount = type != LINK && !(type == FOLDER && (mode & STICKY) != 0);
+        if (permissionsCount && (mode & BY_OTHERS) != 0) {
+            return found(path, ScriptWriters.EVERYBODY, "any user", "chmod o-w ");
+        }
+        if (number(attributes, "uid") != 0) {
+            String owner = Files.getOwner(path, LinkOption.NOFOLLOW_LINKS).getName();
+            return found(path, ScriptWriters.GROUP, "the user " + owner, "chown -h root ");
+        }
+        if (permissionsCount && (mode & BY_GROUP) != 0 && number(attributes, "gid") != 0) {
+            Object group = Files.getAttribute(path, "unix:group", LinkOption.NOFOLLOW_LINKS);
+            return found(path, ScriptWriters.GROUP, "the group " + group, "chmod g-w ");
+        }
+        return Optional.empty();
+    }
+
+    private static int number(Map<String, Object> attributes, String name) {
+        return (int) Objects.requireNonNull(attributes.get(name));
+    }
+
+    private static Optional<WritableByOthers> found(Path path, ScriptWriters who, String name, String remedy) {
+        return Optional.of(new WritableByOthers(path, who, name + " can change " + path, remedy + path));
+    }
+}

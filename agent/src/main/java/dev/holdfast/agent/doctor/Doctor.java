@@ -1,0 +1,344 @@
+package dev.holdfast.agent.doctor;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import dev.holdfast.agent.config.Command;
+import dev.holdfast.agent.config.HoldfastConfig;
+import dev.holdfast.agent.config.Host;
+import dev.holdfast.agent.config.HostChecks;
+import dev.holdfast.agent.config.LoadedConfig;
+import dev.holdfast.agent.config.NotifyConfig;
+import dev.holdfast.agent.config.ScriptWriters;
+import dev.holdfast.agent.status.HostProblems;
+import dev.holdfast.agent.status.Problem;
+import dev.holdfast.agent.status.ProblemKind;
+import dev.holdfast.config.report.ConfigWarning;
+import dev.holdfast.vrrp.engine.EngineException;
+import dev.holdfast.vrrp.engine.NetworkScan;
+import dev.holdfast.vrrp.engine.InstanceSpec;
+import dev.holdfast.vrrp.engine.NetworkCard;
+import dev.holdfast.vrrp.engine.ObservedAdvert;
+import dev.holdfast.vrrp.engine.Transport;
+import dev.holdfast.vrrp.engine.VipAddress;
+import dev.holdfast.vrrp.wire.Authentication;
+import dev.holdfast.vrrp.wire.IpAddress;
+import dev.holdfast.vrrp.wire.IpFamily;
+import java.io.IOException;
+import java.net.UnixDomainSocketAddress;
+import java.nio.channels.SocketChannel;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.attribute.PosixFilePermission;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.HashSet;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.function.Consumer;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+
+/** Gathers facts of this host and has them judged. Blocks for some advertisement intervals, and changes nothing. */
+public final class Doctor {
+    private static final int INTERVALS = 3;
+    private static final Duration LONGEST_LISTEN = Duration.ofSeconds(10);
+    private static final Set<PosixFilePermission> READ = Set.of(PosixFilePermission.OTHERS_READ);
+
+    private final HoldfastConfig config;
+    private final Setting setting;
+    private final List<Problem> findings = new ArrayList<>();
+    private final List<String> unseen = new ArrayList<>();
+    private final HostFacts host = new HostFacts(unseen);
+    private int checks;
+
+    private final Consumer<String> progress;
+
+    private Doctor(HoldfastConfig config, Setting setting, Consumer<String> progress) {
+        this.config = config;
+        this.setting = setting;
+        this.progress = progress;
+    }
+
+    /**
+     * What came of it.
+     *
+     * @param checks how many were made
+     * @param findings what is wrong, the worst first
+     * @param unseen what could not be looked at, and why
+     */
+    public record Result(int checks, List<Problem> findings, List<String> unseen) {
+        /** Copies the lists. */
+        public Result {
+            findings = List.copyOf(findings);
+            unseen = List.copyOf(unseen);
+        }
+    }
+
+    /** No file was named, and there is none where one is looked for. */
+    public static Result ofNothing(Path file) {
+        Path keepalived = Path.of("/etc/keepalived/keepalived.conf");
+        String remedy = Files.exists(keepalived)
+                ? "holdfast import " + keepalived + " > " + file
+                : "holdfast init   # asks, and writes it";
+        return new Result(
+                1,
+                List.of(new Problem(
+                        ProblemKind.CONFIGURATION_MISSING,
+                        file.toString(),
+                        "there is no " + file + ", and -c names no other",
+                        remedy)),
+                List.of());
+    }
+
+    /**
+     * Examines this host.
+     *
+     * @param loaded what the agent runs, or is to run
+     * @param file where it was read
+     * @param hocon whether that is a configuration of our own kind, and no keepalived.conf
+     * @param agents what {@code status --all} tells; empty if no agent runs
+     * @param progress is told what is looked at now
+     */
+    public static Result of(
+            LoadedConfig loaded, Path file, boolean hocon, Optional<JsonNode> agents, Consumer<String> progress)
+            throws InterruptedException {
+        HoldfastConfig config = loaded.config();
+        Doctor examination = new Doctor(config, new Setting(file, hocon), progress);
+        progress.accept("the configuration " + file);
+        examination.file(file);
+        examination.programs();
+        examination.warnings(loaded);
+        if (agents.isEmpty()) {
+            // One that runs can do it, whoever asks here.
+            examination
+                    .host
+                    .capabilities()
+                    .ifPresent(set -> examination.add(
+                            SystemCheck.capabilities(set, config.vrrp().realTime())));
+        }
+        examination.docker(agents.isPresent());
+        examination.network();
+        if (agents.isPresent()) {
+            progress.accept("what the agents say");
+            examination.add(ofAgents(agents.get()).stream()
+                    // This host's file was checked above, with better commands.
+                    .filter(problem -> !(problem.kind() == ProblemKind.CONFIGURATION
+                                    || problem.kind() == ProblemKind.SCRIPT_FORCES_SWARM)
+                            || !problem.remedy().equals("holdfast check " + file))
+                    .toList());
+        } else {
+            examination.unseen.add("the other agents: no agent runs here that could ask them");
+        }
+        return new Result(
+                examination.checks,
+                examination.findings.stream()
+                        .distinct()
+                        .sorted((a, b) -> a.kind().severity().compareTo(b.kind().severity()))
+                        .toList(),
+                examination.unseen.stream().distinct().toList());
+    }
+
+    /** What the agents themselves know to be wrong, for who may not read the configuration. */
+    public static Result ofAgentsAlone(JsonNode agents) {
+        return new Result(1, ofAgents(agents), List.of("everything else: this user may not read the configuration"));
+    }
+
+    private static List<Problem> ofAgents(JsonNode agents) {
+        return Problem.read(agents.path("problems"));
+    }
+
+    private void warnings(LoadedConfig loaded) {
+        List<ConfigWarning> all = Stream.concat(
+                        loaded.warnings().stream(), HostChecks.of(loaded, Host.ofThisHost()).stream())
+                // Judged by themselves, with the command that helps.
+                .filter(warning -> switch (warning.reason()) {
+                    case SCRIPT_MISSING,
+                            SCRIPT_NOT_EXECUTABLE,
+                            SCRIPT_WRITABLE_BY_OTHERS,
+                            USER_MISSING,
+                            INTERFACE_MISSING,
+                            INTERFACE_IS_PORT -> false;
+                    default -> true;
+                })
+                .toList();
+        List<Problem> found = HostProblems.ofWarnings(all, setting.file().toString());
+        add(found);
+        if (all.size() > found.size()) {
+            unseen.add((all.size() - found.size()) + " notes on the configuration: holdfast check " + setting.file());
+        }
+    }
+
+    private void add(List<Problem> found) {
+        checks++;
+        findings.addAll(found);
+    }
+
+    private void file(Path file) {
+        boolean password =
+                config.vrrp().specs().stream().anyMatch(spec -> spec.authentication() instanceof Authentication.Pass);
+        add(
+                password && HostFacts.permits(file, READ)
+                        ? List.of(new Problem(
+                                ProblemKind.PASSWORD_READABLE,
+                                file.toString(),
+                                "everybody may read " + file + ", which holds a password",
+                                "chmod o= " + file))
+                        : List.of());
+    }
+
+    /** Something that the agent runs. */
+    private record Run(String name, Command command, Optional<String> user, ScriptWriters writers) {}
+
+    private void programs() throws InterruptedException {
+        Host asked = Host.ofThisHost();
+        Stream<Run> scripts = config.vrrp().scripts().stream()
+                .map(script ->
+                        new Run("the script " + script.name(), script.command(), script.user(), script.writers()));
+        Stream<Run> hooks = Stream.concat(
+                        config.vrrp().instances().stream().map(instance -> instance.hooks()),
+                        config.vrrp().groups().stream().map(group -> group.hooks()))
+                .flatMap(NotifyConfig::all)
+                .map(hook ->
+                        new Run("the hook " + hook.command().program(), hook.command(), hook.user(), hook.writers()));
+        for (Run run : Stream.concat(scripts, hooks).distinct().toList()) {
+            if (run.user().isPresent()) {
+                user(run.name(), run.user().get(), asked);
+            }
+            Path program = run.command().program();
+            boolean folder = asked.hasDirectory(program);
+            boolean asRoot = run.user().isEmpty() || run.user().get().equals("root");
+            add(ProgramCheck.judge(new ProgramCheck.Program(
+                    program,
+                    folder || asked.hasFile(program),
+                    folder || asked.canExecute(program),
+                    asRoot ? asked.writable(run.command()) : Optional.empty(),
+                    run.writers())));
+        }
+    }
+
+    private void user(String name, String user, Host asked) throws InterruptedException {
+        // The second knows those of LDAP and the like too.
+        boolean known = asked.hasUser(user)
+                || new HostFacts(new ArrayList<>())
+                        .tool("getent", "passwd", user)
+                        .isPresent();
+        add(
+                known
+                        ? List.of()
+                        : List.of(new Problem(
+                                ProblemKind.USER_UNKNOWN,
+                                name,
+                                name + " is to run as " + user + ", a user that this host does not have",
+                                "useradd --system " + user)));
+    }
+
+    /** @param runs whether an agent runs, which may use Docker's socket even if this user may not */
+    private void docker(boolean runs) {
+        if (!config.swarm().enabled()
+                || !"unix".equals(config.swarm().dockerHost().getScheme())) {
+            return;
+        }
+        Path socket = Path.of(config.swarm().dockerHost().getPath());
+        progress.accept("Docker");
+        if (runs && Files.exists(socket) && !Files.isWritable(socket)) {
+            return;
+        }
+        if (!Files.exists(socket)) {
+            add(List.of(new Problem(
+                    ProblemKind.DOCKER_SOCKET_MISSING,
+                    socket.toString(),
+                    "the Swarm is watched, and " + socket + " is not there",
+                    "systemctl start docker   # without Docker: holdfast.swarm.enabled = false")));
+        } else if (!Files.isReadable(socket) || !Files.isWritable(socket)) {
+            add(List.of(new Problem(
+                    ProblemKind.DOCKER_SOCKET_REFUSED,
+                    socket.toString(),
+                    "this user may not use " + socket,
+                    "sudo holdfast doctor   # or: usermod -aG docker USER, which makes it as mighty as root")));
+        } else if (!answers(socket)) {
+            add(List.of(new Problem(
+                    ProblemKind.DOCKER_SOCKET_REFUSED,
+                    socket.toString(),
+                    "the Swarm is watched, and Docker does not run: nobody listens at " + socket,
+                    "systemctl start docker   # if it ends again: journalctl -u docker, and holdfast heal status")));
+        } else {
+            add(List.of());
+        }
+    }
+
+    private static boolean answers(Path socket) {
+        try (SocketChannel _ = SocketChannel.open(UnixDomainSocketAddress.of(socket))) {
+            return true;
+        } catch (IOException e) {
+            return false;
+        }
+    }
+
+    private void network() throws InterruptedException {
+        List<NetworkCard> cards;
+        try {
+            cards = NetworkScan.networkCards();
+        } catch (EngineException e) {
+            unseen.add("interfaces: " + e.getMessage());
+            return;
+        }
+        List<InstanceSpec> specs = config.vrrp().specs();
+        progress.accept("the firewall");
+        add(new Firewall(host, unseen).judge(RequiredTraffic.of(config, cards)));
+        progress.accept("interfaces");
+        Set<IpAddress> virtual = specs.stream()
+                .flatMap(spec -> Stream.concat(spec.addresses().stream(), spec.excludedAddresses().stream()))
+                .map(VipAddress::address)
+                .collect(Collectors.toSet());
+        List<InstanceSpec> ofKeepalived = host.keepalived();
+        Map<Wire, List<InstanceSpec>> wires = new LinkedHashMap<>();
+        for (InstanceSpec spec : specs) {
+            add(NetworkCheck.card(spec, cards, virtual, setting));
+            add(SystemCheck.port(spec, Host.ofThisHost()::masterOf, setting));
+            if (Host.isWireless(spec.interfaceName())) {
+add(SystemCheck.wireless(spec, setting));
+}
+add(SystemCheck.kernel(spec, HostFacts::sysctl));
+            add(SystemCheck.keepalived(spec, ofKeepalived));
+            for (NetworkCard card : cards) {
+                if (card.name().equals(spec.interfaceName())) {
+                    host.networkd(card.index())
+                            .ifPresent(told -> add(SystemCheck.networkd(card.name(), told.link(), told.network())));
+                    if (card.up() && spec.transport() instanceof Transport.Multicast) {
+                        wires.computeIfAbsent(new Wire(card.index(), spec.family()), _ -> new ArrayList<>())
+                                .add(spec);
+                    }
+                }
+            }
+        }
+        for (var wire : wires.entrySet()) {
+            listen(wire.getKey(), wire.getValue());
+        }
+    }
+
+    /** Where adverts of several instances are heard together. */
+    private record Wire(int ifindex, IpFamily family) {}
+
+    private void listen(Wire wire, List<InstanceSpec> specs) throws InterruptedException {
+        Set<IpAddress> groups = new HashSet<>();
+        Duration howLong = Duration.ZERO;
+        for (InstanceSpec spec : specs) {
+            if (spec.transport() instanceof Transport.Multicast multicast) {
+                groups.add(multicast.group(spec.family()));
+            }
+            Duration wanted = spec.advertInterval().multipliedBy(INTERVALS);
+            howLong = wanted.compareTo(howLong) > 0 ? wanted : howLong;
+        }
+        howLong = howLong.compareTo(LONGEST_LISTEN) > 0 ? LONGEST_LISTEN : howLong;
+        progress.accept(
+                "adverts on " + specs.getFirst().interfaceName() + ", for " + Math.max(1, howLong.toSeconds()) + " s");
+        try {
+            Set<ObservedAdvert> heard = NetworkScan.overhear(wire.ifindex(), wire.family(), groups, howLong);
+            specs.forEach(spec -> add(NetworkCheck.wire(spec, heard, setting)));
+        } catch (EngineException e) {
+            unseen.add("the wire at " + specs.getFirst().interfaceName() + ": " + e.getMessage());
+        }
+    }
+}

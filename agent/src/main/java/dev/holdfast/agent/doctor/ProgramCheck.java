@@ -1,0 +1,42 @@
+package dev.holdfast.agent.doctor;
+
+import dev.holdfast.agent.config.ScriptWriters;
+import dev.holdfast.agent.config.WritableByOthers;
+import dev.holdfast.agent.status.Problem;
+import dev.holdfast.agent.status.ProblemKind;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Optional;
+
+/** Judges the programs that the agent runs. */
+final class ProgramCheck {
+    private ProgramCheck() {}
+
+    /**
+     * A program on this host.
+     *
+     * @param writable what others than root can change of it although it is to run as root
+     * @param writers who may
+     */
+    record Program(Path path, boolean exists, boolean executable, Optional<WritableByOthers> writable, ScriptWriters writers) {}
+
+    /** What is wrong with it. */
+    static List<Problem> judge(Program program) {
+        String path = program.path().toString();
+        if (!program.exists()) {
+            return List.of(
+                    new Problem(ProblemKind.SCRIPT_MISSING, path, "this host has no file " + path, "ls -l " + path));
+        }
+        if (!program.executable()) {
+            return List.of(new Problem(
+                    ProblemKind.SCRIPT_NOT_EXECUTABLE, path, path + " may not be executed", "chmod +x " + path));
+        }
+        return program.writable().stream()
+                .map(found -> new Problem(
+                        ProblemKind.SCRIPT_WRITABLE_BY_OTHERS,
+                        path,
+                        found.consequence(program.writers()),
+                        found.remedy()))
+                .toList();
+    }
+}

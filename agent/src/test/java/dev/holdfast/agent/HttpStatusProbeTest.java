@@ -1,0 +1,92 @@
+package dev.holdfast.agent;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import com.fasterxml.jackson.core.JsonProcessingException;
+import com.fasterxml.jackson.databind.ObjectMapper;
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import dev.holdfast.swarm.Endpoint;
+import dev.holdfast.swarm.Manager;
+import dev.holdfast.swarm.StateFolder;
+import dev.holdfast.swarm.SwarmState;
+import dev.holdfast.swarm.peer.AgentReport;
+import dev.holdfast.swarm.peer.StateVersion;
+import java.net.InetAddress;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+class HttpStatusProbeTest {
+    private static final List<Manager> MANAGERS =
+            List.of(new Manager("m2", "b", new Endpoint("10.1.0.2", 2377), "", false));
+
+    @TempDir
+    Path folder;
+
+    private final List<InetAddress> asked = new ArrayList<>();
+
+    /** An agent that answers at this address, says that it has another one too, and sees a leader. */
+    private HttpStatusProbe answeringAt(String address) {
+        return new HttpStatusProbe(
+                more -> {
+                    asked.clear();
+                    asked.addAll(more);
+                    return json("""
+                            {"agents": [{"address": "this host", "status": {}}, {"address": "%s", "status": {
+                              "node": "b", "addresses": ["10.2.0.2", "no address"],
+                              "swarm": {"state": "HAS_LEADER", "master": true, "nodeId": "m2", "clusterId": "c1",
+                                        "leader": "c", "lineage": {"epoch": 1, "index": 7}}}},
+                              {"address": "10.1.0.9", "error": "silent"}]}
+                            """.formatted(address));
+                },
+                StateFolder.in(folder));
+    }
+
+    private static ObjectNode json(String text) {
+        try {
+            return (ObjectNode) new ObjectMapper().readTree(text);
+        } catch (JsonProcessingException e) {
+            throw new AssertionError(e);
+        }
+    }
+
+    @Test
+    void whatAnAgentTellsEverybodyIsAReport() {
+        assertThat(answeringAt("10.1.0.2").ask(MANAGERS))
+                .containsExactly(new AgentReport(
+                        "b",
+                        true,
+                        SwarmState.HAS_LEADER,
+                        0,
+                        "m2",
+                        "10.1.0.2",
+                        "c1",
+                        "c",
+                        new StateVersion(1, 7),
+                        true,
+                        false));
+    }
+
+    @Test
+    void whoSitsAtNoManagersAddressHasNone() {
+        assertThat(answeringAt("10.1.0.66").ask(MANAGERS))
+                .singleElement()
+                .satisfies(report -> assertThat(report.nodeAddress()).isEmpty());
+    }
+
+    @Test
+    void theOtherAddressesOfAManagersAgentAreAskedTooAlsoAfterARestart() {
+        answeringAt("10.1.0.2").ask(MANAGERS);
+        answeringAt("10.1.0.2").ask(List.of());
+        assertThat(asked).containsExactly(InetAddress.ofLiteral("10.2.0.2"));
+    }
+
+    @Test
+    void aStrangerSendsNobodyAnywhere() {
+        answeringAt("10.1.0.66").ask(MANAGERS);
+        answeringAt("10.1.0.66").ask(List.of());
+        assertThat(asked).isEmpty();
+    }
+}

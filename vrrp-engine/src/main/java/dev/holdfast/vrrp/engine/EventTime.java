@@ -1,0 +1,40 @@
+package dev.holdfast.vrrp.engine;
+
+import java.time.Duration;
+import java.time.Instant;
+import java.time.InstantSource;
+import java.util.function.LongSupplier;
+
+/**
+ * When something happened, for people. The wall clock may be set afterwards: a host without a clock chip boots in the past, until it
+ * hears from a time server.
+ */
+final class EventTime {
+    /** Less is what lies between two readings of two clocks: two answers about one moment should be equal. */
+    private static final Duration STEP = Duration.ofSeconds(1);
+
+    private final InstantSource wall;
+    private final LongSupplier monotonic;
+    private final long nanos;
+    private Instant shown;
+
+    EventTime(InstantSource wall, LongSupplier monotonic) {
+        this.wall = wall;
+        this.monotonic = monotonic;
+        this.nanos = monotonic.getAsLong();
+        this.shown = wall.instant();
+    }
+
+    static EventTime now() {
+        return new EventTime(InstantSource.system(), EngineLoop::now);
+    }
+
+    /** By the wall clock as it is set now. */
+    Instant onWallClock() {
+        Instant exact = wall.instant().minusNanos(monotonic.getAsLong() - nanos);
+        if (Duration.between(shown, exact).abs().compareTo(STEP) >= 0) {
+            shown = exact;
+        }
+        return shown;
+    }
+}

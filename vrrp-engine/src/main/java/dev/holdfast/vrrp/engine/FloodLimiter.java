@@ -1,0 +1,58 @@
+package dev.holdfast.vrrp.engine;
+
+/**
+ * Notices when a socket is given more in a second than any honest network sends, and shuts it for a moment: then the kernel drops what comes,
+ * for a small part of what it costs to take it in. What goes on for longer is heard of often enough. Belongs to the event loop.
+ */
+final class FloodLimiter extends DeadlineQueue.Entry {
+    /** Several times what 255 instances announce at a take-over. */
+    static final int MOST_PER_SECOND = 4096;
+
+    static final long SHUT_NANOS = 2_000_000_000L;
+    private static final long SECOND = 1_000_000_000L;
+
+    private final DeadlineQueue deadlines;
+    private final Runnable shut;
+    private final Runnable open;
+    private long secondEnds = Long.MIN_VALUE;
+    private int count;
+    private long opensAt = Long.MAX_VALUE;
+
+    /**
+     * @param shut has the kernel drop what comes too often; again if as many still come
+     * @param open undoes it
+     */
+    FloodLimiter(DeadlineQueue deadlines, Runnable shut, Runnable open) {
+        this.deadlines = deadlines;
+        this.shut = shut;
+        this.open = open;
+    }
+
+    /** Counts one of those that can come too often. */
+    void passed(long now) {
+        if (now >= secondEnds) {
+            secondEnds = now + SECOND;
+            count = 0;
+        }
+        if (++count > MOST_PER_SECOND) {
+            count = 0;
+            if (opensAt == Long.MAX_VALUE) {
+                opensAt = now + SHUT_NANOS;
+                deadlines.update(this);
+            }
+            shut.run();
+        }
+    }
+
+    @Override
+    long deadlineNanos() {
+        return opensAt;
+    }
+
+    @Override
+    void expire(long now) {
+        opensAt = Long.MAX_VALUE;
+        secondEnds = now;
+        open.run();
+    }
+}

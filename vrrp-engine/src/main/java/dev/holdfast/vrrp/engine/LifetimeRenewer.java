@@ -1,0 +1,51 @@
+package dev.holdfast.vrrp.engine;
+
+import dev.holdfast.vrrp.engine.netlink.AddressRequest;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.function.IntConsumer;
+import java.util.function.ToIntFunction;
+
+/**
+ * Has the lifetimes of addresses begin anew, on a thread of its own. The kernel changes all network settings under one lock, and others may
+ * have it for seconds: a driver that resets its card, a thousand links that are removed. Adverts must not wait for that. For the
+ * event loop alone.
+ */
+final class LifetimeRenewer implements AutoCloseable {
+    private final ExecutorService thread = Executors.newSingleThreadExecutor(
+            Thread.ofPlatform().daemon().name("vrrp-renewals").factory());
+    private final ToIntFunction<AddressRequest> kernel;
+    private CompletableFuture<Void> last = CompletableFuture.completedFuture(null);
+
+    /** @param kernel renews one; 0, or -errno */
+    LifetimeRenewer(ToIntFunction<AddressRequest> kernel) {
+        this.kernel = kernel;
+    }
+
+    /** @param result takes 0, or -errno, on the other thread */
+    void renew(AddressRequest address, IntConsumer result) {
+        last = CompletableFuture.runAsync(() -> result.accept(kernel.applyAsInt(address)), thread);
+    }
+
+    /**
+     * Waits until none is under way: the kernel adds an address that is gone, so no renewal may come after a removal. Whoever removes an
+     * address waits for the same lock anyhow.
+     */
+    void await() {
+        if (!last.isDone()) {
+            last.exceptionally(_ -> null).join();
+        }
+    }
+
+    /** As the event loop is scheduled: a renewal that waits for a CPU costs the address. */
+    void realTime(boolean wanted) {
+        thread.execute(() -> ThreadScheduling.set(wanted));
+    }
+
+    @Override
+    public void close() {
+        await();
+        thread.shutdown();
+    }
+}

@@ -1,0 +1,12 @@
+package dev.holdfast.vrrp.engine;
+
+/**
+ * How a MASTER answers the advertisements of another one; see {@link dev.holdfast.vrrp.fsm.RouterSettings}.
+ *
+ * @param lowerPriorityNoAdvert one that loses against it gets no advertisement back
+ * @param higherPrioritySendAdvert one that wins gets a last advertisement
+ */
+public record RivalPolicy(boolean lowerPriorityNoAdvert, boolean higherPrioritySendAdvert) {
+    /** Each is answered, a better one for the last time. */
+    public static final RivalPolicy USUAL = new RivalPolicy(false, true);
+}
