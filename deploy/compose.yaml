@@ -3,15 +3,15 @@ services:
   holdfast:
     image: holdfast:0.1.0
     container_name: holdfast
-    # The addresses are the host's, and so are the packets.
+    # The agent manages the host's addresses and packets.
     network_mode: host
     cap_drop: [ALL]
-    # SETUID, SETGID and KILL are for scripts with "user = NAME" alone.
+    # SETUID, SETGID and KILL are only for scripts with "user = NAME".
     cap_add: [NET_ADMIN, NET_RAW, SYS_NICE, SETUID, SETGID, KILL]
     security_opt: ["no-new-privileges:true"]
-    # Comes back with the engine, and stays down only if it was stopped by hand.
+    # Restarts with the engine, and stays down only if it was stopped by hand.
     restart: unless-stopped
-    # A hand-over takes a second or two; 30 s is what the agent allows itself at the very most.
+    # A hand-over takes a second or two. The agent needs at most 30 s to stop.
     stop_grace_period: 40s
     volumes:
       - /etc/holdfast:/etc/holdfast:ro
