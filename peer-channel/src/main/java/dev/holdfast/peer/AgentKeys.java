@@ -25,34 +25,34 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The key by which the others know this agent, and those by which it knows them, in files of one folder. Everybody has the same secret, so
- * that alone would let each speak for all. As with SSH, a name belongs to the key that answered to it first; an operator who has installed a
- * host anew removes the file of its name.
+ * Stores this agent's key and the public keys of its peers in one folder. The shared secret would let any agent use any
+ * name. So, as in SSH, a name belongs to the first key that answered with it. After reinstalling a host, the operator
+ * removes its file.
  *
- * <p>An agent that can't keep its own key says so in its certificate, and has no name for itself.
+ * <p>An agent that can't save its key says so in its certificate, and peers do not pin that key.
  */
 public final class AgentKeys {
     private static final Logger LOG = LoggerFactory.getLogger(PeerChannel.class);
     private static final String OWN = "own.key";
 
-    /** More agents than any cluster has: whoever has the secret could make up names without end. */
+    /** Limits the stored keys: anybody with the secret could invent names. */
     private static final int MOST = 256;
 
-    /** Of a public key of P-256, as text. */
+    /** Length of a P-256 public key as text. */
     private static final int KEY_LENGTH = 125;
 
-    /** Far more than a key has, bytes. */
+    /** The read limit for a key file, in bytes. */
     private static final int LONGEST = 4096;
 
     private final @Nullable Path folder;
     private final Map<String, String> known = new HashMap<>();
 
-    /** @param folder made when it is needed; null if nothing is to outlive the process */
+    /** @param folder created when needed; null to store nothing */
     public AgentKeys(@Nullable Path folder) {
         this.folder = folder;
     }
 
-    /** @param kept whether the agent will have it again when it is started anew */
+    /** @param kept whether the key survives a restart */
     record Own(KeyPair pair, boolean kept) {}
 
     /** {@return this agent's own key, made at its first start} */
@@ -63,7 +63,7 @@ public final class AgentKeys {
                 return new Own(kept, true);
             }
         } catch (IOException | GeneralSecurityException | IllegalArgumentException e) {
-            LOG.warn("Peers: cannot read the key of this agent, so it gets another: {}", e.toString());
+            LOG.warn("Peers: cannot read the key of this agent, so it creates a new one: {}", e.toString());
         }
         KeyPairGenerator generator = KeyPairGenerator.getInstance("EC");
         generator.initialize(Authority.parameters());
@@ -109,7 +109,7 @@ public final class AgentKeys {
         try {
             String read = content(folder.resolve(file(name)));
             if (read.length() != KEY_LENGTH) {
-                LOG.warn("Peers: the key of {} is damaged and will be learnt anew", name);
+                LOG.warn("Peers: the key of {} is damaged and will be learned again", name);
                 known.remove(name);
                 return null;
             }
@@ -124,7 +124,7 @@ public final class AgentKeys {
         }
     }
 
-    /** What is no key is not read whole, and a FIFO, which has its reader wait, not at all. */
+    /** Limits the size, and rejects a FIFO because it would block. */
     private static String content(Path file) throws IOException {
         if (Files.exists(file) && !Files.isRegularFile(file)) {
             throw new IOException(file + " is not a regular file");
@@ -134,7 +134,7 @@ public final class AgentKeys {
         }
     }
 
-    /** An agent has answered where one is expected: from now on the name is its own. */
+    /** Pins the key of an agent that answered at an expected address. */
     synchronized void learn(Trust.Proven peer) {
         if (peer.keepsKey() && !known.containsKey(peer.name()) && known.size() < MOST && count() < MOST) {
             String key = text(peer.key().getEncoded());
@@ -146,7 +146,7 @@ public final class AgentKeys {
 
     /** {@return what an operator does to accept the other key} */
     String remedy(String name) {
-        return "if that host was installed anew, remove " + (folder == null ? "" : folder.resolve(file(name)))
+        return "if that host was reinstalled, remove " + (folder == null ? "" : folder.resolve(file(name)))
                 + " on this one";
     }
 
@@ -178,13 +178,13 @@ public final class AgentKeys {
             Files.createDirectories(folder);
             Files.deleteIfExists(fresh);
             Files.createFile(fresh, PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rw-------")));
-            // On disk before it has its name: a power cut must not leave an empty key, which would lock an agent out.
+            // Sync before the rename: a power cut must not leave an empty key, which would lock an agent out.
             Files.write(
                     fresh, content.getBytes(StandardCharsets.UTF_8), StandardOpenOption.WRITE, StandardOpenOption.SYNC);
             Files.move(fresh, folder.resolve(name), StandardCopyOption.ATOMIC_MOVE);
             return true;
         } catch (IOException e) {
-            LOG.warn("Peers: cannot keep a key: {}", e.toString());
+            LOG.warn("Peers: cannot save a key: {}", e.toString());
             return false;
         }
     }

@@ -18,8 +18,8 @@ import javax.crypto.spec.HKDFParameterSpec;
 import org.bouncycastle.crypto.ec.CustomNamedCurves;
 
 /**
- * The certificate authority of a secret: whoever has the secret has its key, and nobody else. The key is P-256, derived by HKDF
- * (RFC 5869) with SHA-256 to 48 bytes, and these reduced, which leaves no bias that matters (FIPS 186-5 appendix A.2.1).
+ * The certificate authority derived from a secret. HKDF (RFC 5869) with SHA-256 gives 48 bytes, which are reduced to a
+ * P-256 key with negligible bias (FIPS 186-5 appendix A.2.1).
  */
 final class Authority {
     private static final String CURVE = "secp256r1";
@@ -50,10 +50,10 @@ final class Authority {
     }
 
     /**
-     * {@return a name that only those who have the secret can ask for} It is sent in clear text, in the first message, so it proves nothing
-     * to whoever can listen. It tells a peer from the other users of its host.
+     * {@return a TLS server name derived from the secret} It is sent in clear text, so it is no proof. It only
+     * separates a peer from other users of the same host.
      *
-     * @param at the address that is connected: whoever listened for it elsewhere, in place of an agent, can't use it here
+     * @param at the target address, so that a name captured at another address is useless here
      */
     static String knock(ClusterSecret secret, InetAddress at) {
         String info = KNOCK_INFO + HexFormat.of().formatHex(at.getAddress());

@@ -5,12 +5,12 @@ import java.security.MessageDigest;
 import java.util.Arrays;
 import java.util.HexFormat;
 
-/** What all agents of a cluster know and nobody else. It must be random: whoever connects can try guesses at leisure. */
+/** The shared secret of a cluster. It must be random, because anybody who connects can test guesses offline. */
 public final class ClusterSecret {
-    /** The fewest bytes. */
+    /** In bytes. */
     public static final int MIN_LENGTH = 32;
 
-    /** The most bytes. */
+    /** In bytes. */
     public static final int MAX_LENGTH = 1024;
 
     /** What {@link #parse} accepts. */
@@ -31,7 +31,7 @@ public final class ClusterSecret {
     /**
      * {@code hex:} and pairs of hexadecimal digits, or else the text's own bytes (UTF-8).
      *
-     * @throws IllegalArgumentException if it is no secret; the message does not quote the text
+     * @throws IllegalArgumentException if it is invalid; the message does not quote the text
      */
     public static ClusterSecret parse(String text) {
         if (!text.startsWith(HEX)) {
@@ -41,8 +41,8 @@ public final class ClusterSecret {
         try {
             bytes = HexFormat.of().parseHex(text.substring(HEX.length()));
         } catch (IllegalArgumentException e) {
-            // Without its cause, which quotes a piece of the text.
-            throw new IllegalArgumentException("the secret has something else than pairs of hexadecimal digits");
+            // Omit the cause: it quotes part of the secret.
+            throw new IllegalArgumentException("the secret must be pairs of hexadecimal digits");
         }
         return new ClusterSecret(bytes);
     }
@@ -61,7 +61,7 @@ public final class ClusterSecret {
         return Arrays.hashCode(bytes);
     }
 
-    /** Shows nothing, so that a log or a dump never shows the secret. */
+    /** Keeps the secret out of logs and dumps. */
     @Override
     public String toString() {
         return "ClusterSecret[********]";

@@ -9,21 +9,21 @@ import java.util.concurrent.ThreadLocalRandom;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Counts who is connected. Whoever has not proven itself has a place in a room: one for each address where a peer is expected, and one for all
- * others; each has a second room behind it for those that know the {@linkplain Authority#knock knock}. In a full room one of those that are
- * there goes, by lot. So whoever takes all places, and takes them again, keeps no peer out: that one is in the first room for a moment only.
+ * Limits connections. Unauthenticated ones wait in a pool ({@code Room}): one for each expected peer address, and one
+ * for all other addresses. A connection that sends the {@linkplain Authority#knock knock} moves on to a second pool. A
+ * full pool drops a random connection. So a flood does not lock out a peer, which leaves the first pool quickly.
  *
- * <p>A handshake costs the processor more than whoever asks for it, so that in each room they have their turn one after the other.
+ * <p>A handshake costs the server more CPU than the client, so each pool also limits the handshake rate.
  */
 final class ConnectionLimiter {
     private final PeerLimits limits;
 
-    /** As many as there ever were expected addresses: two for each. */
+    /** Two for each address that was ever expected. */
     private final Map<Door, Room> rooms = new HashMap<>();
 
     private final Map<InetAddress, Integer> provenByAddress = new HashMap<>();
 
-    /** @param expected at this address; null for the room of all others */
+    /** @param expected the peer address; null for all other addresses */
     private record Door(@Nullable InetAddress expected, boolean knocked) {}
 
     private static final class Room {
@@ -36,7 +36,7 @@ final class ConnectionLimiter {
     }
 
     /**
-     * {@return a place for who has not proven itself}
+     * {@return a place for an unauthenticated connection}
      *
      * @param expected whether a peer is expected at the address
      * @param turnOut ends the connection, if it has to make room for another
@@ -47,7 +47,6 @@ final class ConnectionLimiter {
         return place;
     }
 
-    /** {@return how many there are} */
     synchronized int connections() {
         return proven()
                 + rooms.values().stream().mapToInt(room -> room.places.size()).sum();
@@ -88,7 +87,7 @@ final class ConnectionLimiter {
             }
         }
 
-        /** It seems to be a peer. */
+        /** Moves the connection to the pool for likely peers. */
         void knock() {
             if (isThere()) {
                 go(true);
@@ -101,7 +100,7 @@ final class ConnectionLimiter {
             }
         }
 
-        /** Waits until TLS may compute for it. */
+        /** Waits until the rate limit allows a handshake. */
         void awaitTurn() throws RefusedException, InterruptedException {
             while (!takeTurn()) {
                 Thread.sleep(limits.handshakeInterval());
@@ -111,7 +110,7 @@ final class ConnectionLimiter {
         private boolean takeTurn() throws RefusedException {
             synchronized (ConnectionLimiter.this) {
                 if (room == null) {
-                    throw new RefusedException(PeerRefusal.CUT_OFF, "it had to make room for another");
+                    throw new RefusedException(PeerRefusal.CUT_OFF, "dropped for a newer connection");
                 }
                 long now = System.nanoTime();
                 if (now - room.nextTurnNanos < 0) {
@@ -122,7 +121,7 @@ final class ConnectionLimiter {
             }
         }
 
-        /** {@return whether there is a peer's place for it, which it then has} */
+        /** Marks the connection as authenticated; {@return false if it was dropped or a limit is reached} */
         boolean prove() {
             synchronized (ConnectionLimiter.this) {
                 if (room == null

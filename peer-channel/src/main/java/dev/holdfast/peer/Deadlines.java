@@ -7,7 +7,7 @@ import java.util.concurrent.Future;
 import java.util.concurrent.ScheduledThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 
-/** Ends what takes too long by closing its socket: a read time-out alone does not stop one who sends a byte at a time. */
+/** Closes a socket at a deadline. A read time-out does not stop a sender that sends one byte at a time. */
 final class Deadlines implements AutoCloseable {
     private final ScheduledThreadPoolExecutor timer = new ScheduledThreadPoolExecutor(
             1, Thread.ofPlatform().daemon().name("peer-deadlines").factory());
@@ -21,7 +21,7 @@ final class Deadlines implements AutoCloseable {
         private volatile boolean expired;
         private volatile Future<?> task = java.util.concurrent.CompletableFuture.completedFuture(null);
 
-        /** {@return whether it struck, and so closed the socket} */
+        /** {@return whether it expired and closed the socket} */
         boolean expired() {
             return expired;
         }
@@ -53,7 +53,7 @@ final class Deadlines implements AutoCloseable {
         try {
             socket.close();
         } catch (IOException e) {
-            // Closed is all it can be.
+            // Nothing more to do.
         }
     }
 

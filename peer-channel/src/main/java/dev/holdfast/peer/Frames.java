@@ -10,19 +10,18 @@ import java.nio.charset.CharacterCodingException;
 import java.nio.charset.StandardCharsets;
 
 /**
- * Messages on a stream: four bytes of length, then as many bytes: four of a number, by which an answer finds its request, and
- * the text in UTF-8. All numbers are big-endian.
+ * The wire format: a 4-byte length of the rest, a 4-byte number that matches an answer to its request, and UTF-8 text.
+ * Numbers are big-endian.
  */
 final class Frames {
     private static final int NUMBER_BYTES = 4;
 
     private Frames() {}
 
-    /** One message. */
     record Frame(int number, String body) {}
 
     /**
-     * Reads what follows the first byte of a frame. Memory is taken for what has arrived, not for what was announced.
+     * Reads what follows the first byte of a frame. Allocates only for bytes that arrive.
      *
      * @param first the byte that was read already
      */
@@ -51,7 +50,7 @@ final class Frames {
                             .decode(ByteBuffer.wrap(body))
                             .toString());
         } catch (CharacterCodingException e) {
-            throw new RefusedException(PeerRefusal.MALFORMED, "no UTF-8");
+            throw new RefusedException(PeerRefusal.MALFORMED, "not UTF-8");
         }
     }
 

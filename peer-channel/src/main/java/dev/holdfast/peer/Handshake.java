@@ -14,8 +14,8 @@ import javax.net.ssl.SSLSocket;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Makes a proven link of a TCP connection, in either role. In TLS 1.3 the client is done before the server has judged its
- * certificate, so the server greets with an empty frame, and only then the link is there.
+ * Authenticates a TCP connection, as client or server. In TLS 1.3 the client finishes before the server has checked its
+ * certificate, so the server confirms with an empty frame.
  */
 final class Handshake {
     private static final String PROTOCOL = "TLSv1.3";
@@ -38,22 +38,21 @@ final class Handshake {
         this.limits = limits;
     }
 
-    /** Decides who may go on. */
+    /** Limits the handshake rate. */
     interface Gate {
         /**
-         * Waits until TLS may compute for who has begun a handshake.
+         * Waits until the handshake may continue.
          *
          * @param knocked whether it seems to have the secret
          */
         void pass(boolean knocked) throws IOException, InterruptedException;
     }
 
-    /** As the server. Closes the socket unless a link comes of it. */
+    /** As the server. Closes the socket on failure. */
     Link accept(Socket raw, Gate gate) throws RefusedException {
         return guarded(raw, null, () -> {
             raw.setTcpNoDelay(true);
-            // Looked at before TLS is told, so that a plain HTTP request is called what it is, and who can't be a peer
-            // waits.
+            // Read before TLS starts, to detect plain HTTP and to delay clients without the knock.
             byte[] hello = firstRecord(raw.getInputStream());
             gate.pass(identity.hasKnock(hello, raw.getLocalAddress()));
             SSLSocket tls = (SSLSocket)
@@ -61,7 +60,7 @@ final class Handshake {
             SSLParameters parameters = tls.getSSLParameters();
             Link link = shakeHands(raw, tls, parameters);
             boolean anothers = keys.isAnothers(link.peer());
-            // It shall know why.
+            // Tell the client why it is refused.
             link.write(new Frames.Frame(GREETING, anothers ? PeerRefusal.KEY_CHANGED.label() : ""), limits.handshake());
             if (anothers) {
                 throw keyChanged(link.peer());
@@ -70,7 +69,7 @@ final class Handshake {
         });
     }
 
-    /** {@return the first TLS record; of a longer one than peers send its beginning} */
+    /** {@return the first TLS record, truncated if it is longer than a peer's} */
     private static byte[] firstRecord(InputStream in) throws IOException {
         byte[] header = in.readNBytes(RECORD_HEADER);
         if (header.length < RECORD_HEADER) {
@@ -127,7 +126,7 @@ final class Handshake {
 
     RefusedException keyChanged(Trust.Proven peer) {
         return new RefusedException(
-                PeerRefusal.KEY_CHANGED, "it says that it is " + peer.name() + "; " + keys.remedy(peer.name()));
+                PeerRefusal.KEY_CHANGED, "it claims to be " + peer.name() + "; " + keys.remedy(peer.name()));
     }
 
     private interface Steps {
@@ -170,7 +169,7 @@ final class Handshake {
         }
     }
 
-    /** Whoever is refused shall hear why: a reset for bytes that nobody read could overtake TLS's alert. */
+    /** Drains the input. Unread bytes cause a reset, which could overtake the TLS alert. */
     private static void sayFarewell(Socket raw, RefusedException refused) {
         if (refused.refusal() != PeerRefusal.WRONG_SECRET || raw.isClosed()) {
             return;
@@ -180,7 +179,7 @@ final class Handshake {
             raw.setSoTimeout((int) FAREWELL.toMillis());
             var _ = raw.getInputStream().readNBytes(16 * 1024);
         } catch (IOException e) {
-            // It has gone already.
+            // Already disconnected.
         }
     }
 
@@ -195,7 +194,7 @@ final class Handshake {
         }
         String message = message(e);
         if (e instanceof SSLException) {
-            // The alerts bad_certificate, certificate_unknown and so on: it is ours that was not accepted, or none was
+            // The alerts bad_certificate, certificate_unknown and so on: our certificate was rejected, or none was
             // sent.
             return new RefusedException(
                     message.contains("ertificate") ? PeerRefusal.WRONG_SECRET : PeerRefusal.HANDSHAKE_FAILED, message);

@@ -29,7 +29,7 @@ import org.bouncycastle.operator.jcajce.JcaContentSignerBuilder;
 
 /** This agent on the channel: its key, a certificate made at its start, and whom it trusts. */
 final class Identity {
-    /** Whoever signed is known by the signature, so this says something else: that the agent keeps its key. */
+    /** This issuer name means that the agent's key survives a restart. The signature identifies the real issuer. */
     static final String KEEPS_KEY = "CN=holdfast kept key";
 
     private static final String ISSUER = "CN=holdfast";
@@ -62,7 +62,7 @@ final class Identity {
         context.getServerSessionContext().setSessionTimeout(NO_TICKETS_SECONDS);
     }
 
-    /** Valid for ever, for a clock may be wrong when agents need each other most; it ends with the process. */
+    /** Never expires, because clocks may be wrong. Each process creates a new one. */
     private X509Certificate certificate(AgentKeys.Own own, PrivateKey authority) throws GeneralSecurityException {
         try {
             var holder = new JcaX509v3CertificateBuilder(
@@ -76,7 +76,7 @@ final class Identity {
             return (X509Certificate) CertificateFactory.getInstance("X.509")
                     .generateCertificate(new java.io.ByteArrayInputStream(holder.getEncoded()));
         } catch (OperatorCreationException | java.io.IOException e) {
-            throw new GeneralSecurityException("no certificate can be made", e);
+            throw new GeneralSecurityException("cannot create a certificate", e);
         }
     }
 
@@ -84,12 +84,12 @@ final class Identity {
         return name;
     }
 
-    /** {@return what it asks for at that address, see {@link Authority#knock}} */
+    /** {@return the server name to send to that address, see {@link Authority#knock}} */
     SNIServerName knock(InetAddress at) {
         return new SNIHostName(Authority.knock(secrets.getFirst(), at));
     }
 
-    /** {@return whether a message asks for what only those know who have a secret of ours} */
+    /** {@return whether a message contains the knock of one of our secrets} */
     boolean hasKnock(byte[] message, InetAddress here) {
         String text = new String(message, StandardCharsets.ISO_8859_1);
         return secrets.stream().anyMatch(secret -> text.contains(Authority.knock(secret, here)));
@@ -103,12 +103,12 @@ final class Identity {
         return context;
     }
 
-    /** {@return whether the certificate is this very process's} A host that was copied with all its files has the same key. */
+    /** {@return whether the certificate belongs to this process} A cloned host has the same key. */
     boolean isSelf(Trust.Proven peer) {
         return peer.serial().equals(serial);
     }
 
-    /** The only key there is, whatever is asked for. */
+    /** Always offers the same key. */
     private static final class OneKey extends X509ExtendedKeyManager {
         private final PrivateKey key;
         private final X509Certificate certificate;

@@ -10,7 +10,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.ReentrantLock;
 import javax.net.ssl.SSLSocket;
 
-/** A connection whose other end has proven itself. One thread reads, any may write. */
+/** An authenticated connection. One thread reads, any may write. */
 final class Link implements AutoCloseable {
     private final Socket raw;
     private final Trust.Proven peer;
@@ -40,7 +40,7 @@ final class Link implements AutoCloseable {
     }
 
     /**
-     * Waits for a frame: as long as may be idle for its first byte, and then for the rest only a moment.
+     * Reads a frame. The idle limit applies to its first byte, the request limit to the rest.
      *
      * @throws EOFException if the other has closed the connection
      */
@@ -88,13 +88,13 @@ final class Link implements AutoCloseable {
             return step.run();
         } catch (IOException e) {
             if (deadline.expired()) {
-                throw new RefusedException(PeerRefusal.TOO_SLOW, "the time is up");
+                throw new RefusedException(PeerRefusal.TOO_SLOW, "timed out");
             }
             throw e;
         }
     }
 
-    /** At once: a farewell could block as long as the other likes. */
+    /** Skips the TLS shutdown, which the peer could block. */
     @Override
     public void close() {
         Deadlines.close(raw);

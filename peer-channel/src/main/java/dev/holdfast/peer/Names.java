@@ -3,15 +3,14 @@ package dev.holdfast.peer;
 import java.util.HashMap;
 import java.util.Map;
 
-/** Which connection a peer is asked over: one, whatever number of addresses lead to it. */
+/** Chooses one connection for each peer, even if it has several addresses. */
 final class Names {
     private final Map<String, Claim> claims = new HashMap<>();
 
     private record Claim(Trust.Proven peer, PeerClient holder) {}
 
-    /** What a connection is to the others. */
     enum Verdict {
-        /** The one over which the peer is asked. */
+        /** The connection to use. */
         FIRST,
         /** Leads to a peer that is connected already. */
         ALIAS,

@@ -1,11 +1,10 @@
 package dev.holdfast.peer;
 
-/** What came of asking a peer. */
+/** The result of a request to a peer. */
 public sealed interface PeerAnswer {
 
-    /** It answered. */
     record Answer(String body) implements PeerAnswer {}
 
-    /** It did not, or can't be asked. */
+    /** The peer did not answer, or can't be asked. */
     record None(PeerRefusal reason, String detail) implements PeerAnswer {}
 }

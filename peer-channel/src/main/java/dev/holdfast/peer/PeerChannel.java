@@ -15,8 +15,8 @@ import java.util.Set;
 import java.util.stream.Collectors;
 
 /**
- * This agent's end of the channel: it listens, keeps a connection to each peer it is told of, and asks over these. Every method
- * may be called from any thread.
+ * This agent's end of the channel: it listens, keeps a connection to each peer and sends requests. Every method may be
+ * called from any thread.
  */
 public final class PeerChannel implements AutoCloseable {
     private final Deadlines deadlines = new Deadlines();
@@ -36,7 +36,7 @@ public final class PeerChannel implements AutoCloseable {
      * @param name what the others call this agent: 1..253 letters, digits, dots, - and _
      * @param listen a literal address and a port; 0 takes any
      * @param secrets at least one: the first is shown to others, each is accepted from them
-     * @param keys by which agents are told from each other
+     * @param keys identify the agents
      * @param handler answers requests
      * @param counters counts refusals
      * @throws GeneralSecurityException if the JDK lacks an algorithm
@@ -57,7 +57,7 @@ public final class PeerChannel implements AutoCloseable {
         this.server = new PeerServer(listen, handshake, keys, limits, handler, log, this::isExpected, this::arrived);
     }
 
-    /** Listens. If it can't, it goes on trying; {@link #fault()} says why. */
+    /** Starts listening, and retries on failure; see {@link #fault()}. */
     public void start() {
         server.start();
     }
@@ -72,12 +72,12 @@ public final class PeerChannel implements AutoCloseable {
         return server.port();
     }
 
-    /** {@return how many connections others have to this agent now, proven or not} */
+    /** {@return the number of incoming connections, authenticated or not} */
     public int connections() {
         return server.connections();
     }
 
-    /** From now on these addresses are to be connected, and no others. */
+    /** Connects to these addresses and disconnects from all others. */
     public synchronized void connect(Collection<InetSocketAddress> addresses) {
         if (closed) {
             return;
@@ -134,7 +134,7 @@ public final class PeerChannel implements AutoCloseable {
                 : known.ask(request, within);
     }
 
-    /** Whoever has just come up is called back at once, whatever pause is running. */
+    /** Connects back at once to a peer that has just connected. */
     private synchronized void arrived(InetSocketAddress from) {
         for (PeerClient client : clients.values()) {
             if (client.address().getAddress().equals(from.getAddress()) && !client.isConnected()) {

@@ -17,7 +17,7 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Keeps one address connected, and asks over the connection. */
+/** Keeps a connection to one address and sends requests over it. */
 final class PeerClient implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(PeerChannel.class);
 
@@ -39,10 +39,10 @@ final class PeerClient implements AutoCloseable {
     private volatile @Nullable RefusedException failure;
     private long pauseNanos;
 
-    /** A connection and what was asked over it. */
+    /** A connection and its pending requests. */
     private record Session(Link link, Map<Integer, CompletableFuture<String>> pending) {}
 
-    /** @param onRelease told when the peer's connection has ended, so that another of its addresses may try */
+    /** @param onRelease called when the peer's connection has ended, so that another of its addresses may try */
     PeerClient(
             InetSocketAddress address,
             Handshake handshake,
@@ -171,7 +171,7 @@ final class PeerClient implements AutoCloseable {
     private void failed(RefusedException e) {
         failure = e;
         pauseNanos = Math.min(pauseNanos * 2, limits.retryMax().toNanos());
-        // An agent that is not running is refused nothing.
+        // An agent that is down does not count as a refusal.
         if (!closed && e.refusal() != PeerRefusal.UNREACHABLE && e.refusal() != PeerRefusal.CUT_OFF) {
             log.refused(e.refusal(), PeerServer.text(address), Handshake.message(e));
         }
@@ -211,7 +211,7 @@ final class PeerClient implements AutoCloseable {
             return new PeerAnswer.Answer(answer.get(Math.max(0, left.toNanos()), TimeUnit.NANOSECONDS));
         } catch (TimeoutException e) {
             if (mine.link().silence().compareTo(limits.silence()) >= 0) {
-                // Its host is gone, or the way to it: the kernel would find out in a quarter of an hour.
+                // The host or the route is down. The kernel would need 15 minutes to notice.
                 mine.link().close();
             }
             return new PeerAnswer.None(PeerRefusal.TOO_SLOW, "no answer within " + within.toMillis() + " ms");

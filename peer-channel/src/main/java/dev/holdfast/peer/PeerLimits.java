@@ -3,22 +3,21 @@ package dev.holdfast.peer;
 import java.time.Duration;
 
 /**
- * What one peer, or all who connect, may use up. A frame is buffered whole, so at most {@code connections} times
- * {@code frameBytes} times a few lie in memory.
+ * Resource limits. Frames are buffered completely, so memory use is at most a small multiple of {@code connections}
+ * times {@code frameBytes}.
  *
- * @param connections that have proven themselves, in all
- * @param connectionsPerAddress of these, from one address
- * @param handshakes that have not yet proven themselves, from each address where a peer is expected, and in all from others; in place of
- *     one of them the next one comes in
- * @param handshakeInterval from one handshake that TLS computes for to the next, from each address where a peer is expected, and from all others
- * @param requestsPerConnection that are answered at the same time; for the next one nothing is read
+ * @param connections authenticated connections in total
+ * @param connectionsPerAddress authenticated connections from one address
+ * @param handshakes unauthenticated connections in each pool of {@link ConnectionLimiter}
+ * @param handshakeInterval minimum time between two handshakes in one pool
+ * @param requestsPerConnection concurrent requests; reading pauses at this limit
  * @param frameBytes the longest message
- * @param handshake how long a handshake may take
- * @param request how long a message may take to arrive once it has begun, and an answer to be given and sent
- * @param idle how long a connection may say nothing
- * @param silence after how long without a byte a peer that owes an answer is given up, and connected anew
+ * @param handshake time limit for a handshake
+ * @param request time limit for receiving the rest of a message, and for answering
+ * @param idle how long a connection may be idle
+ * @param silence a request time-out causes a reconnect if nothing has arrived for this long
  * @param retryMin the first pause between two attempts to connect
- * @param retryMax the longest
+ * @param retryMax the longest pause
  */
 public record PeerLimits(
         int connections,
@@ -34,7 +33,6 @@ public record PeerLimits(
         Duration retryMin,
         Duration retryMax) {
 
-    /** What agents use. */
     public static final PeerLimits DEFAULT = new PeerLimits(
             128,
             8,

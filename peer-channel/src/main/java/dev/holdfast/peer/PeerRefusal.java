@@ -4,9 +4,9 @@ import java.util.Locale;
 
 /** Why a connection or a request was refused, or a peer can't be asked. Shared by status, log, metrics and tests. */
 public enum PeerRefusal {
-    /** What came first is no TLS record: something else was started here, or a scanner knocked. */
+    /** The first bytes are not TLS: another program, or a port scanner. */
     NOT_TLS("it does not speak TLS"),
-    /** TLS, but not as we speak it: another version, or bytes that were replayed or changed on the way. */
+    /** Another TLS version, or replayed or modified bytes. */
     HANDSHAKE_FAILED("the TLS handshake failed"),
     /** A certificate that none of our secrets signed, or ours was not accepted there. */
     WRONG_SECRET("it does not have the same secret"),
@@ -14,7 +14,7 @@ public enum PeerRefusal {
     BAD_NAME("its certificate does not name an agent"),
     /** We have reached ourselves. */
     SELF("it is this agent itself"),
-    /** Two agents that are not one use the same name. */
+    /** Two different agents use the same name. */
     NAME_TAKEN("another agent uses the same name"),
     /** The right secret, but not the key that this name belongs to. */
     KEY_CHANGED("the agent of that name had another key before"),
@@ -30,7 +30,7 @@ public enum PeerRefusal {
     UNKNOWN_REQUEST("the request is not known here"),
     /** Nobody accepts connections at the address. */
     UNREACHABLE("it can't be reached"),
-    /** The connection ended before it should. */
+    /** The connection ended unexpectedly. */
     CUT_OFF("the connection ended");
 
     private final String text;
@@ -44,7 +44,7 @@ public enum PeerRefusal {
         return name().toLowerCase(Locale.ROOT).replace('_', '-');
     }
 
-    /** {@return the reason in words, after "refused: "} */
+    /** {@return the reason as text, after "refused: "} */
     public String text() {
         return text;
     }

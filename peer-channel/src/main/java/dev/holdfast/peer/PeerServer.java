@@ -17,7 +17,7 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Listens, and answers whoever has the secret. An address that is not there yet, or a port in use, is tried again. */
+/** Answers authenticated peers. Retries if the listen address is missing or the port is in use. */
 final class PeerServer implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(PeerChannel.class);
     private static final Duration RETRY = Duration.ofSeconds(2);
@@ -41,7 +41,7 @@ final class PeerServer implements AutoCloseable {
 
     /**
      * @param expected whether a peer may be at an address
-     * @param arrivals hears from where a peer has connected
+     * @param arrivals receives the address of each peer that connects
      */
     PeerServer(
             InetSocketAddress listen,
@@ -109,7 +109,7 @@ final class PeerServer implements AutoCloseable {
                     admit(open.accept());
                 }
             } catch (IOException e) {
-                // Most likely no descriptor is left; those that wait are served when there is one.
+                // Probably out of file descriptors. Waiting clients are accepted later.
                 if (!closed) {
                     log.refused(PeerRefusal.TOO_MANY, "a connection", Handshake.message(e));
                     pause();
@@ -134,7 +134,7 @@ final class PeerServer implements AutoCloseable {
         ConnectionLimiter.Place place = admission.enter(from, expected.test(from), () -> {
             log.refused(PeerRefusal.TOO_MANY, text(raw), "");
             reset(raw);
-            // Those that stay must get on meanwhile.
+            // Let the remaining connections make progress.
             LockSupport.parkNanos(MAKING_ROOM_NANOS);
         });
         sockets.add(raw);
@@ -163,7 +163,7 @@ final class PeerServer implements AutoCloseable {
                 log.refused(e.refusal(), text(raw), Handshake.message(e));
             }
         } catch (IOException e) {
-            // It has left, or was cut off: its own affair.
+            // A disconnect is not an error here.
             LOG.debug("Peers: {} has gone: {}", text(raw), Handshake.message(e));
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
@@ -181,7 +181,7 @@ final class PeerServer implements AutoCloseable {
             } catch (EOFException e) {
                 return;
             }
-            // The name's owner may have come later.
+            // Another key may have been pinned for this name since the handshake.
             if (keys.isAnothers(link.peer())) {
                 throw handshake.keyChanged(link.peer());
             }
@@ -212,12 +212,12 @@ final class PeerServer implements AutoCloseable {
         }
     }
 
-    /** Without waiting for anything, so that nothing of it stays behind in the kernel either. */
+    /** Closes with a TCP reset, so that the kernel keeps no state. */
     private static void reset(Socket raw) {
         try {
             raw.setSoLinger(true, 0);
         } catch (IOException e) {
-            // It has gone already.
+            // Already disconnected.
         }
         Deadlines.close(raw);
     }

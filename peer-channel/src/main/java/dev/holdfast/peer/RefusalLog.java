@@ -5,7 +5,7 @@ import java.util.Map;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Counts every refusal, and logs each kind once a minute at most: who is refused can't fill the disk. */
+/** Counts every refusal, and logs each kind once a minute at most, so that a client can't fill the disk. */
 final class RefusalLog {
     private static final Logger LOG = LoggerFactory.getLogger(PeerChannel.class);
     private static final long PAUSE_NANOS = 60_000_000_000L;

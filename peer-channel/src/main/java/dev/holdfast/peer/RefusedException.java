@@ -2,7 +2,7 @@ package dev.holdfast.peer;
 
 import java.io.IOException;
 
-/** A connection is given up, for a named reason. */
+/** A connection is refused for a named reason. */
 final class RefusedException extends IOException {
     private static final long serialVersionUID = 1L;
 

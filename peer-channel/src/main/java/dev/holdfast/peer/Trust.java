@@ -14,8 +14,8 @@ import javax.net.ssl.X509ExtendedTrustManager;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Trusts a certificate if and only if one of the secrets' authorities signed it. No host names, no dates, no chains: the
- * address an agent has is no proof of anything, and its clock may be wrong.
+ * Trusts a certificate if and only if one of the secrets' authorities signed it. No host names, no dates, no chains: an
+ * agent's address proves nothing, and its clock may be wrong.
  */
 final class Trust extends X509ExtendedTrustManager {
     private static final Pattern SUBJECT = Pattern.compile("CN=([A-Za-z0-9._-]{1,253})");
@@ -27,15 +27,15 @@ final class Trust extends X509ExtendedTrustManager {
     }
 
     /**
-     * Who the other is.
+     * An authenticated peer.
      *
      * @param key of its host
-     * @param serial of its certificate, which it has made when it started
-     * @param keepsKey whether it will have the same key when it is started anew
+     * @param serial of its certificate, new at each start
+     * @param keepsKey whether its key survives a restart
      */
     record Proven(String name, PublicKey key, BigInteger serial, boolean keepsKey) {}
 
-    /** Tells TLS's own complaints from ours. */
+    /** Distinguishes our refusals from other TLS errors. */
     static final class DistrustException extends CertificateException {
         private static final long serialVersionUID = 1L;
 

@@ -100,7 +100,7 @@ class AgentKeysTest {
         assertThat(a.channel().peers())
                 .singleElement()
                 .satisfies(peer -> assertThat(peer.detail())
-                        .isEqualTo("it says that it is b; if that host was installed anew, remove " + file
+                        .isEqualTo("it claims to be b; if that host was reinstalled, remove " + file
                                 + " on this one"));
         Files.delete(file);
         Rig.awaitConnected(a, "b");

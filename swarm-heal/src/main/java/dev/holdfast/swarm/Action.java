@@ -30,15 +30,15 @@ public enum Action implements Labelled {
     DEMOTE,
     /** The entry of a node is removed. */
     REMOVE,
-    /** The tasks of a service are placed anew. */
+    /** The tasks of a service are rescheduled. */
     REBALANCE,
     /** A locked Swarm is opened. */
     UNLOCK;
 
-    /** What is done for services that run and are not reached. */
+    /** Fixes for services that run but are unreachable. */
     public static final Set<Action> CURES =
             Collections.unmodifiableSet(EnumSet.of(REVIVE_NETWORK, RESTART_TASK, REFRESH_SERVICE, RESTART_ENGINE));
 
-    /** What changes who belongs to a Swarm, and as what. */
+    /** Actions that maintain the nodes of a Swarm. */
     public static final Set<Action> REPAIRS = Collections.unmodifiableSet(EnumSet.range(LEAVE, UNLOCK));
 }

@@ -6,12 +6,12 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The address a force would advertise, judged before the call: the engine stops the node first and validates afterwards,
- * so that a bad address leaves a zombie.
+ * The address that a force would advertise. Check it before the call: the engine stops the node before it validates the
+ * address, so a bad one leaves the node stuck.
  */
 public sealed interface AdvertiseAddress {
 
-    /** Where no plan can depend on it. */
+    /** A placeholder for plans that need no address. */
     static AdvertiseAddress notNeeded() {
         return new Unusable(Reason.ADVERTISE_ADDRESS_UNKNOWN, "not looked for");
     }
@@ -23,7 +23,7 @@ public sealed interface AdvertiseAddress {
     record Unusable(Reason reason, String detail) implements AdvertiseAddress {}
 
     /**
-     * Chooses and judges. Pure.
+     * Chooses and checks the address. Pure.
      *
      * @param configured {@code advertise-address}, or null to take what the Swarm knows
      * @param nodeAddress the address the Swarm knows this node by, empty if none
@@ -55,7 +55,7 @@ public sealed interface AdvertiseAddress {
         return new Usable(address);
     }
 
-    /** {@return the address of that text, null if it is a name or nothing} */
+    /** {@return the parsed IP address, or null if the text is not one} */
     static @Nullable InetAddress literal(String text) {
         try {
             return InetAddress.ofLiteral(text);

@@ -3,10 +3,10 @@ package dev.holdfast.swarm;
 import java.util.function.Function;
 
 /**
- * What came of one request to the engine's API. Failures are values here, since each kind of failure means something
+ * The result of one request to the engine's API. Failures are values here, since each kind of failure means something
  * different for healing.
  *
- * @param <T> the body of a good answer
+ * @param <T> the body of a successful answer
  */
 public sealed interface ApiReply<T> {
 
@@ -17,17 +17,17 @@ public sealed interface ApiReply<T> {
      * The engine answered with an error.
      *
      * @param status the HTTP status, 300 to 599
-     * @param message the engine's own words
+     * @param message the engine's error message
      */
     record Refused<T>(int status, String message) implements ApiReply<T> {}
 
-    /** There is no answer of the engine. */
+    /** The engine gave no usable answer. */
     record Failed<T>(EngineFault fault, String detail) implements ApiReply<T> {}
 
-    /** The question was not asked, because an earlier answer made it needless. */
+    /** The request was not sent. */
     record NotAsked<T>() implements ApiReply<T> {}
 
-    /** {@return what comes of a good answer; whatever else this is, it stays} */
+    /** {@return the result of {@code next} on success, otherwise the same failure} */
     default <R> ApiReply<R> then(Function<T, ApiReply<R>> next) {
         return switch (this) {
             case Ok<T>(T value) -> next.apply(value);
@@ -37,7 +37,7 @@ public sealed interface ApiReply<T> {
         };
     }
 
-    /** {@return the answer in words} */
+    /** {@return the answer as text} */
     default String text() {
         return switch (this) {
             case Ok<T>(T value) -> String.valueOf(value);

@@ -10,7 +10,7 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Carries out what {@link Cures} decides. Used by the healer's thread alone. */
+/** Executes what {@link Cures} decides. Healer thread only. */
 final class CureRunner {
 
     private static final Logger LOG = LoggerFactory.getLogger(SwarmHealer.class);

@@ -9,22 +9,22 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What ails this host's part in the Swarm that neither waiting nor a force mends, and the way out for this very host. Pure.
+ * A problem of this node that neither waiting nor a force fixes, with the steps that do. Pure.
  *
- * @param detail what was seen, in words; may be empty
- * @param steps commands for this host, in their order; behind a {@code #} is where else one is to be run, or why
+ * @param detail what was seen; may be empty
+ * @param steps commands in order; a {@code #} comment gives the reason, or another host to run one on
  */
 public record Diagnosis(Reason reason, String detail, List<String> steps) {
 
-    /** What the engine's library for raft says when its files are broken, or older than what the leader has seen of them. */
+    /** Raft's errors for files that are damaged, or older than the leader expects. */
     private static final Pattern DAMAGE = Pattern.compile(
             "crc mismatch|irreparable wal error|is out of range \\[lastindex|raft log corrupted|while it read raft's"
                     + " log");
 
-    /** The engine has ended its node and could not begin another. */
+    /** The engine stopped its node and could not start a new one. */
     private static final Pattern STUCK = Pattern.compile("'active' but has no node id|cannot assign requested address");
 
-    /** Copies the list. What others call themselves may not end a comment and begin a command. */
+    /** Replaces control characters, so that a peer's name cannot inject a command. */
     public Diagnosis {
         steps = steps.stream().map(step -> step.replaceAll("\\p{Cc}", "?")).toList();
     }
@@ -33,19 +33,19 @@ public record Diagnosis(Reason reason, String detail, List<String> steps) {
      * A new address.
      *
      * @param lost the one by which the Swarm knows this host
-     * @param now from where this host speaks instead
+     * @param now the current source address
      */
     public record Moved(InetAddress lost, LocalAddresses.Source now) {}
 
     /**
-     * What is known of this node besides the latest look.
+     * What is known of this node besides the latest poll.
      *
      * @param self this node as the last leader listed it; null if none ever did
      * @param others the other managers as the last leader listed them
      * @param leading another agent that sees a leader of this cluster, by name; empty if none is known
      * @param moved null unless this host has another address than the one by which the Swarm knows it
      * @param missing how many changes of the Swarm this agent has seen and its engine's copy has not
-     * @param forcedInVain whether the last that was heard of this manager is a force that did not help
+     * @param forcedInVain whether the last force failed and no leader was seen since
      * @param dataFolder where Docker keeps its data
      */
     public record Known(
@@ -61,7 +61,7 @@ public record Diagnosis(Reason reason, String detail, List<String> steps) {
         public static final Known NOTHING = new Known(null, List.of(), "", null, 0, false, "/var/lib/docker");
     }
 
-    /** {@return the diagnosis; null where nothing is wrong, or nothing that this program knows} */
+    /** {@return the diagnosis; null if no known problem matches} */
     public static @Nullable Diagnosis of(SwarmSnapshot seen, Known known) {
         String said = seen.detail().toLowerCase(Locale.ROOT);
         return switch (seen.state()) {
@@ -90,7 +90,7 @@ public record Diagnosis(Reason reason, String detail, List<String> steps) {
         };
     }
 
-    /** {@return all of it in words, but for the steps} */
+    /** {@return the description without the steps} */
     public String text() {
         return detail.isEmpty() ? reason.text() : reason.text() + " (" + detail + ")";
     }
@@ -111,8 +111,7 @@ public record Diagnosis(Reason reason, String detail, List<String> steps) {
         List<String> steps = new ArrayList<>();
         if (!known.others().isEmpty()) {
             steps.add("docker node ls   # on " + Manager.names(known.others())
-                    + ": if one of them lists the nodes, go no further, but leave and join here: docker swarm"
-                    + " leave --force");
+                    + ": if one of them lists the nodes, skip the other steps; leave and join here: docker swarm leave --force");
         }
         steps.addAll(List.of(
                 STOP + "   # from here on only on one manager",
@@ -171,7 +170,7 @@ public record Diagnosis(Reason reason, String detail, List<String> steps) {
                 steps);
     }
 
-    /** Out of the Swarm, which lives, and into it again. */
+    /** The steps to leave a working Swarm and join it again. */
     private static List<String> rejoin(Known known) {
         String there = "   # on " + known.leading();
         return List.of(

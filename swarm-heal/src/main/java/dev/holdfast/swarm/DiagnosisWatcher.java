@@ -12,11 +12,11 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Gathers what a {@link Diagnosis} goes by, and logs each new one. Used by the healer's thread alone. */
+/** Gathers the input for a {@link Diagnosis}, and logs each new one. Healer thread only. */
 final class DiagnosisWatcher {
 
     private static final Duration ASK_EVERY = Duration.ofSeconds(30);
-    /** An engine that is about to lead looks like a worker for the better part of a minute. */
+    /** An engine that is about to lead looks like a worker for most of a minute. */
     private static final Duration SETTLED = Duration.ofMinutes(2);
 
     private static final int UNDER_WAY = 20;
@@ -26,7 +26,7 @@ final class DiagnosisWatcher {
     private final EngineWatcher engine;
     private final Executor executor;
     private @Nullable Diagnosis latest;
-    /** What agents without a channel tell, while there is something to diagnose. */
+    /** Reports fetched over plain HTTP while there is a diagnosis. */
     private volatile List<AgentReport> told = List.of();
 
     private @Nullable Long askedNanos;
@@ -39,14 +39,14 @@ final class DiagnosisWatcher {
         this.executor = executor;
     }
 
-    /** {@return what ails this host's part in the Swarm; null if nothing that is known does} */
+    /** {@return the current diagnosis, or null} */
     @Nullable
     Diagnosis latest() {
         return latest;
     }
 
     /**
-     * Learns from a look.
+     * Updates the diagnosis after a poll.
      *
      * @param vips addresses that move between hosts
      * @param attempts forces so far
@@ -62,7 +62,7 @@ final class DiagnosisWatcher {
         }
         if (before == null || !now.steps().equals(before.steps())) {
             LOG.warn(
-                    "Swarm: {} [{}]; what helps here: {}",
+                    "Swarm: {} [{}]; to fix it: {}",
                     now.text(),
                     now.reason().label(),
                     String.join("; ", now.steps()));
@@ -106,8 +106,8 @@ final class DiagnosisWatcher {
     }
 
     /**
-     * {@return how many changes of the Swarm were seen here and are not on the engine's disk} Looked up once each time that the leader is lost, for
-     * nothing is added to the log then. A few may have been under way.
+     * {@return how many changes of the Swarm were seen here and are not on the engine's disk} Read once for each loss
+     * of the leader, because the log does not grow then. A few changes in flight are ignored.
      */
     private long missing(SwarmSnapshot seen) {
         if (seen.state() != SwarmState.NO_LEADER) {
@@ -123,7 +123,7 @@ final class DiagnosisWatcher {
         return missing;
     }
 
-    /** {@return an agent beside another engine that has a leader of this cluster, by name; empty if none is known} */
+    /** {@return the name of another agent that sees a leader of this cluster, or empty} */
     private String leading(SwarmSnapshot seen) {
         if (seen.state() == SwarmState.HAS_LEADER) {
             return "";

@@ -14,10 +14,10 @@ import org.jspecify.annotations.Nullable;
 /** The files of a directory, which is made when something is written. */
 record DirectoryFolder(Path directory) implements StateFolder {
 
-    /** Some times what the longest one grows to, the journal. An agent whose memory a file could fill would not start any more. */
+    /** Several times the size of the largest file, the journal. A huge file must not exhaust memory at startup. */
     private static final int MOST_BYTES = 4 << 20;
 
-    /** Two that write to one file may each have a folder of their own. */
+    /** Static, because two instances may write to the same file. */
     private static final Object LOCK = new Object();
 
     @Override
@@ -31,7 +31,7 @@ record DirectoryFolder(Path directory) implements StateFolder {
         if (!Files.exists(file)) {
             return null;
         }
-        // Not opened, for a FIFO has its reader wait.
+        // Opening a FIFO would block.
         if (!Files.isRegularFile(file)) {
             throw new IOException(file + " is not a regular file");
         }
@@ -57,7 +57,7 @@ record DirectoryFolder(Path directory) implements StateFolder {
 
     @Override
     public void append(String name, String line) throws IOException {
-        // Several threads keep a journal, and each line goes behind the one before it.
+        // Several threads append to the journal.
         synchronized (LOCK) {
             Files.createDirectories(directory);
             Path file = directory.resolve(name);

@@ -11,10 +11,9 @@ import org.jspecify.annotations.Nullable;
  */
 public record Endpoint(String host, int port) {
 
-    /** The port on which managers speak raft unless told otherwise. */
+    /** The default raft port. */
     public static final int SWARM_PORT = 2377;
 
-    /** Checks the ranges. */
     public Endpoint {
         if (host.isBlank() || port < 1 || port > 65_535) {
             throw new IllegalArgumentException("not an address: '" + host + "' port " + port);

@@ -6,8 +6,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Whether this host's engine was ever seen in a Swarm, and where it keeps its data, also before a restart: the last node id and that folder are kept in
- * {@code ever-in-swarm}.
+ * Saves the last node id and the engine's data folder in {@code ever-in-swarm}. The file shows that this host has been
+ * in a Swarm.
  */
 final class EngineHistory {
     /** The file in the state directory. */
@@ -25,7 +25,7 @@ final class EngineHistory {
         try {
             byte[] content = store.read(FILE);
             saved = content == null ? "" : new String(content, StandardCharsets.UTF_8);
-            // The managers known to an agent older than this file are proof as well.
+            // Older agents wrote only the known managers.
             this.ever = !saved.isEmpty() || store.size(KnownManagers.FILE) > 0;
         } catch (IOException e) {
             LOG.warn("Swarm: cannot read whether this node was in a Swarm: {}", e.toString());
@@ -33,7 +33,7 @@ final class EngineHistory {
     }
 
     /**
-     * Looks at one more snapshot.
+     * Records a snapshot.
      *
      * @param folder as {@link SwarmGateway#dataFolder}
      */
@@ -58,7 +58,7 @@ final class EngineHistory {
         return ever;
     }
 
-    /** {@return where the engine keeps its data, as far as it ever said so; else its default} */
+    /** {@return the last reported data folder of the engine, or the default} */
     String dataFolder() {
         String folder = saved.lines().skip(1).findFirst().orElse("");
         return folder.isEmpty() ? "/var/lib/docker" : folder;

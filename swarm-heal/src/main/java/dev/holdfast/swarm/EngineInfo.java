@@ -23,7 +23,6 @@ public record EngineInfo(
         List<Manager> remoteManagers,
         @Nullable ClusterFacts cluster) {
 
-    /** Copies the list. */
     public EngineInfo {
         remoteManagers = List.copyOf(remoteManagers);
     }

@@ -15,11 +15,11 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Looks at the engine and remembers what it showed: since when, who the managers were, whether it has just started. Used
- * by the healer's thread alone, but for {@link #latest()}.
+ * Polls the engine and remembers its state, the managers and whether it has just started. Healer thread only, except
+ * {@link #latest()}.
  */
 final class EngineWatcher {
-    /** After that time the address is gone for another reason than a slow router. */
+    /** After this time a slow router no longer explains a missing address. */
     private static final Duration LATEST_ADDRESS = Duration.ofMinutes(30);
 
     private static final Logger LOG = LoggerFactory.getLogger(SwarmHealer.class);
@@ -69,14 +69,14 @@ final class EngineWatcher {
         long started = clock.nanos();
         SwarmObservation observation = ports.gateway().observe();
         if (Thread.currentThread().isInterrupted()) {
-            throw new CancellationException("the agent ends, and what the engine said was cut short");
+            throw new CancellationException("the agent stopped during a poll");
         }
         SwarmSnapshot seen = SwarmClassifier.classify(observation, clock.nanos());
         SwarmSnapshot before = snapshot;
         boolean changed = before == null || before.state() != seen.state() || before.fault() != seen.fault();
         Instant wall = clock.now();
-        // A gap in watching is a break too: a leader may have come and gone meanwhile. The clock that counts stands
-        // still while a host is suspended.
+        // A gap in polling is a break too: a leader may have come and gone meanwhile. The monotonic clock stops while a
+        // host is suspended.
         boolean isBreak = before == null
                 || changed
                 || seen.observedNanos() - before.observedNanos() > SwarmSnapshot.MAX_AGE.toNanos()
@@ -102,15 +102,15 @@ final class EngineWatcher {
         }
     }
 
-    /** Looks; {@return whether this very node leads the Swarm} */
+    /** Polls; {@return whether this node leads the Swarm} */
     boolean isLeaderNow() {
         look();
         return snapshot != null && snapshot.selfIsLeader();
     }
 
     /**
-     * The engine says {@code pending} after a start without a quorum, until it has seen a leader. One that does not answer for a
-     * moment says nothing; one that does not run starts anew.
+     * The engine says {@code pending} after a start without a quorum, until it has seen a leader. A time-out keeps the
+     * timer; a stopped engine resets it.
      */
     private void watchBoot(SwarmObservation observation, SwarmSnapshot seen) {
         if (seen.state() == SwarmState.HAS_LEADER) {
@@ -128,7 +128,7 @@ final class EngineWatcher {
         }
     }
 
-    /** After a power cut the router may be the last that is there: until it has given this host its address, the others have none either. */
+    /** After a power cut the router may boot last. Until it gives this host an address, the others have none either. */
     private boolean isWithoutAddress(EngineInfo info) {
         InetAddress own = AdvertiseAddress.literal(info.nodeAddress());
         return own != null
@@ -138,10 +138,10 @@ final class EngineWatcher {
     }
 
     /**
-     * Until when the other managers may still be booting too: {@code grace} after this host's boot, if this agent began within that
-     * time; and {@code grace} after the first look at an engine that has started without a quorum.
+     * Until when the other managers may still be booting too: {@code grace} after this host's boot, if this agent began
+     * within that time; and {@code grace} after the first poll of an engine that has started without a quorum.
      *
-     * @return null if nothing speaks of a start: the leader was lost while all was running
+     * @return null if there is no sign of a recent start
      */
     @Nullable
     Long graceUntil(Duration grace) {
@@ -156,7 +156,7 @@ final class EngineWatcher {
         return sincePending != null && sincePending - sinceBoot > 0 ? sincePending : sinceBoot;
     }
 
-    /** Something has changed the node: whatever lasted, ends. */
+    /** Restarts the timer of the current state. */
     void breakHere(long nanos) {
         stateSince = nanos;
         stateSinceWall = clock.now();
@@ -181,7 +181,7 @@ final class EngineWatcher {
         return snapshot;
     }
 
-    /** {@return the latest look; may be called from any thread} */
+    /** {@return the latest poll; may be called from any thread} */
     SwarmHealer.@Nullable Look latest() {
         return latest;
     }
@@ -227,7 +227,7 @@ final class EngineWatcher {
         return cluster == null ? 0 : cluster.dataPathPort();
     }
 
-    /** {@return the same by the word of the last leader, whatever the engine says now} */
+    /** {@return the data port that the last leader reported} */
     int dataPathPortBefore() {
         return known.cluster() == null ? 0 : known.cluster().dataPathPort();
     }
@@ -241,14 +241,14 @@ final class EngineWatcher {
                         .anyMatch(manager -> manager.id().equals(report.nodeId()));
     }
 
-    /** {@return the managers as last told by a leader of this node's swarm, or as the engine lists them} */
+    /** {@return the managers as last listed by a leader of this node's swarm, or as the engine lists them} */
     KnownManagers managersBefore(SwarmSnapshot seen) {
         return known.managersFor(seen.nodeId()).size() > 1
                 ? known
                 : new KnownManagers(seen.nodeId(), seen.cluster(), seen.managers());
     }
 
-    /** {@return the port that node speaks raft on, as far as anybody said} */
+    /** {@return the node's raft port, or the default if unknown} */
     int raftPort(String nodeId) {
         SwarmSnapshot seen = snapshot;
         return Stream.concat(known.managersFor(nodeId).stream(), seen == null ? Stream.of() : seen.managers().stream())
@@ -265,7 +265,7 @@ final class EngineWatcher {
         return lineage.lineage();
     }
 
-    /** {@return this node's id; as it was last, where the engine is in no state to tell} */
+    /** {@return this node's id; the last known one if the engine is down or broken} */
     String nodeId() {
         SwarmSnapshot seen = snapshot;
         if (seen == null) {
@@ -275,7 +275,7 @@ final class EngineWatcher {
         return seen.nodeId().isEmpty() && speechless ? known.nodeId() : seen.nodeId();
     }
 
-    /** {@return the managers for people: those of the leader, or of the last one, or the engine's own} */
+    /** {@return the managers for display: those of the leader, or of the last one, or the engine's own} */
     List<Manager> managers() {
         SwarmSnapshot seen = snapshot;
         if (seen == null) {

@@ -6,7 +6,7 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What was seen of the world outside this host.
+ * The results of probing managers and witnesses.
  *
  * @param gatheredNanos when the latest probes were started, on the healer's clock
  * @param sightings each probed manager, with the time it last answered
@@ -24,8 +24,9 @@ public record Evidence(
      *
      * @param everAnswered whether it answered at all since this node began to ask
      * @param lastAnsweredNanos meaningless unless {@code everAnswered}
-     * @param backNanos since when it answers again, if it was silent before for longer than a lost packet explains; else null
-     * @param told the agent by whose word alone it answered last; empty if this host has reached it
+     * @param backNanos since when it answers again, if it was silent before for longer than a lost packet explains;
+     *     else null
+     * @param told the agent that reported the last answer; empty if this host has reached it
      */
     public record Sighting(
             boolean everAnswered,
@@ -42,7 +43,6 @@ public record Evidence(
         }
     }
 
-    /** Copies the collections. */
     public Evidence {
         sightings = Map.copyOf(sightings);
         hidden = Set.copyOf(hidden);

@@ -21,30 +21,33 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Asks managers, witnesses and the other agents, all at once. Remembers who answered when, so that sightings cover the whole
- * hold. Used by the healer's thread alone.
+ * Asks managers, witnesses and the other agents, all at once. Remembers who answered when, so that sightings cover the
+ * whole hold. Healer thread only.
  */
 final class EvidenceGatherer {
 
     /** Longer than another agent's own probe takes. */
     static final Duration REACH_WITHIN = Duration.ofSeconds(2);
 
-    /** More than a lost packet, and less than a host takes to come back from anything. */
+    /** Longer than a lost packet causes, shorter than any real outage. */
     static final Duration AWAY = Duration.ofSeconds(5);
 
-    /** A host that answered in some way stays alive for so long: over a bad link one answer in a hundred may arrive. */
+    /**
+     * A host that answered in some way counts as alive for this long: over a bad link one answer in a hundred may
+     * arrive.
+     */
     private static final Duration HIDDEN_LASTS = Duration.ofSeconds(30);
 
     private static final Logger LOG = LoggerFactory.getLogger(SwarmHealer.class);
 
-    /** What came of probing one manager; {@code asked} are the agents that try it too. */
+    /** The result of probing one manager; {@code asked} are the agents that try it too. */
     private record Probe(
             CompletableFuture<ManagerProbe.Outcome> direct, Map<String, CompletableFuture<PeerReply>> asked) {}
 
     private final HealPorts ports;
     private final Executor executor;
     private final Map<Endpoint, Evidence.Sighting> sightings = new HashMap<>();
-    /** Since when those are asked, or were last silent after they had answered, that do not answer. */
+    /** Since when each manager has been silent. */
     private final Map<Endpoint, Long> silentSince = new HashMap<>();
 
     /** When the host of a silent port answered last. */
@@ -62,12 +65,12 @@ final class EvidenceGatherer {
         return latest;
     }
 
-    /** What was asked is no longer true; who was seen stays known. */
+    /** Drops the latest result but keeps the sightings. */
     void expire() {
         latest = null;
     }
 
-    /** There is a leader, or nobody needs to know. */
+    /** Drops all results. */
     void forget() {
         latest = null;
         sightings.clear();
@@ -79,7 +82,7 @@ final class EvidenceGatherer {
      * Asks everybody once, within about two seconds.
      *
      * @param swarmAddress the address by which the Swarm knows this node, null if it is not known
-     * @param agents who is asked to try the managers too, as SWIM does; one yes is a sighting
+     * @param agents these probe the managers too, as SWIM does; one yes is a sighting
      */
     void gather(
             Membership membership, List<Witness> witnesses, @Nullable InetAddress swarmAddress, List<String> agents) {
@@ -133,7 +136,7 @@ final class EvidenceGatherer {
         }
         silentSince.putIfAbsent(endpoint, started);
         if (direct == null) {
-            // A probe that broke has seen nothing: the manager counts as not asked.
+            // The probe itself failed: the manager counts as not asked.
             sightings.remove(endpoint);
         } else {
             sightings.putIfAbsent(endpoint, Evidence.Sighting.NEVER);

@@ -17,7 +17,6 @@ public interface HealClock {
         return Instant.now();
     }
 
-    /** Waits. Used only while a force call is being verified. */
     default void sleep(long nanos) throws InterruptedException {
         Thread.sleep(Duration.ofNanos(nanos));
     }
@@ -27,7 +26,7 @@ public interface HealClock {
         return now().plusNanos(nanos - nanos());
     }
 
-    /** Waits a second; {@return false if the thread is to end} */
+    /** Waits a second; {@return false if the thread was interrupted} */
     default boolean pause() {
         try {
             sleep(Duration.ofSeconds(1).toNanos());
@@ -38,7 +37,7 @@ public interface HealClock {
         }
     }
 
-    /** {@return whether that comes true within the time} Tried each second, and once at least. */
+    /** {@return whether the condition becomes true in time} Checks at once, then every second. */
     default boolean await(BooleanSupplier condition, Duration within) {
         long deadline = nanos() + within.toNanos();
         while (!condition.getAsBoolean()) {

@@ -12,11 +12,12 @@ import java.util.List;
  * @param backoffMin shortest pause after a failed force, more than zero
  * @param backoffMax longest, at least {@code backoffMin}
  * @param maxAttempts force calls in a row before {@code cooldown}, 1 or more. A successful one counts too, so that a
- *     swarm that falls apart again and again is left to people
+ *     swarm that keeps failing is left to the operator
  * @param cooldown pause after {@code maxAttempts}, more than zero
  * @param patience how long to wait for the other managers while every service still runs; zero: not at all
- * @param restartEngine the command that restarts this host's engine, beginning with the absolute path of a program; empty: it is never restarted
- * @param bootGrace how long to wait for the other managers where this one has just started too; zero: no longer than ever
+ * @param restartEngine the command that restarts this host's engine, beginning with the absolute path of a program;
+ *     empty: it is never restarted
+ * @param bootGrace how long to wait for the other managers if this one has just started too; zero: no extra wait
  */
 public record HealConfig(
         HealMode mode,
@@ -30,10 +31,8 @@ public record HealConfig(
         Duration patience,
         List<String> restartEngine) {
 
-    /** What restarts the engine where systemd runs it. */
     public static final List<String> RESTART_BY_SYSTEMD = List.of("/usr/bin/systemctl", "restart", "docker");
 
-    /** Checks the ranges. */
     public HealConfig {
         positive("hold", hold);
         positive("backoff.min", backoffMin);
@@ -81,7 +80,7 @@ public record HealConfig(
                 restartEngine);
     }
 
-    /** {@return whom to ask: the configured witnesses, or the default gateway} */
+    /** {@return the configured witnesses, or the default gateway} */
     public List<Witness> effectiveWitnesses() {
         return witnesses.isEmpty() ? List.of(new Witness.Gateway()) : witnesses;
     }

@@ -23,18 +23,20 @@ import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One round of healing, to be read from top to bottom: look, ask the others, ask the conditions, record, look once more, call the engine,
- * judge by what became of it, and see to the services. Used by the healer's thread alone.
+ * One round of healing: poll, probe the others, check the conditions, write the journal, poll again, force, verify, and
+ * fix the services. Healer thread only.
  */
 final class HealCycle {
 
-    /** How old the last look may be when the engine is called: longer than its probes take, shorter than an election. */
+    /**
+     * How old the last poll may be when the engine is called: longer than its probes take, shorter than an election.
+     */
     static final Duration LAST_LOOK = Duration.ofSeconds(6);
 
-    /** On a machine where no look is fresh when it is needed, nothing is forced in this round. */
+    /** If this many final polls are all too slow, the round does not force. */
     private static final int LAST_LOOKS = 3;
 
-    /** After a force that the last look has stopped: each try writes, and asks the other agents. */
+    /** Pause after the final poll cancelled a force, because each try writes to disk and asks the other agents. */
     private static final Duration RETRY = Duration.ofSeconds(10);
 
     /** How long a force may take to show this node as leader. */
@@ -43,11 +45,12 @@ final class HealCycle {
     private static final Duration LEARN_ADDRESSES = Duration.ofMinutes(1);
 
     /**
-     * By what right a round acts.
+     * The permission for a round to act.
      *
-     * @param config under which it decides
+     * @param config the configuration of this round
      * @param masterSinceNanos null if this host is neither MASTER nor was asked to heal by one
-     * @param configLasts whether the configuration, with an operator's policy, is still this one; asked right before a call
+     * @param configLasts whether the configuration, with an operator's policy, is still this one; asked right before a
+     *     call
      * @param lasts whether all of this still holds; asked right before a force
      */
     record Authority(
@@ -57,7 +60,7 @@ final class HealCycle {
     private final HealClock clock;
     private final StateFolder folder;
     private final Executor executor;
-    /** Run before a force, which takes its time: the status must not speak of waiting meanwhile. */
+    /** Updates the status before the slow force call. */
     private final Runnable acting;
 
     private final HealRecorder recorder;
@@ -102,7 +105,7 @@ final class HealCycle {
         this.outage = Outage.unknown(clock.nanos(), 0);
     }
 
-    /** One round, {@return the plan that stands after it} */
+    /** Runs one round; {@return the resulting plan} */
     Plan run(Authority mine) {
         if (!mine.config().enabled()) {
             engine.forget();
@@ -124,9 +127,9 @@ final class HealCycle {
         return plan;
     }
 
-    // ---- look
+    // ---- poll
 
-    /** Reads what earlier runs left. Until that has worked, nothing is forced: attempts could be missing. */
+    /** Loads the saved state. Nothing is forced until this succeeds, because earlier attempts must count. */
     private void load(SwarmConfig config) {
         if (recorder.loadOnce(config.heal().backoffMax())) {
             engine.load();
@@ -145,7 +148,7 @@ final class HealCycle {
         }
     }
 
-    /** While the Swarm's network is whole, its managers' agents tell where else they can be reached. */
+    /** Learns the other addresses of the managers' agents while the Swarm's network works. */
     private void learnAddresses(SwarmSnapshot seen) {
         Long last = addressesNanos;
         if (seen.state() == SwarmState.HAS_LEADER
@@ -156,14 +159,14 @@ final class HealCycle {
         }
     }
 
-    /** Looks and asks for an operator, who may not be MASTER; several rounds, since one lost packet is no death. */
+    /** Polls and probes for an operator, even if not MASTER. Several rounds tolerate a lost packet. */
     Situation examine(Authority mine, int rounds) {
         load(mine.config());
         look(mine);
         for (int i = 0; i < rounds && (i == 0 || clock.pause()); i++) {
             gather(mine, false);
         }
-        // The rounds took their time, and a leader may have come meanwhile.
+        // A leader may have been elected meanwhile.
         look(mine);
         return situation(mine);
     }
@@ -171,8 +174,8 @@ final class HealCycle {
     // ---- ask the others
 
     /**
-     * Asks the world only when the answer can matter, but then in every round, so that sightings cover the whole hold. The
-     * managers are asked as soon as the leader is lost: who was silent then, because this host was cut off, has come back later.
+     * Probes in every round without a leader, so that sightings cover the whole hold. It starts during the election, to
+     * notice managers that return later because this host was cut off.
      */
     private void ask(Authority mine) {
         SwarmSnapshot seen = engine.snapshot();
@@ -215,7 +218,7 @@ final class HealCycle {
                         heal.hold().toNanos());
     }
 
-    /** {@return the managers that are away for a reason that passes, by id, each with the reason: by the word of the agents there} */
+    /** {@return the managers whose agents announced a temporary absence: the reason by node id} */
     private Map<String, String> expectedBack(long lostNanos) {
         Map<String, String> agents = ports.peers().expectedBack(lostNanos);
         Map<String, String> expected = new HashMap<>();
@@ -261,7 +264,7 @@ final class HealCycle {
      * Forces a new cluster.
      *
      * @param decide the conditions that must hold until the call
-     * @param ordered whether an operator takes the place of the others' promises
+     * @param ordered whether an operator's order replaces the others' promises
      * @return null if the engine was called, or else what stopped it
      */
     @Nullable
@@ -275,12 +278,12 @@ final class HealCycle {
         if (denied != null) {
             return denied;
         }
-        // All that must be on disk is written first: a slow one must not stand between the last look and the call.
+        // Write first: a slow disk must not delay the call after the final poll.
         KnownManagers before = engine.managersBefore(seen);
         String id = UUID.randomUUID().toString();
         try {
             folder.save(KnownManagers.FILE_BEFORE_HEAL, before.content(clock.now()));
-            // So that the watch is unbroken also where a write takes long.
+            // Avoid a gap in polling if writes are slow.
             engine.look();
             journal.before(id, decided, before.managers());
         } catch (IOException e) {
@@ -294,7 +297,7 @@ final class HealCycle {
             journal.cancelled(id, stopped.explanation());
             return stopped;
         }
-        // Said, and not written: the journal has the attempt.
+        // Only log it: the journal already has the attempt.
         recorder.decided(decided, seen.state(), false);
         acting.run();
         call(
@@ -308,7 +311,7 @@ final class HealCycle {
         return null;
     }
 
-    /** Looks until one look is young enough to act on; {@return null if the engine may be called this very moment} */
+    /** Polls until a result is fresh enough; {@return null if the engine may be called now} */
     private @Nullable Plan lastLook(Authority mine, String nodeId, Function<Situation, Plan> decide, boolean promised) {
         boolean begun = false;
         for (int i = 0; i < LAST_LOOKS; i++) {
@@ -332,7 +335,7 @@ final class HealCycle {
             if (!mine.lasts().getAsBoolean()) {
                 return new Plan.Refuse(Reason.MASTERSHIP_LOST, "right before the call");
             }
-            // By both clocks: the first stands still while a host is suspended.
+            // Check both clocks: the monotonic one stops while the host is suspended.
             if (clock.nanos() - started <= LAST_LOOK.toNanos()
                     && Duration.between(startedAt, clock.now()).compareTo(LAST_LOOK) <= 0) {
                 return null;
@@ -351,7 +354,7 @@ final class HealCycle {
         // The answer proves nothing: a force that succeeded can report an error. Only the state does.
         boolean leads = clock.await(engine::isLeaderNow, VERIFY_WITHIN);
         boolean network = leads && revival.ensure(request, mine.configLasts());
-        // The call has changed the node, whatever it answered: the hold begins anew.
+        // The call has changed the node, whatever it answered: the hold begins again.
         engine.breakHere(clock.nanos());
         SwarmSnapshot seen = engine.snapshot();
         ForceResult result = seen == null || !seen.selfIsLeader()
@@ -365,7 +368,7 @@ final class HealCycle {
         recorder.forced(id, result, pause, detail);
     }
 
-    /** Between the minimum and the doubled pause of the time before, at random, so that two hosts never keep in step. */
+    /** Exponential back-off with jitter, so that two hosts do not retry together. */
     private static long pauseAfter(long failures, HealConfig heal, RandomGenerator random) {
         long min = heal.backoffMin().toNanos();
         long max = heal.backoffMax().toNanos();
@@ -384,13 +387,13 @@ final class HealCycle {
         return outage;
     }
 
-    /** {@return whether the services are whole, as of the latest look at them; null without a leader} */
+    /** {@return the latest health of the services; null without a leader} */
     @Nullable
     ServiceHealth services() {
         return services.health();
     }
 
-    /** {@return what ails this host's part in the Swarm; null if nothing that is known does} */
+    /** {@return the current diagnosis, or null} */
     @Nullable
     Diagnosis diagnosis() {
         return diagnoses.latest();

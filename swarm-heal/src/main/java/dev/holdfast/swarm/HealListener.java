@@ -1,12 +1,12 @@
 package dev.holdfast.swarm;
 
 /**
- * Hears what healing does, for metrics and hooks. Called on the healer's thread; must return soon. The healer writes its
- * own log lines, so a listener need not.
+ * Receives healing events, for metrics and hooks. Called on the healer's thread; must return soon. The healer writes
+ * its own log lines, so a listener need not.
  */
 public interface HealListener {
 
-    /** The engine was looked at; called for each look, before anything is made of it. */
+    /** Called after each poll, before any decision. */
     default void looked(SwarmHealer.Look look) {}
 
     /** The classification, or its fault, changed. Also called for the first one. */
@@ -15,6 +15,6 @@ public interface HealListener {
     /** The decision changed its kind or reason. */
     default void decided(Plan plan) {}
 
-    /** A force call was made and judged. */
+    /** A force call was made and verified. */
     default void forced(ForceResult result, String detail) {}
 }

@@ -5,11 +5,11 @@ import java.util.Locale;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The configured {@code policy}: how much evidence a force needs. Every mode needs an unbroken {@link SwarmState#NO_LEADER}
- * for {@code hold}, and that no quorum lives or can form.
+ * The configured {@code policy}: how much evidence a force needs. Every mode needs an unbroken
+ * {@link SwarmState#NO_LEADER} for {@code hold}, and that no quorum exists or can form.
  */
 public enum HealMode implements Labelled {
-    /** Never acts; says what {@link #GUARDED} would have done. */
+    /** Never acts; reports what {@link #GUARDED} would have done. */
     OBSERVE,
     /** Every witness must answer, so that it is not this host which is cut off. The default. */
     GUARDED,

@@ -10,11 +10,11 @@ import java.util.function.Function;
 import java.util.random.RandomGenerator;
 
 /**
- * What the healer needs of the world.
+ * The healer's external dependencies.
  *
  * @param gateway the engine's Swarm; the healer closes it
  * @param services the engine's services; the healer closes it
- * @param managers tries other managers
+ * @param managers probes other managers
  * @param witnesses asks witnesses
  * @param addresses this host's addresses
  * @param clock time
@@ -22,7 +22,8 @@ import java.util.random.RandomGenerator;
  * @param peers the other agents, over the channel
  * @param statuses the other agents, over plain HTTP
  * @param uptime for how long this host runs
- * @param commands runs a command of the operator's: the absolute path of a program and its arguments, for two minutes at most
+ * @param commands runs a command from the configuration: the absolute path of a program and its arguments, for two
+ *     minutes at most
  */
 public record HealPorts(
         SwarmGateway gateway,
@@ -38,9 +39,10 @@ public record HealPorts(
         Function<List<String>, ApiReply<String>> commands) {
 
     /**
-     * {@return the real world of this host, around the given engine}
+     * {@return the production ports for the given engine}
      *
-     * @param neighbours asks an on-link host by ARP, for that long at most, which many gateways answer when they do not answer ICMP
+     * @param neighbours asks an on-link host by ARP, for that long at most, which many gateways answer when they do not
+     *     answer ICMP
      */
     public static HealPorts ofThisHost(
             SwarmGateway gateway,

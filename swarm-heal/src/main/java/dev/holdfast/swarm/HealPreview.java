@@ -4,18 +4,17 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What an operator's order to heal would do at this moment, from a look and probes made for it.
+ * What an operator's order to heal would do now, based on a fresh poll and probes.
  *
- * @param state null before the first look at the engine
- * @param stateDetail the state in words, with the engine's own message
- * @param plan a {@link Plan.Act}, or why not even an order brings one
- * @param overruled the conditions that do not hold and that the order goes past; empty if it would do nothing
+ * @param state null before the first poll of the engine
+ * @param stateDetail the state as text, with the engine's own message
+ * @param plan a {@link Plan.Act}, or why the order would be refused
+ * @param overruled the conditions that do not hold and that the order overrides; empty if it would do nothing
  * @param managers every other known manager, and whether it answers
  */
 public record HealPreview(
         @Nullable SwarmState state, String stateDetail, Plan plan, List<Plan> overruled, List<Asked> managers) {
 
-    /** Copies the lists. */
     public HealPreview {
         overruled = List.copyOf(overruled);
         managers = List.copyOf(managers);

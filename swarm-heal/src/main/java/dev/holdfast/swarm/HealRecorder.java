@@ -10,8 +10,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * What was decided and done: in the journal, in the log, in numbers, and to the listener. Used by the healer's thread alone, but
- * for reading the journal.
+ * Records decisions and actions in the journal, the log and the counters, and notifies the listener. Healer thread
+ * only, except for journal access.
  */
 final class HealRecorder {
 
@@ -40,7 +40,7 @@ final class HealRecorder {
     }
 
     /**
-     * Reads what earlier runs left. Until that has worked, nothing is forced: attempts could be missing.
+     * Loads the journal. Nothing is forced until this succeeds, because earlier attempts must count.
      *
      * @return whether it has just worked for the first time
      */
@@ -66,13 +66,13 @@ final class HealRecorder {
         return loaded;
     }
 
-    /** The agent died in a force, and now its node leads: the force has succeeded, as far as anybody can tell. */
+    /** Counts a force as successful if the agent died during it and this node now leads. */
     void finish(SwarmSnapshot seen) {
         if (seen.selfIsLeader() && unfinished != null && attempts.last() != null) {
             List<Attempts.Call> before = attempts.calls();
             attempts = new Attempts(before.subList(0, before.size() - 1))
                     .with(new Attempts.Call(clock.nanos(), ForceResult.SUCCESS, 0));
-            String detail = "the agent ended meanwhile; now this node leads";
+            String detail = "the agent stopped meanwhile; now this node leads";
             journal.after(unfinished.id(), Action.FORCE, ForceResult.SUCCESS, Duration.ZERO, detail);
             unfinished = null;
             LOG.warn("Swarm: the force before the restart has succeeded ({})", detail);
@@ -83,13 +83,13 @@ final class HealRecorder {
         return attempts;
     }
 
-    /** An operator said something. */
+    /** Records an operator's command. */
     void operator(String event, String detail) {
         LOG.warn("Swarm: {}", detail);
         journal.note(event, detail);
     }
 
-    /** A force was made and judged. */
+    /** Records the result of a force. */
     void forced(String id, ForceResult result, long pauseNanos, String detail) {
         attempts = attempts.with(new Attempts.Call(clock.nanos(), result, pauseNanos));
         forces.merge(result, 1L, Long::sum);
@@ -107,12 +107,12 @@ final class HealRecorder {
         tell(() -> listener.forced(result, detail));
     }
 
-    /** {@return what came of the latest force of this run, in words} */
+    /** {@return the result of the latest force of this run as text} */
     String lastAnswer() {
         return lastAnswer;
     }
 
-    /** A decision was made. */
+    /** Records a decision if it is new. */
     void decided(Plan decided, @Nullable SwarmState state, boolean enabled) {
         boolean isNew = firstDecision || !decided.sameAs(plan);
         plan = decided;
@@ -146,12 +146,12 @@ final class HealRecorder {
         return refusals;
     }
 
-    /** {@return what came of a call, as the journal has it} */
+    /** {@return the result of a call, as the journal has it} */
     static String describe(ApiReply<String> reply) {
         return (reply instanceof ApiReply.Ok<String> ? "the engine answered " : "") + reply.text();
     }
 
-    /** A listener that fails must not come between a decision and its record. */
+    /** Catches listener failures, so that they cannot interrupt healing. */
     static void tell(Runnable message) {
         try {
             message.run();

@@ -10,18 +10,18 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Everything about healing that a person may want to know. Immutable.
+ * The status of healing. Immutable.
  *
- * @param state null before the first look at the engine, and when healing is disabled
- * @param stateDetail the state in words, with the engine's own message
+ * @param state null before the first poll of the engine, and when healing is disabled
+ * @param stateDetail the state as text, with the engine's own message
  * @param fault why the engine cannot be asked; null unless the state is {@link SwarmState#DOCKER_DOWN}
  * @param stateSince when the state began, as far as it was watched; null if {@code state} is
- * @param observedAt when the engine was last looked at; null if {@code state} is
+ * @param observedAt when the engine was last polled; null if {@code state} is
  * @param mode the policy in force
  * @param master whether this host is MASTER
  * @param decision {@link Plan#kind()}
  * @param reason the decision's named reason, e.g. {@code witness-silent}
- * @param explanation the decision in words
+ * @param explanation the decision as text
  * @param waitingUntil when the decision can change at the earliest; null unless it is to wait
  * @param attempts force calls that count towards {@code max-attempts} now
  * @param forces force calls of this process by result; every result is present
@@ -31,14 +31,14 @@ import org.jspecify.annotations.Nullable;
  * @param managers the managers last known: of the last leader, or else of the engine's own list
  * @param leader null if there is none, or this node may not know it
  * @param configuredMode the policy of the configuration
- * @param modeSince since when an operator's word stands in its place; null if it does not
+ * @param modeSince since when an operator overrides the policy; null if not overridden
  * @param lineage how new this node's copy of the cluster is
- * @param outage what the services have lost since there is no leader; null while there is one, and where nobody looked
- * @param services whether the services are whole; null without a leader
+ * @param outage what the services have lost since there is no leader; null while there is one, and if not checked
+ * @param services their health; null without a leader
  * @param cure what is done for services that run and are not reached from this host
  * @param cures how often each was done in this process; absent is never
- * @param diagnosis what ails this host's part in the Swarm, and what helps; null if nothing that is known does
- * @param conditions what must hold before a force and how it stands; empty while there is a leader
+ * @param diagnosis a known problem of this node and its fix, or null
+ * @param conditions the conditions for a force and their results; empty while there is a leader
  * @param lastForce the latest force call, also of an earlier run; null if there is none on record
  */
 public record HealStatus(
@@ -79,7 +79,7 @@ public record HealStatus(
      */
     public record LastForce(Instant at, @Nullable ForceResult result) {}
 
-    /** {@return the same with what has changed since the engine answered last, which can take 20 s without a leader} */
+    /** {@return a copy with the current policy and MASTER state} A poll can take 20 s without a leader. */
     HealStatus withLatest(HealMode now, HealMode configured, @Nullable Instant since, boolean masterNow) {
         boolean same = masterNow == master;
         Reason fresh = masterNow ? Reason.FIRST_LOOK : Reason.NOT_MASTER;
@@ -116,7 +116,6 @@ public record HealStatus(
                         conditions);
     }
 
-    /** Copies the collections. */
     public HealStatus {
         forces = Map.copyOf(forces);
         refusals = Map.copyOf(refusals);

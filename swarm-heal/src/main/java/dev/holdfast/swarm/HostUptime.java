@@ -12,7 +12,7 @@ public interface HostUptime {
     /** {@return the time since the boot, suspended time included; zero if it cannot be read, which waits longer} */
     Duration sinceBoot();
 
-    /** {@return the kernel's word, {@code /proc/uptime}} */
+    /** {@return the uptime from {@code /proc/uptime}} */
     static HostUptime ofThisHost() {
         return () -> {
             try {
@@ -23,7 +23,7 @@ public interface HostUptime {
         };
     }
 
-    /** {@return what a text such as {@code 3501.25 6800.11} says; zero if it says nothing} */
+    /** {@return the uptime in a text such as {@code 3501.25 6800.11}; zero if invalid} */
     static Duration parse(String text) {
         int end = text.indexOf(' ');
         try {

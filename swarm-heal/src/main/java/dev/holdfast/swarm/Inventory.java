@@ -8,23 +8,23 @@ import java.util.function.Function;
 import java.util.stream.Collectors;
 
 /**
- * What people have put into a Swarm: services, secrets, configs and networks.
+ * The user-created objects of a Swarm: services, secrets, configs and networks.
  *
  * @param items in the order of kind and name
  */
 public record Inventory(List<Item> items) {
 
     /**
-     * One thing. A fork keeps the ids, so that the same id on both sides is the same thing.
+     * One object. It has the same id on both sides of a fork.
      *
      * @param kind {@code service}, {@code secret}, {@code config} or {@code network}
-     * @param name as people gave it
-     * @param fingerprint of what was asked for; the same on both sides unless one was changed since
+     * @param name chosen by the user
+     * @param fingerprint of its spec; the same on both sides unless one was changed since
      * @param updatedAt when it was last changed, as the engine writes it; empty if it does not say
      */
     public record Item(String kind, String id, String name, String fingerprint, String updatedAt) {
 
-        /** {@return kind and name, for people} */
+        /** {@return kind and name, for display} */
         public String displayName() {
             return kind + " " + name;
         }
@@ -36,20 +36,18 @@ public record Inventory(List<Item> items) {
             try {
                 return Instant.parse(updatedAt).isAfter(Instant.parse(other.updatedAt));
             } catch (DateTimeException e) {
-                // Different, and nobody knows which is the newer: it could be this one.
+                // The order is unknown, so assume that this one is newer.
                 return true;
             }
         }
     }
 
-    /** Copies the list. */
     public Inventory {
         items = List.copyOf(items);
     }
 
     /**
-     * What would be lost if this state gave way to the other: things that only this one has, and things that were changed here
-     * after they were changed there.
+     * Lists what would be lost if the other state replaced this one: objects that exist only here, or are newer here.
      */
     public List<Item> missingFrom(Inventory other) {
         Map<String, Item> theirs =

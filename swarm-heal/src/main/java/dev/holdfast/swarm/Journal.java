@@ -22,9 +22,10 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * What was decided about the Swarm and done to it, as JSON lines in {@value #FILE}: for people, and so that attempts, back-off and cooldown
- * outlive the process. Every line is on disk before the method returns, so that no call is made unrecorded. A line torn by a crash is
- * skipped. At {@value #ROTATE_AT} bytes the file becomes {@code heal-journal.jsonl.1}. May be used by several threads.
+ * Records decisions and actions as JSON lines in {@value #FILE}: for operators, and so that attempts, back-off and
+ * cooldown outlive the process. Every line is on disk before the method returns, so that no call is made unrecorded. A
+ * line torn by a crash is skipped. At {@value #ROTATE_AT} bytes the file becomes {@code heal-journal.jsonl.1}. May be
+ * used by several threads.
  */
 public final class Journal {
 
@@ -34,7 +35,7 @@ public final class Journal {
     private static final int ROTATE_AT = 1 << 20;
     private static final String OLD = FILE + ".1";
 
-    /** How every line begins: where a crash or a bad disk took the end of a line, the next one is found by it. */
+    /** Also splits at the start of an entry, in case the previous line was truncated. */
     private static final Pattern BEGIN = Pattern.compile("\\n|(?=\\{\"at\":)");
 
     private static final Logger LOG = LoggerFactory.getLogger(SwarmHealer.class);
@@ -45,13 +46,16 @@ public final class Journal {
     /** A call that was begun and whose end is not on record. */
     record Begun(String id, String subject, Duration age) {}
 
-    /** A journal in that folder, which goes on where an earlier run ended. */
+    /** Opens or continues the journal in that folder. */
     public Journal(StateFolder folder, HealClock clock) {
         this.folder = folder;
         this.clock = clock;
     }
 
-    /** Makes a call that is no force, with a line before and after it. Without the first line there is no call, because limits are counted here. */
+    /**
+     * Makes a call other than a force, with a line before and after it. Without the first line there is no call,
+     * because limits are counted here.
+     */
     public ApiReply<String> perform(Plan.Act act, Supplier<ApiReply<String>> call) {
         String id = begin(act);
         if (id == null) {
@@ -70,7 +74,7 @@ public final class Journal {
         try {
             before(id, act, List.of());
         } catch (IOException e) {
-            LOG.error("Swarm: {} not done, for the journal can't be written: {}", what, e.toString());
+            LOG.error("Swarm: {} skipped because the journal can't be written: {}", what, e.toString());
             return null;
         }
         made.merge(act.action(), 1L, Long::sum);
@@ -145,12 +149,12 @@ public final class Journal {
                 .put("detail", plan.detail()));
     }
 
-    /** Records something else, such as an operator's word. */
+    /** Records something else, such as an operator's command. */
     public void note(String event, String detail) {
         note(line(event, "").put("detail", detail));
     }
 
-    /** Nothing waits for such a line: where it can't be written, that is logged. */
+    /** A write failure is only logged. */
     private void note(ObjectNode line) {
         try {
             append(line);
@@ -276,7 +280,7 @@ public final class Journal {
         return lines;
     }
 
-    /** {@return the line; nothing if it is torn or foreign: the others still say something} */
+    /** {@return the parsed line, or a missing node if it is invalid} */
     private static JsonNode parsed(String line) {
         try {
             return StateFolder.JSON.readTree(line);

@@ -10,10 +10,10 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What the last leader said of the swarm. Kept in {@code known-managers.json}, since the engine forgets the other managers
- * after a force, and the agent forgets everything at a restart.
+ * What the last leader reported about the swarm. Kept in {@code known-managers.json}, since the engine forgets the
+ * other managers after a force, and the agent forgets everything at a restart.
  *
- * @param nodeId this node's id at that time; the list is worthless for another
+ * @param nodeId this node's id at that time; the list is invalid for another
  * @param cluster null if the engine did not say
  * @param managers this node among them
  */
@@ -25,10 +25,9 @@ public record KnownManagers(String nodeId, @Nullable ClusterFacts cluster, List<
     /** The copy made right before a force, for putting the managers back. */
     public static final String FILE_BEFORE_HEAL = "managers-before-heal.json";
 
-    /** Nobody is known. */
     static final KnownManagers NONE = new KnownManagers("", null, List.of());
 
-    /** The file, which lacks what is not known. */
+    /** The file format; unknown values are omitted. */
     @JsonInclude(JsonInclude.Include.NON_NULL)
     private record Content(
             String at, String nodeId, @Nullable ClusterFacts cluster, List<Entry> managers) {
@@ -42,7 +41,6 @@ public record KnownManagers(String nodeId, @Nullable ClusterFacts cluster, List<
     private record Entry(
             String id, String hostname, @Nullable String endpoint) {}
 
-    /** Copies the list. */
     public KnownManagers {
         managers = List.copyOf(managers);
     }
@@ -52,7 +50,7 @@ public record KnownManagers(String nodeId, @Nullable ClusterFacts cluster, List<
         return nodeId.equals(id) ? managers : List.of();
     }
 
-    /** {@return what a file has of it} */
+    /** {@return the content to save} */
     Object content(Instant at) {
         return new Content(at.toString(), nodeId, cluster, entries());
     }
@@ -70,7 +68,7 @@ public record KnownManagers(String nodeId, @Nullable ClusterFacts cluster, List<
     /**
      * {@return what the file of that name has, {@link #NONE} if there is none}
      *
-     * @throws IOException if it cannot be read or is something else
+     * @throws IOException if it cannot be read or is invalid
      */
     static KnownManagers read(StateFolder store, String name) throws IOException {
         Content content = store.load(
@@ -88,7 +86,7 @@ public record KnownManagers(String nodeId, @Nullable ClusterFacts cluster, List<
         return new KnownManagers(content.nodeId(), content.cluster(), managers);
     }
 
-    /** {@return whether the other says the same, in whatever order} */
+    /** {@return whether the other is equal, ignoring order} */
     boolean sameAs(KnownManagers other) {
         return nodeId.equals(other.nodeId)
                 && Objects.equals(cluster, other.cluster)

@@ -2,7 +2,7 @@ package dev.holdfast.swarm;
 
 import java.util.Locale;
 
-/** An enum whose constants have one spelling for people, journal, status and metrics. */
+/** An enum whose constants have one spelling for display, journal, status and metrics. */
 public interface Labelled {
 
     /** {@return the constant's name in Java} */

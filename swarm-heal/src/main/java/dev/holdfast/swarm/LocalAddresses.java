@@ -18,21 +18,21 @@ public interface LocalAddresses {
     Set<InetAddress> current();
 
     /**
-     * From where packets leave.
+     * The source of outgoing packets.
      *
-     * @param interfaceName by which interface
-     * @param address from which address of this host
+     * @param interfaceName the interface
+     * @param address the source address
      */
     record Source(String interfaceName, InetAddress address) {}
 
-    /** {@return from where this host sends to another one; null if it has no way there} Nothing is sent. */
+    /** {@return the source for packets to that host; null without a route} Sends nothing. */
     default @Nullable Source towards(InetAddress other) {
         return null;
     }
 
     /**
-     * {@return from where this host speaks since it has lost an address; null if it has not} Without a way there is no network yet, and an address that
-     * is translated on its way, as in most clouds, never was on the host.
+     * {@return the source that replaces a lost address, or null} An address does not count as lost if there is no route
+     * yet, or if it looks like a NAT address, as in most clouds.
      */
     default @Nullable Source insteadOf(InetAddress lost) {
         Source now = current().contains(lost) ? null : towards(lost);
@@ -56,7 +56,7 @@ public interface LocalAddresses {
 
             @Override
             public @Nullable Source towards(InetAddress other) {
-                // A datagram socket only notes whom it is for; port 9 discards.
+                // Connecting a UDP socket sends nothing. Port 9 is discard.
                 try (DatagramSocket socket = new DatagramSocket()) {
                     socket.connect(other, 9);
                     NetworkInterface way = NetworkInterface.getByInetAddress(socket.getLocalAddress());

@@ -3,24 +3,24 @@ package dev.holdfast.swarm;
 import java.util.function.BooleanSupplier;
 
 /**
- * Looks after the Swarm in every other respect than a lost quorum. Called on the healer's thread after each look that did not
- * end in a force, so that no two changes of the Swarm by this agent ever overlap; may block for the engine's time-outs.
+ * All Swarm maintenance except healing a lost quorum. Runs on the healer's thread after each round, so that it never
+ * overlaps with a force. May block for the engine's time-outs.
  */
 @FunctionalInterface
 public interface Maintenance {
 
     /**
-     * One look.
+     * The input of one round.
      *
-     * @param snapshot the look
+     * @param snapshot the latest poll
      * @param master whether this host is MASTER
      * @param nowNanos on the healer's clock
      * @param everInSwarm whether the engine was ever seen in a Swarm, also before a restart
-     * @param observing whether the policy is observe at this very moment
+     * @param observing whether the policy is observe right now
      */
     record Round(
             SwarmSnapshot snapshot, boolean master, long nowNanos, boolean everInSwarm, BooleanSupplier observing) {}
 
-    /** Does what is due. What it throws is logged, and the next round comes. */
+    /** Does the work that is due. An exception is logged and does not stop later rounds. */
     void maintain(Round round);
 }

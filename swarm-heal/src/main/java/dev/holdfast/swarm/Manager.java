@@ -8,13 +8,14 @@ import org.jspecify.annotations.Nullable;
  *
  * @param id the Swarm's node id
  * @param hostname empty if not known (an engine without a leader knows only ids and addresses)
- * @param endpoint where it speaks raft; null if the engine does not say
- * @param reachability the leader's word ({@code reachable}, {@code unreachable}, {@code unknown}), empty without a leader
+ * @param endpoint its raft address; null if the engine does not say
+ * @param reachability as the leader reports it ({@code reachable}, {@code unreachable}, {@code unknown}), empty without
+ *     a leader
  * @param leader whether it is the leader
  */
 public record Manager(String id, String hostname, @Nullable Endpoint endpoint, String reachability, boolean leader) {
 
-    /** {@return their names for people} */
+    /** {@return their names for display} */
     public static String names(List<Manager> managers) {
         return String.join(", ", managers.stream().map(Manager::displayName).toList());
     }
@@ -24,7 +25,7 @@ public record Manager(String id, String hostname, @Nullable Endpoint endpoint, S
         return reachability.equals("reachable");
     }
 
-    /** {@return a short name for people: host name and address, or what there is of them} */
+    /** {@return a short name for display: host name and address, or what there is of them} */
     public String displayName() {
         String name = hostname.isEmpty() ? id : hostname;
         return endpoint == null ? name : name + " (" + endpoint + ")";

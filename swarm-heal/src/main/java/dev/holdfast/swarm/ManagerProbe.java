@@ -1,16 +1,17 @@
 package dev.holdfast.swarm;
 
-/** Tries whether another manager is alive. Methods throw nothing, and are called from several threads at once. */
+/** Checks whether another manager is alive. Methods throw nothing, and are called from several threads at once. */
 @FunctionalInterface
 public interface ManagerProbe {
 
-    /** What came of it. */
     enum Outcome {
         /** The port accepts connections. */
         ANSWERS,
         /** Nobody listens there, or there is no such host. */
         SILENT,
-        /** The host answers and its port says nothing: something in between drops packets, and the manager may live. */
+        /**
+         * The host answers and its port times out: something in between drops packets, and the manager may be running.
+         */
         HIDDEN
     }
 
@@ -21,13 +22,13 @@ public interface ManagerProbe {
      */
     boolean answers(Endpoint manager);
 
-    /** {@return the same, and whether a firewall may be what makes it silent} */
+    /** {@return the outcome, which also shows a possible firewall} */
     default Outcome ask(Endpoint manager) {
         return answers(manager) ? Outcome.ANSWERS : Outcome.SILENT;
     }
 
     /**
-     * {@return whether it proves within ten seconds to be a manager of that Swarm, other than one's own node}
+     * {@return whether it proves within ten seconds to be a manager of that Swarm, other than this node}
      *
      * @param ownNodeId see {@link SwarmCa#isProvenBy}
      */
@@ -35,7 +36,7 @@ public interface ManagerProbe {
         return answers(manager);
     }
 
-    /** {@return whether a program of this host listens on a port} A firewall does not matter, nor by which address others know the host. */
+    /** {@return whether a program of this host listens on a port} Firewalls and NAT do not affect this. */
     default boolean listensHere(Endpoint own) {
         return answers(own);
     }

@@ -7,17 +7,15 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Who the managers are, as told by two sources that can disagree: the last leader, and the engine's own list. Which of them
- * is right cannot be known without a leader, so every decision must hold for both.
+ * The managers according to two sources that can disagree: the last leader, and the engine's own list. Which of them is
+ * right cannot be known without a leader, so every decision must hold for both.
  *
  * @param views each source's managers without this node, never empty ones, each id once
  */
 public record Membership(List<List<Manager>> views) {
 
-    /** Nobody is known. */
     public static final Membership UNKNOWN = new Membership(List.of());
 
-    /** Copies the lists. */
     public Membership {
         views = views.stream().map(List::copyOf).toList();
     }

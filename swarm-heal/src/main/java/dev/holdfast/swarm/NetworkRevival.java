@@ -9,23 +9,23 @@ import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Healed is what a client sees: without the node's part of the overlay networks no name resolves and no task starts. A node that has lost it
- * in a force is ended and forced once more, which brings it back. Used by the healer's thread alone.
+ * Restores this node's overlay network after a force, by stopping the node and forcing again. Without that network no
+ * name resolves and no task starts. Healer thread only.
  */
 final class NetworkRevival {
 
-    /** A network that lives has opened its port within 12 s of a force. */
+    /** A working network opens its port within 12 s of a force. */
     private static final Duration NETWORK_WITHIN = Duration.ofSeconds(25);
 
-    /** After that time somebody has looked after a node that did not come back. */
+    /** After this time a node that did not return is left to the operator. */
     private static final Duration REVIVAL_WITHIN = Duration.ofMinutes(10);
 
     /**
-     * A node that was ended, until it leads again.
+     * A node that was stopped, until it leads again.
      *
      * @param id of the line in the journal
      * @param answer what the engine said to it
-     * @param index what the copy on the disk ended with; 0 if nobody can tell
+     * @param index the last raft index on disk; 0 if unknown
      */
     private record Ended(String id, SwarmGateway.ForceRequest request, String answer, long index, long untilNanos) {}
 
@@ -43,13 +43,13 @@ final class NetworkRevival {
     }
 
     /**
-     * After a force that has made this node the leader.
+     * Checks the network after a successful force, and restores it if needed.
      *
      * @param mayAct whether the configuration is still the one of the force
      * @return whether the network is there in the end
      */
     boolean ensure(SwarmGateway.ForceRequest request, BooleanSupplier mayAct) {
-        // A thread that is to end has not seen enough to call it dead.
+        // An interrupted check does not prove that the network is dead.
         if (isAlive(request) || Thread.currentThread().isInterrupted()) {
             return true;
         }
@@ -84,7 +84,7 @@ final class NetworkRevival {
         return clock.await(() -> ports.managers().listensHere(network), NETWORK_WITHIN);
     }
 
-    /** The agent before this one ended in a revival: this one goes on with it. */
+    /** Continues a revival that an agent restart interrupted. */
     void resume() {
         Journal.Begun before;
         try {
@@ -98,13 +98,13 @@ final class NetworkRevival {
             ended = new Ended(
                     before.id(),
                     new SwarmGateway.ForceRequest(address, node.port(), engine.dataPathPortBefore()),
-                    "the agent ended meanwhile",
+                    "the agent stopped meanwhile",
                     ports.gateway().lastIndex(),
                     clock.nanos() + REVIVAL_WITHIN.toNanos());
         }
     }
 
-    /** A node that was ended has its state still on the disk: it is called until it leads again. */
+    /** Repeats the force until the stopped node leads again. Its state is still on disk. */
     void finish() {
         Ended node = ended;
         SwarmSnapshot seen = engine.snapshot();
@@ -112,7 +112,7 @@ final class NetworkRevival {
             return;
         }
         String answer = node.answer();
-        // Where the copy is gone from the disk somebody has had the node leave, and a force would make an empty Swarm.
+        // If the data is gone, somebody made the node leave, and a force would make an empty Swarm.
         boolean left = node.index() > 0 && ports.gateway().lastIndex() == 0;
         boolean elsewhere = ports.peers().heardWithin(SwarmSnapshot.MAX_AGE, clock.nanos()).stream()
                 .anyMatch(report -> report.state() == SwarmState.HAS_LEADER);
@@ -126,7 +126,7 @@ final class NetworkRevival {
                     node.id(),
                     Action.REVIVE_NETWORK,
                     leads,
-                    (leads ? "this node leads again; " : "in vain; ") + answer);
+                    (leads ? "this node leads again; " : "failed; ") + answer);
             ended = null;
         }
     }

@@ -9,10 +9,10 @@ import java.util.function.BiPredicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Asks witnesses over the network: a host by ARP if it answers that, otherwise by ICMP echo (which needs
- * root; without, the JDK tries TCP port 7, where a refusal counts too); a service by TCP.
+ * Asks witnesses over the network: a host by ARP if it answers that, otherwise by ICMP echo (which needs root; without,
+ * the JDK tries TCP port 7, where a refusal counts too); a service by TCP.
  *
- * @param addresses those of this host, which can be no witness
+ * @param addresses those of this host, which cannot be witnesses
  * @param neighbours whether an on-link host answers ARP or neighbour discovery within a time
  */
 public record NetworkWitnessProbe(LocalAddresses addresses, BiPredicate<InetAddress, Duration> neighbours)
@@ -73,7 +73,10 @@ public record NetworkWitnessProbe(LocalAddresses addresses, BiPredicate<InetAddr
         }
     }
 
-    /** {@return whether this host sends to {@code target} over the interface that has the address {@code own}} What can't be told is no. */
+    /**
+     * {@return whether this host sends to {@code target} over the interface that has the address {@code own}} False if
+     * unknown.
+     */
     static boolean leadsTo(InetAddress target, InetAddress own) {
         LocalAddresses.Source source = LocalAddresses.ofThisHost().towards(target);
         try {

@@ -4,8 +4,8 @@ import dev.holdfast.swarm.peer.AgentReport;
 import java.util.List;
 
 /**
- * Asks other agents for what they tell everybody, over plain HTTP on every network. What comes back may be a lie: it may be a reason not to
- * force, and is never one to force.
+ * Fetches the public status of other agents over plain HTTP, on every network. The answers are not authenticated and
+ * never start a force.
  */
 @FunctionalInterface
 public interface OpenStatusProbe {

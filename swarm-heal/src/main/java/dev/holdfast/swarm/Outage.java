@@ -10,7 +10,7 @@ import java.util.List;
  * @param missing services of which no task runs any more, by name: only a leader can start them again
  * @param running how many services still have a running task
  * @param here how many service containers run on this host, or {@link #NOT_KNOWN}: a force stops them for half a minute
- * @param expectedBack silent managers that are away for a reason that passes, with the reason
+ * @param expectedBack silent managers that are temporarily away, with the reason
  */
 public record Outage(
         long sinceNanos, boolean known, List<String> missing, int running, int here, List<String> expectedBack) {
@@ -18,18 +18,17 @@ public record Outage(
     /** The engine did not say. */
     public static final int NOT_KNOWN = -1;
 
-    /** Copies the lists. */
     public Outage {
         missing = List.copyOf(missing);
         expectedBack = List.copyOf(expectedBack);
     }
 
-    /** {@return what is known without a memory of what ran where} */
+    /** {@return an outage for which the earlier task placement is unknown} */
     public static Outage unknown(long sinceNanos, int here) {
         return new Outage(sinceNanos, false, List.of(), 0, here, List.of());
     }
 
-    /** {@return what runs, what does not, and what a force would cost, in words} */
+    /** {@return what runs, what does not, and what a force would cost as text} */
     public String text() {
         String services = missing.isEmpty()
                 ? running + (running == 1 ? " service, and it runs" : " services, and all run")

@@ -20,15 +20,15 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What the healer has to do with the other agents: who sees a leader, whose copy is the newest, asking that one to heal, and the
- * promises. Used by the healer's thread, but for {@link #view}.
+ * Coordinates healing with the other agents: finds who sees a leader, asks the agent with the newest copy to heal, and
+ * collects promises. Healer thread only, except {@link #view}.
  */
 final class PeerCoordinator {
 
-    /** Who was heard within this is worth a question. Agents report each second. */
+    /** An agent heard within this time counts as present. Agents report each second. */
     private static final Duration PRESENT = Duration.ofSeconds(5);
 
-    /** How long a promise to another agent holds this one back also where no promises are needed to force. */
+    /** How long a promise to another agent blocks a force under policies that need no promises. */
     private static final Duration HEEDED = Duration.ofSeconds(60);
 
     private static final Duration HEAL_WITHIN = Duration.ofSeconds(2);
@@ -73,26 +73,29 @@ final class PeerCoordinator {
         return heardWithin(PRESENT).stream().anyMatch(report -> report.state() == SwarmState.NO_LEADER);
     }
 
-    /** {@return whether no MASTER without a leader has a copy as new as this one's} It would heal by itself, and two must not. */
+    /**
+     * {@return whether no MASTER without a leader has a copy as new as this one's} Such a MASTER would heal, and only
+     * one may heal.
+     */
     boolean isNewerThanMasters() {
         return heardWithin(SwarmSnapshot.MAX_AGE).stream()
                 .filter(report -> report.mayHeal() && report.runsWithoutLeader() && engine.isSameCluster(report))
                 .noneMatch(report -> report.lineage().compareTo(lineage.lineage()) >= 0);
     }
 
-    /** Nobody else matters, but for how many they are. */
+    /** Drops the reports of the other agents. */
     void forget() {
         latest = new PeerEvidence(ports.peers().configured(), null, "", lineage.lineage(), List.of(), Set.of());
     }
 
-    /** {@return the manager that an agent says it is beside; empty if its node is none that is known} */
+    /** {@return the known manager that an agent claims to run on, if any} */
     private Optional<Manager> besideManager(AgentReport report) {
         return engine.membership().others().stream()
                 .filter(manager -> manager.id().equals(report.nodeId()))
                 .findFirst();
     }
 
-    /** {@return whether it is reached where it says that it is, if that is beside a manager} */
+    /** {@return false if the agent claims to run on a manager but does not answer at its address} */
     private boolean isWhereItSays(AgentReport report) {
         Manager manager = besideManager(report).orElse(null);
         Endpoint there = manager == null ? null : manager.endpoint();
@@ -100,14 +103,14 @@ final class PeerCoordinator {
     }
 
     /**
-     * Takes stock, and asks the agent with the newer copy to heal, in every round anew.
+     * Collects the reports and asks the agent with the newer copy to heal.
      *
      * @param asking false: only says whom it would ask
-     * @param open what agents tell everybody: a lie there may stop a force and bring none about
+     * @param open unauthenticated reports from plain HTTP
      */
     void consult(HealConfig config, boolean asking, List<AgentReport> open) {
         List<AgentReport> heard = heardWithin(SwarmSnapshot.MAX_AGE);
-        // Over plain HTTP one without an address was not asked at a manager's.
+        // An HTTP report without an address did not come from a manager's address.
         Set<String> nodes = Stream.concat(
                         heard.stream().filter(this::isWhereItSays),
                         open.stream()
@@ -115,7 +118,7 @@ final class PeerCoordinator {
                                         || besideManager(report).isEmpty()))
                 .map(AgentReport::nodeId)
                 .collect(Collectors.toSet());
-        // An agent that says other things over HTTP than over the channel is taken at both words.
+        // If an agent's HTTP and channel reports differ, both count.
         List<AgentReport> reports = Stream.concat(heard.stream(), open.stream())
                 .distinct()
                 .filter(engine::isSameCluster)
@@ -126,10 +129,10 @@ final class PeerCoordinator {
                 ports.peers().configured(), better, promises.promisedTo(HEEDED), lineage.lineage(), reports, nodes);
     }
 
-    /** {@return the agent with the newest copy, null if nobody's is newer than this node's} Of equals the MASTER's own moves first. */
+    /** {@return the agent with the newest copy, null if nobody's is newer than this node's} This node wins a tie. */
     private PeerEvidence.@Nullable Better better(HealConfig config, boolean asking) {
         long now = ports.clock().nanos();
-        // Who has been silent for as long as hold is gone.
+        // An agent that is silent for the hold time counts as gone.
         long gone = Math.max(SwarmSnapshot.MAX_AGE.toNanos(), config.hold().toNanos());
         Peers.Heard best = ports.peers().heard().stream()
                 .filter(heard -> now - heard.atNanos() <= gone && engine.isSameCluster(heard.report()))
@@ -153,8 +156,8 @@ final class PeerCoordinator {
     }
 
     /**
-     * A later epoch is newer whatever its engine does: there was a force, and what came of it must not be forked. A greater index
-     * alone counts only where the engine runs, or else a leader whose engine is dead for good could never be replaced.
+     * A later epoch always wins, because the result of a force must not be forked. A greater index counts only if that
+     * engine runs; otherwise a dead leader could never be replaced.
      */
     private static boolean isNewer(AgentReport report, StateVersion own) {
         return report.lineage().epoch() > own.epoch()
@@ -180,7 +183,7 @@ final class PeerCoordinator {
     }
 
     /**
-     * Must be called right before the engine is.
+     * Records the force. Call it right before calling the engine.
      *
      * @param promised whether the force needs the promises of a majority, which it uses up
      * @return null, or else why the engine must not be called
@@ -190,16 +193,16 @@ final class PeerCoordinator {
         if (promised) {
             return proposer.begin(nodeId);
         }
-        // Without promises the force is counted all the same, so that its copy is known for the newer one.
+        // A force without promises also gets an epoch, which marks its copy as newer.
         return promises.beginUnpromised(nodeId) ? null : Reason.STATE_NOT_SAVED;
     }
 
-    /** Tells the agents what they need not keep for this one any longer. */
+    /** Releases unused promises. */
     void release() {
         proposer.release();
     }
 
-    /** {@return what this agent goes by when it is asked for a promise; may be called from any thread} */
+    /** {@return the view used to answer promise requests; may be called from any thread} */
     View view() {
         return view(lineage.nodeId());
     }
@@ -213,7 +216,7 @@ final class PeerCoordinator {
         return new View(state, nodeId, lineage.clusterId(), lineage.lineage());
     }
 
-    /** {@return the last call of this agent, to be taken back to if the next one is not made} */
+    /** {@return the last call of this agent, to restore if the next one is not made} */
     PromiseStore.Called called() {
         return promises.called();
     }

@@ -11,9 +11,9 @@ import org.jspecify.annotations.Nullable;
  *
  * @param configured how many agents are configured, this one included; 0 without a channel
  * @param better another agent, whose copy should be forced; null if this node's should
- * @param promisedTo another agent to which this one has promised not to force, lately; empty if none
+ * @param promisedTo another agent to which this one has promised not to force, recently; empty if none
  * @param own how new this node's copy is
- * @param reports the other agents of this cluster that were heard lately, over the channel or over plain HTTP
+ * @param reports the other agents of this cluster that were heard recently, over the channel or over plain HTTP
  * @param nodes the nodes whose own agents were heard, by id: also workers, which know of no cluster
  */
 public record PeerEvidence(
@@ -24,7 +24,7 @@ public record PeerEvidence(
         List<AgentReport> reports,
         Set<String> nodes) {
 
-    /** Nobody else is there. */
+    /** No other agents. */
     public static final PeerEvidence NONE = new PeerEvidence(0, null, "", StateVersion.NONE, List.of(), Set.of());
 
     /**
@@ -36,7 +36,6 @@ public record PeerEvidence(
     public record Better(
             String agent, String answer, @Nullable Long agreedNanos) {}
 
-    /** Copies the collections. */
     public PeerEvidence {
         reports = List.copyOf(reports);
         nodes = Set.copyOf(nodes);

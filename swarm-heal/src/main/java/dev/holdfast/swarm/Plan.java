@@ -1,6 +1,6 @@
 package dev.holdfast.swarm;
 
-/** What to do now, always with a named reason. Never final: the next look decides anew. */
+/** What to do now, always with a named reason. Never final: the next poll decides again. */
 public sealed interface Plan {
 
     /** {@return the plan where nothing is wrong} */
@@ -11,7 +11,7 @@ public sealed interface Plan {
     /** {@return the reason, as it is counted and logged} */
     Reason reason();
 
-    /** {@return what stands behind the plan, in words and numbers; may be empty} */
+    /** {@return the details; may be empty} */
     String detail();
 
     /** {@return the kind of plan, e.g. {@code would-force}} */
@@ -29,17 +29,17 @@ public sealed interface Plan {
         return reason().label();
     }
 
-    /** {@return the whole plan in words} */
+    /** {@return the whole plan as text} */
     default String explanation() {
         return detail().isEmpty() ? reason().text() : reason().text() + " (" + detail() + ")";
     }
 
-    /** {@return whether two plans say the same, if only their numbers differ} */
+    /** {@return whether two plans are equal apart from their details} */
     default boolean sameAs(Plan other) {
         return kind().equals(other.kind()) && reason() == other.reason();
     }
 
-    /** All is well, or it is not this host's business. */
+    /** Nothing is wrong, or this host is not responsible. */
     record Nothing(Reason reason, String detail) implements Plan {}
 
     /**
@@ -56,7 +56,7 @@ public sealed interface Plan {
      * Something is done.
      *
      * @param subject what it is done to, a node id or an address; empty for this node
-     * @param onlySaid whether it is only said, because the policy or the mode is observe
+     * @param onlySaid whether it is only reported, because the policy or the mode is observe
      */
     record Act(Action action, String subject, Reason reason, String detail, boolean onlySaid) implements Plan {
         @Override

@@ -7,8 +7,8 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Why something is done, or is not: one name, shared by status, log, journal, metrics and tests. Each has its text for people; a comment says
- * only what that text does not.
+ * Why something is done, or is not: one name, shared by status, log, journal, metrics and tests. Each also has a text
+ * for users.
  */
 public enum Reason implements Labelled {
 
@@ -28,57 +28,57 @@ public enum Reason implements Labelled {
     EXPECTED_BACK("a manager left on purpose and is expected back"),
     NETWORK_DEAD("the overlay network of this node is dead: no name resolves, and no task starts"),
     BACKOFF("the last try did not help; pausing"),
-    COOLDOWN("too many forces in a row; pausing, look at the swarm yourself"),
-    QUORUM_LOST("the swarm has lost its quorum for good, as far as can be seen from here"),
+    COOLDOWN("too many forces in a row; pausing, check the swarm"),
+    QUORUM_LOST("the swarm has lost its quorum permanently, as far as this host can see"),
 
     // Healing: why a MASTER does not force although the Swarm is not well.
 
     /** {@link EngineFault#NOT_RUNNING}, {@link EngineFault#NO_ANSWER} or {@link EngineFault#NOT_UNDERSTOOD}. */
     ENGINE_DOWN("the engine does not answer"),
-    SOCKET_NOT_PERMITTED("the engine's socket may not be used by this process"),
+    SOCKET_NOT_PERMITTED("this process may not use the engine's socket"),
     NOT_IN_SWARM("the node is in no swarm; a force would make a new, empty one"),
     SWARM_LOCKED("the swarm is locked"),
     NOT_A_MANAGER("the node is a worker"),
     MANAGER_STARTING("the manager is still starting"),
     ELECTION_RUNNING("an election may be running; a force would destroy its outcome"),
-    NODE_BROKEN("the node is broken in a way no force mends"),
+    NODE_BROKEN("the node is broken, and a force cannot fix it"),
     /** Hosts that were off for months need new certificates. */
-    CERTIFICATE_EXPIRED("the certificate of this node has expired, which neither a force nor a restart mends"),
+    CERTIFICATE_EXPIRED("the certificate of this node has expired; a force or a restart cannot fix that"),
     CLOCK_WRONG("the certificate of this node is not valid yet: the clock of this host is wrong"),
-    /** The other managers look for this one where it is no longer. */
+    /** The other managers still use the old address. */
     ADDRESS_CHANGED(
             "this host has lost the address by which the swarm knows it; after a force the next manager that joins would cost the quorum"),
     /** After a force with a wrong address, or one that the engine did not finish in time. */
-    ENGINE_STUCK("the engine has given up its node and refuses everything; only a restart of the engine helps"),
+    ENGINE_STUCK("the engine has stopped its node and refuses everything; only a restart of the engine helps"),
     /** Raft's files are damaged, or older than what the leader has from this node. */
     COPY_DAMAGED("this node's copy of the swarm is damaged, or comes from an old backup"),
     /** A manager that was restored from a backup, while the others are away. */
     COPY_OLD("this node's copy of the swarm is older than what this agent has seen: it comes from a backup"),
-    STALE_EVIDENCE("what is known is too old"),
+    STALE_EVIDENCE("the data is too old"),
     AUTOLOCK("the swarm is autolocked; a force would fail and take the node out"),
     PEER_CHANNEL_MISSING("there is no channel between the agents"),
     PEERS_TOO_FEW("policy quorum needs at least two agents that are named in the configuration"),
-    /** {@link HealMode#QUORUM}: two agents reckon a majority from different numbers, or one is a copy of the other. */
-    PEERS_DIFFER("the agents don't agree on who they are"),
+    /** {@link HealMode#QUORUM}: two agents compute a majority from different numbers, or one is a copy of the other. */
+    PEERS_DIFFER("the agents disagree about the list of agents"),
     NO_MAJORITY("no majority of the agents has promised not to force"),
     BYSTANDERS(
-            "most agents promised, but too few of them have a part in this cluster: its other managers may be a quorum"),
+            "most agents promised, but too few of them belong to this cluster: its other managers may be a quorum"),
     MAJORITY_EXPIRED("the promises of the majority are too old to act on"),
     PEER_SEES_LEADER("another agent sees a leader"),
     PEER_NOT_SURE("another agent is not sure that there is no leader"),
     STALE_COPY("another agent knows of a newer state than the one here"),
-    PROMISE_OUTSTANDING("a promise to another agent stands, which may be forcing or have forced"),
+    PROMISE_OUTSTANDING("another agent holds a promise and may be forcing or have forced"),
     /** Somebody has promised in a later epoch; the next try takes a greater number. */
     EPOCH_PASSED("a promise was given in a later epoch"),
-    PROMISES_UNREADABLE("what was promised cannot be read, so nothing is promised and nothing forced"),
-    OTHER_MASTER("another MASTER has no leader either and goes first, so that only one heals"),
+    PROMISES_UNREADABLE("the promises cannot be read, so this agent neither promises nor forces"),
+    OTHER_MASTER("another MASTER has no leader either and takes precedence; only one may heal"),
     AGENT_NOT_ASKED("another manager answers and its agent cannot be asked, so it may be healing too"),
-    MANAGERS_UNKNOWN("no other manager is known, so nobody can say what the quorum is"),
+    MANAGERS_UNKNOWN("no other manager is known, so the quorum is unknown"),
     /** A manager is known, but not where to reach it, or it was not asked. */
     MANAGER_NOT_PROBED("not every known manager could be asked"),
     MANAGER_HIDDEN(
             "the host of a manager answers and its port is silent: a firewall may be hiding managers that have a leader"),
-    /** The others alone are a quorum: it is this node that is sick. */
+    /** The fault is on this node. */
     QUORUM_WITHOUT_US("the other managers are a quorum without this node"),
     QUORUM_STILL_POSSIBLE("enough managers answer to elect a leader without force"),
     /** No witness is configured, and there is no default gateway. */
@@ -94,39 +94,39 @@ public enum Reason implements Labelled {
     ADVERTISE_ADDRESS_UNUSABLE("the advertise address cannot be reached by other hosts"),
     /** The state directory cannot be written: a force would leave no trace and could not be counted. */
     STATE_NOT_SAVED("the state directory cannot be read or written"),
-    /** {@link HealMode#OBSERVE}, where an order goes past it. */
+    /** {@link HealMode#OBSERVE}, when an order overrides it. */
     POLICY_OBSERVE("the policy is observe, which never acts"),
-    /** {@link HealMode#QUORUM}, where an order goes past it. */
+    /** {@link HealMode#QUORUM}, when an order overrides it. */
     POLICY_QUORUM("the policy is quorum, which needs the promises of most agents"),
     /** MASTER was lost between the decision and the call. */
     MASTERSHIP_LOST("this host is no longer MASTER, or its configuration has just changed"),
 
     // The services: why something is done for them, or is not.
 
-    /** Engines need a while to tell each other of a change. */
-    SETTLING("a service runs and is not reached; it may still come right by itself"),
-    /** A check of a service fails that was right before, and its tasks run. */
+    /** Changes take a while to reach all engines. */
+    SETTLING("a service runs but is unreachable; it may still recover"),
+    /** A check that used to pass fails while the tasks run. */
     NOT_REACHED("a service runs, and clients do not reach it"),
-    RESTART_UNSAFE("a service is not reached, but restarting its tasks could do harm; look at it yourself"),
-    CURED_LATELY("the same was done within the last hour and did not last; look at it yourself"),
-    /** It has never been reached like this from here, or the last cure did not help: no restart mends a firewall. */
+    RESTART_UNSAFE("a service is not reached, but restarting its tasks could do harm; check it"),
+    CURED_LATELY("the same fix was tried within the last hour and did not last; check the service"),
+    /** The check never passed from here, or the last fix did not help. */
     NO_CURE(
-            "a service runs and is not reached, and no restart helps; look at firewalls between the hosts (TCP and UDP 7946, UDP 4789)"),
+            "a service runs and is not reached, and no restart helps; check firewalls between the hosts (TCP and UDP 7946, UDP 4789)"),
 
     // The managers: why something is done, waited for, or not needed.
 
     AS_IT_SHOULD_BE("as it should be"),
     NEVER_A_MANAGER("this node was no manager"),
-    ON_PURPOSE("somebody demoted this node or took it out of the swarm on purpose; that is respected"),
+    ON_PURPOSE("somebody demoted this node or took it out of the swarm on purpose"),
     /** The engine does not answer, or the node is still starting. */
     ENGINE_NOT_READY("the engine is not ready yet"),
     LEADER_REACHES_IT("the leader reaches this manager, so nothing is to be repaired"),
-    GRACE("a manager that fell out has two minutes to rejoin by itself"),
+    GRACE("a manager that dropped out has two minutes to rejoin by itself"),
     LIMBO("the leader lists this node as a manager, but raft does not have it"),
-    EVICTED("the cluster was forced anew elsewhere, and its list lacks this node, which nobody demoted"),
+    EVICTED("the cluster was forced elsewhere, and its list lacks this node, which nobody demoted"),
     /** Its raft does not start. */
     ERROR("the node reports an error, and the leader does not reach it"),
-    STALE_FORK("the cluster was forced anew elsewhere, and this copy of it is the older one"),
+    STALE_FORK("the cluster was forced elsewhere, and this copy of it is the older one"),
     REJOINING("this node has left the swarm in order to join it again"),
     MANAGER_GONE("a manager is gone, but not yet for dead-after"),
     MANAGER_DEAD("a manager has been gone for dead-after"),
@@ -135,13 +135,13 @@ public enum Reason implements Labelled {
     STABILISING("the last change must have been in effect for half a minute"),
     OLD_ENTRY("a node that rejoined left an old entry behind"),
     /** A join got as far as a certificate, and no further. */
-    NEVER_CAME("a node was let in and never came"),
+    NEVER_CAME("a node started to join but never finished"),
     /** Tasks stay where they moved when their host was lost. */
-    HOST_IDLE("a host that has returned stands idle while others run several tasks of a service"),
-    WAITING_FOR_AGENTS("the first swarm is made when every agent is heard"),
+    HOST_IDLE("a host that has returned is idle while others run several tasks of a service"),
+    WAITING_FOR_AGENTS("the first swarm is made when every agent answers"),
     WAITING_FOR_HOSTS("the first swarm is made when every host is fresh and its engine answers"),
     WAITING_FOR_MASTER("the MASTER makes the swarm, then this host joins it"),
-    /** Another host is in the Swarm, which can't take anybody in now. */
+    /** The Swarm cannot accept nodes now. */
     WAITING_FOR_LEADER("another host is in a swarm, and this one joins it when it has a leader"),
     ONE_AT_A_TIME("managers join one at a time"),
     FRESH_HOSTS("every host is fresh"),
@@ -153,42 +153,42 @@ public enum Reason implements Labelled {
     NO_SURVIVOR("no other agent sees a leader of this cluster"),
     ZOMBIE("the engine has no node id, and no other agent sees a leader to join again"),
     FORKS_OF_EQUAL_AGE("two leaders of this cluster, and neither copy is the newer one"),
-    FORK_IS_A_QUORUM("this fork has several managers that agree on a leader; swarm.heal.rejoin = force gives it up"),
-    WOULD_BE_LOST("this fork holds what the other swarm lacks; swarm.heal.rejoin = force gives it up"),
+    FORK_IS_A_QUORUM("this fork has several managers that agree on a leader; swarm.heal.rejoin = force discards it"),
+    WOULD_BE_LOST("this fork holds what the other swarm lacks; swarm.heal.rejoin = force discards it"),
     INVENTORY_UNKNOWN("it is not known what would be lost"),
-    TOO_MANY_REPAIRS("this node was repaired three times within an hour; look at it yourself"),
+    TOO_MANY_REPAIRS("this node was repaired three times within an hour; check it"),
     NO_TOKEN("the other agent gives no token"),
     /** The token, or the managers that it leads to, are of another CA. */
     ANOTHER_SWARM(
-            "the managers to join do not prove to be of the CA that this node knows; if it was rotated meanwhile, leave and join by hand"),
+            "the managers to join show no certificate from the CA that this node knows; if it was rotated meanwhile, leave and join by hand"),
     /** Two copies of one cluster have the same tokens, unless somebody changed them. */
-    ANOTHER_TOKEN("the token to join with is not the one of this copy; if you changed it, leave and join by hand"),
-    /** No leader was seen since the agent can remember the CA. */
+    ANOTHER_TOKEN("the join token differs from this copy's; if you changed it, leave and join by hand"),
+    /** The agent has not yet saved the CA from a leader. */
     AUTHORITY_UNKNOWN(
-            "the CA of this node's swarm is not known, so that it can't be told from another one; leave and join by hand"),
+            "the CA of this node's swarm is unknown, so the swarm can't be verified; leave and join by hand"),
     MANAGERS_OUT_OF_REACH("no manager of the swarm to join can be reached from here"),
-    CALL_FAILED("the engine did not do it"),
+    CALL_FAILED("the call to the engine failed"),
     NO_LEADER("without a leader nothing can be changed"),
-    WOULD_LOSE_QUORUM("the managers left would be no quorum"),
+    WOULD_LOSE_QUORUM("the remaining managers would have no quorum"),
     NOT_ENOUGH_NODES("there are not enough healthy nodes for so many managers"),
     CHANGE_STUCK("a change of the managers does not take effect"),
     BOOTSTRAP_OFF("swarm.bootstrap is false there"),
     /** In no Swarm, but with an error: perhaps its data is still on its disk. */
-    ENGINE_NOT_CLEAN("the engine is in no swarm, but not without an error"),
+    ENGINE_NOT_CLEAN("the engine is in no swarm, but reports an error"),
     NOT_FRESH("this host was in a swarm before, and only fresh hosts make the first one"),
     TWO_SWARMS("the other hosts are in different swarms"),
     OTHER_AGENTS("the agents do not all name the same agents"),
-    NOT_PROMISED("another agent does not leave it to this one"),
+    NOT_PROMISED("another agent has not agreed that this one makes the swarm"),
     /** A call to make the Swarm was made, or may have been. */
     INIT_UNDER_WAY("that host has begun to make the swarm itself"),
-    OTHERS_TURN("that host is MASTER too and goes first"),
+    OTHERS_TURN("that host is MASTER too and takes precedence"),
     NO_KEY("the swarm is locked, and swarm.unlock-key is not set"),
-    KEY_REFUSED("the swarm is locked, and the key was tried three times in vain"),
+    KEY_REFUSED("the swarm is locked, and the key failed three times"),
 
     // Tasks that must not run twice.
 
-    ONCE_CUT_OFF("it stands still: this host has lost touch with the leader, which may start it elsewhere"),
-    ONCE_NOBODY_TO_ASK("no agent beside a manager answers, which could ask the leader for this worker"),
+    ONCE_CUT_OFF("it is frozen: this host has lost contact with the leader, which may start it elsewhere"),
+    ONCE_NOBODY_TO_ASK("no agent on a manager answers, so this worker cannot ask the leader"),
     /** Its control group is out of reach, as from inside most containers. */
     ONCE_NOT_PERMITTED("this process may not freeze it");
 
@@ -210,7 +210,7 @@ public enum Reason implements Labelled {
                 .orElse(null);
     }
 
-    /** {@return the reason in words} */
+    /** {@return the reason as text} */
     public String text() {
         return text;
     }

@@ -64,7 +64,7 @@ public final class RouteTable {
                 .filter(route -> !route.gateway().isLinkLocalAddress());
     }
 
-    /** {@return the route by its address in network byte order; empty if that is none} */
+    /** {@return the route via a gateway in network byte order; empty if that is invalid} */
     private static Optional<DefaultRoute> route(String interfaceName, byte[] gateway) {
         try {
             return Optional.of(new DefaultRoute(interfaceName, InetAddress.getByAddress(gateway)))
@@ -95,10 +95,10 @@ public final class RouteTable {
     }
 
     /**
-     * Where this host's packets for everywhere else go.
+     * A default route.
      *
-     * @param interfaceName by which interface
-     * @param gateway to whom
+     * @param interfaceName the outgoing interface
+     * @param gateway the next hop
      */
     public record DefaultRoute(String interfaceName, InetAddress gateway) {}
 }

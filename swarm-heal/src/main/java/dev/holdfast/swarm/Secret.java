@@ -1,16 +1,15 @@
 package dev.holdfast.swarm;
 
 /**
- * A token or a key. It is shown nowhere: whoever needs the text must ask for it by name.
+ * A token or a key, hidden in {@code toString()}.
  *
  * @param reveal the text itself; never to be logged
  */
 public record Secret(String reveal) {
 
-    /** Refuses the empty text, which is never one. */
     public Secret {
         if (reveal.isBlank()) {
-            throw new IllegalArgumentException("a secret of no characters");
+            throw new IllegalArgumentException("the secret is empty");
         }
     }
 

@@ -17,18 +17,17 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Where an agent keeps what must outlive its process: small files by name. What a method wrote is on disk when it returns; after a crash at
- * any moment a file has its old content or its new.
+ * Stores the agent's persistent state in small files. Writes are on disk when a method returns; after a crash at any
+ * moment a file has its old content or its new.
  */
 public interface StateFolder {
 
-    /** For what fails and is not thrown. */
     Logger LOG = LoggerFactory.getLogger(StateFolder.class);
 
     /** Files that could not be written the last time. */
     Set<String> FAILING = ConcurrentHashMap.newKeySet();
 
-    /** A file that lacks something was not written by this program. */
+    /** Strict: a missing field makes a file invalid. */
     JsonMapper JSON = JsonMapper.builder()
             .enable(DeserializationFeature.FAIL_ON_MISSING_CREATOR_PROPERTIES)
             .enable(DeserializationFeature.FAIL_ON_NULL_CREATOR_PROPERTIES)
@@ -53,7 +52,7 @@ public interface StateFolder {
     /** Removes a file, if there is one. */
     void delete(String name) throws IOException;
 
-    /** {@return the file for people} */
+    /** {@return the file's location, for messages} */
     default String where(String name) {
         return name;
     }
@@ -61,8 +60,8 @@ public interface StateFolder {
     /**
      * {@return a record that {@link #save} wrote, or null if there is no such file}
      *
-     * @param without what is not asked of this file, of all that is asked of others
-     * @throws IOException if it cannot be read or is something else
+     * @param without checks to disable for this file
+     * @throws IOException if it cannot be read or is invalid
      */
     default <T> @Nullable T load(String name, Class<T> type, DeserializationFeature... without) throws IOException {
         byte[] content = read(name);
@@ -83,17 +82,20 @@ public interface StateFolder {
         replace(name, withChecksum(JSON.writeValueAsString(content)));
     }
 
-    /** {@return what {@link #load} gives, for what can be learned anew: where it cannot be read, that is logged, and there is nothing} */
+    /** Like {@link #load}, but logs a failure and returns null. For state that can be rebuilt. */
     default <T> @Nullable T recall(String name, Class<T> type) {
         try {
             return load(name, type);
         } catch (IOException e) {
-            LOG.warn("Swarm: cannot read what was kept: {}", e.toString());
+            LOG.warn("Swarm: cannot read saved state: {}", e.toString());
             return null;
         }
     }
 
-    /** Does as {@link #save}, for what can be learned anew; {@return whether that worked} A failure is logged once, until it works again. */
+    /**
+     * Like {@link #save}, for state that can be rebuilt; {@return whether that worked} A failure is logged once, until
+     * it works again.
+     */
     default boolean keep(String name, Object content) {
         try {
             save(name, content);

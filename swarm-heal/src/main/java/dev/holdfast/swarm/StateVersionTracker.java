@@ -11,9 +11,9 @@ import java.util.Objects;
 /**
  * How new this node's copy of the cluster is. Kept in {@value #FILE}.
  *
- * <p>An epoch is never taken on a guess. This node leads after its own call: its copy is that force's. Or it is a member of raft in
- * the list of a leader whose agent, reached at that leader's address, had said before that its copy comes from that force. A label that lags
- * behind makes a later force refuse; one that runs ahead would let two sides force.
+ * <p>The epoch advances in two cases only. Either this node leads after its own force. Or it is a raft member under a
+ * leader whose agent, reached at the leader's address, reported that epoch before the poll. An epoch that is too low
+ * only blocks a later force; one that is too high would let two sides force.
  */
 final class StateVersionTracker {
 
@@ -37,7 +37,7 @@ final class StateVersionTracker {
         this.store = store;
         this.promises = promises;
         this.savedNanos = nowNanos;
-        // One that cannot be read counts as old.
+        // An unreadable file counts as the oldest version.
         this.copy = Objects.requireNonNullElse(store.recall(FILE, Copy.class), Copy.NONE);
         this.saved = copy;
     }
@@ -56,9 +56,9 @@ final class StateVersionTracker {
     }
 
     /**
-     * Learns from a look.
+     * Updates the version after a poll.
      *
-     * @param startedNanos when the look began: a report that came later says nothing of the leader that it found
+     * @param startedNanos when the poll began; later reports are ignored
      */
     void looked(SwarmSnapshot seen, long startedNanos, Peers peers) {
         Copy before = copy;

@@ -5,8 +5,9 @@ import java.net.InetAddress;
 import java.util.List;
 
 /**
- * The calls that change who belongs to a Swarm, and as what. Implementations may block for as long as the engine does, about half a
- * minute, but never for ever. No answer proves anything: read the state afterwards. No token or key is ever part of a failure.
+ * The calls that change the members of a Swarm and their roles. Implementations may block for as long as the engine
+ * does, about half a minute, but never for ever. No answer proves anything: read the state afterwards. No token or key
+ * is ever part of a failure.
  */
 public interface SwarmAdministration extends AutoCloseable {
 
@@ -14,28 +15,27 @@ public interface SwarmAdministration extends AutoCloseable {
     ApiReply<String> leave();
 
     /**
-     * Has this node, which is in no Swarm, make one, of which it is the only node.
+     * Creates a Swarm with only this node.
      *
-     * @param advertise a local address that is no VIP
-     * @param port where this node shall speak raft, 1 to 65535
+     * @param advertise a local address that is not a VIP
+     * @param port the raft port, 1 to 65535
      */
     ApiReply<String> init(InetAddress advertise, int port);
 
-    /** Has this node, which is in no Swarm, join one. */
+    /** Joins a Swarm. This node must not be in one. */
     ApiReply<String> join(JoinRequest request);
 
     /** Opens a locked Swarm; an engine that is not locked refuses. */
     ApiReply<String> unlock(Secret key);
 
-    /** What lets others in; only a manager with a leader answers. */
+    /** Reads the join tokens; only a manager with a leader answers. */
     ApiReply<JoinTokens> tokens();
 
-    /** What people have put into the Swarm; only a manager with a leader answers. */
+    /** Lists the user-created objects; only a manager with a leader answers. */
     ApiReply<Inventory> inventory();
 
     /**
-     * Changes what a node shall be, and nothing else of it: its spec is read, changed and sent back with its version, so that a change
-     * that somebody else makes meanwhile makes this one fail.
+     * Changes only the role of a node. Fails if somebody else changes the node at the same time.
      *
      * @param role {@code manager} or {@code worker}
      */
@@ -51,7 +51,7 @@ public interface SwarmAdministration extends AutoCloseable {
     /** Every replicated service and where it runs; only a manager with a leader answers. */
     ApiReply<List<PlacedService>> placedServices();
 
-    /** Has the tasks of a service placed anew, as {@code docker service update --force} does: at the service's own pace. */
+    /** Reschedules the tasks of a service, as {@code docker service update --force} does: at the service's own pace. */
     ApiReply<String> placeAnew(String serviceId);
 
     /** Removes a node's entry. Without force the engine refuses for a node that is not down, and for a manager. */
@@ -64,12 +64,11 @@ public interface SwarmAdministration extends AutoCloseable {
      * How to join.
      *
      * @param managers the managers to try, {@code host:port}, at least one
-     * @param advertise a local address that is no VIP
-     * @param port where this node shall speak raft if it becomes a manager, 1 to 65535
+     * @param advertise a local address that is not a VIP
+     * @param port the raft port if this node becomes a manager, 1 to 65535
      */
     record JoinRequest(Secret token, List<Endpoint> managers, InetAddress advertise, int port) {
 
-        /** Copies the list. */
         public JoinRequest {
             managers = List.copyOf(managers);
             if (managers.isEmpty()) {
@@ -79,7 +78,7 @@ public interface SwarmAdministration extends AutoCloseable {
     }
 
     /**
-     * What lets a node into the Swarm.
+     * The join tokens of a Swarm.
      *
      * @param worker as a worker
      * @param manager as a manager

@@ -21,11 +21,10 @@ import javax.net.ssl.SSLSocket;
 import javax.net.ssl.TrustManagerFactory;
 
 /**
- * The CA of a Swarm. By it a node tells its own Swarm from any other: a copy that a force has made still has the same one, and a stranger can
- * neither sign with it nor take part in what it has signed.
+ * The CA of a Swarm, which identifies it. A forced copy keeps the same CA, and an outsider cannot sign with it.
  *
  * @param clusterId the Swarm's id, which is in every certificate
- * @param trustRoot the CA's certificate, PEM, as the engine tells it
+ * @param trustRoot the CA's certificate, PEM, as the engine reports it
  */
 public record SwarmCa(String clusterId, String trustRoot) {
 
@@ -35,7 +34,10 @@ public record SwarmCa(String clusterId, String trustRoot) {
     private static final Pattern MANAGER = Pattern.compile("CN=([0-9a-z]+),OU=swarm-manager,O=([0-9a-z]+)");
     private static final int BASE = 36;
 
-    /** {@return whether a join token leads to a Swarm of this CA} It says so in clear text: anybody who knows the certificate can write that. */
+    /**
+     * {@return whether a join token leads to a Swarm of this CA} This is no proof: anybody who knows the certificate
+     * can write such a token.
+     */
     public boolean isNamedBy(Secret token) {
         Matcher parts = TOKEN.matcher(token.reveal());
         return parts.matches()
@@ -43,16 +45,16 @@ public record SwarmCa(String clusterId, String trustRoot) {
     }
 
     /**
-     * {@return whether a manager of this Swarm listens there, other than one's own node} It proves that it has the key of a certificate that
-     * the CA has signed for a manager.
+     * {@return whether a manager of this Swarm listens there, other than this node} It proves that it has the key of a
+     * certificate that the CA has signed for a manager.
      *
-     * @param ownNodeId somebody could lead a node back to itself
-     * @param timeout for all of it
+     * @param ownNodeId an attacker could redirect a node back to itself
+     * @param timeout for the whole check
      */
     boolean isProvenBy(Endpoint manager, String ownNodeId, Duration timeout) {
         int millis = (int) timeout.toMillis();
         try (Socket raw = new Socket()) {
-            // Whoever sends byte after byte gets no more time than others.
+            // A total deadline also stops a slow sender.
             CompletableFuture.delayedExecutor(millis, TimeUnit.MILLISECONDS).execute(() -> close(raw));
             raw.connect(new InetSocketAddress(manager.host(), manager.port()), millis);
             try (SSLSocket tls =

@@ -6,7 +6,7 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Judges an observation. Pure. The rule for every case not listed: it is not {@link SwarmState#NO_LEADER}.
+ * Classifies an observation. Pure. An unknown case is never {@link SwarmState#NO_LEADER}.
  *
  * <p>The texts are those of the engine's {@code daemon/cluster/errors.go} and swarmkit; they have been the same from
  * engine 1.13 to 28.
@@ -25,7 +25,7 @@ public final class SwarmClassifier {
 
     private SwarmClassifier() {}
 
-    /** Judges one observation, completed at {@code observedNanos}. */
+    /** Classifies one observation, completed at {@code observedNanos}. */
     public static SwarmSnapshot classify(SwarmObservation observation, long observedNanos) {
         return switch (observation.info()) {
             case ApiReply.Ok<EngineInfo>(EngineInfo info) -> classify(info, observation.nodes(), observedNanos);

@@ -21,10 +21,8 @@ public record SwarmConfig(
         HealConfig heal,
         Set<InetAddress> vips) {
 
-    /** Where Docker listens unless told otherwise. */
     public static final URI DEFAULT_DOCKER_HOST = URI.create("unix:///var/run/docker.sock");
 
-    /** Checks the scheme. */
     public SwarmConfig {
         String scheme = dockerHost.getScheme();
         if (!"unix".equals(scheme) && !"tcp".equals(scheme)) {
@@ -44,7 +42,7 @@ public record SwarmConfig(
      *
      * @param configured null or blank if the configuration says nothing
      * @param environment the process environment
-     * @throws IllegalArgumentException if the chosen text is no URI
+     * @throws IllegalArgumentException if the chosen text is not a URI
      */
     public static URI dockerHost(@Nullable String configured, Map<String, String> environment) {
         String fromEnvironment = environment.getOrDefault("DOCKER_HOST", "");

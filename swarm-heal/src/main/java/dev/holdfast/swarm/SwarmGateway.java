@@ -2,10 +2,10 @@ package dev.holdfast.swarm;
 
 import java.net.InetAddress;
 
-/** The engine's Swarm API: all that healing asks of it. Implementations may block, but never for ever. */
+/** The engine's Swarm API: all that healing needs. Implementations may block, but never for ever. */
 public interface SwarmGateway extends AutoCloseable {
 
-    /** Looks once. Changes nothing, throws nothing: a failure is part of the observation. */
+    /** Polls once. Changes nothing, throws nothing: a failure is part of the observation. */
     SwarmObservation observe();
 
     /**
@@ -17,9 +17,9 @@ public interface SwarmGateway extends AutoCloseable {
     ApiReply<String> forceNewCluster(ForceRequest request);
 
     /**
-     * Starts the overlay network of this node anew after a force that has left it dead: no name resolves then, and no task starts. The engine
-     * loses a race within itself: the new node takes the network over before the old one has let go of it. So here a first call ends the
-     * node, and only a second one starts it again. As harmful as a force where there is another manager, and without harm where there is none.
+     * Restarts this node's overlay network after a force left it dead. The cause is a race in the engine: the new node
+     * takes the network before the old one releases it. So one call stops the node, and a second one starts it. Safe
+     * only if this is the only manager.
      */
     default ApiReply<String> reviveNetwork(ForceRequest request) {
         return new ApiReply.NotAsked<>();
@@ -30,7 +30,7 @@ public interface SwarmGateway extends AutoCloseable {
         return "";
     }
 
-    /** {@return raft's index of the last change that is on the engine's disk; 0 if that can't be told} Reads the disk. */
+    /** {@return raft's index of the last change that is on the engine's disk; 0 if unknown} Reads the disk. */
     default long lastIndex() {
         return 0;
     }
@@ -41,8 +41,8 @@ public interface SwarmGateway extends AutoCloseable {
     /**
      * What a force needs to leave everything else as it was.
      *
-     * @param advertiseAddress a local address of this host that is no VIP
-     * @param port the port this manager speaks raft on, 1 to 65535
+     * @param advertiseAddress a local address of this host that is not a VIP
+     * @param port the raft port, 1 to 65535
      * @param dataPathPort as in {@link ClusterFacts}; 0 leaves it to the engine
      */
     record ForceRequest(InetAddress advertiseAddress, int port, int dataPathPort) {}

@@ -25,47 +25,47 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Watches the engine, lets {@link HealCycle} do what is right. One thread does everything; the methods that others
- * call only leave word for it. Healing hears nothing of VRRP but whether this host is MASTER, and since when.
+ * Runs {@link HealCycle} on its own thread; other threads only pass requests to it. From VRRP it learns only whether
+ * this host is MASTER, and since when.
  *
- * <p>The healer writes its own log lines: one when the state changes, one when the decision changes, one for each force call
- * and its result.
+ * <p>The healer writes its own log lines: one when the state changes, one when the decision changes, one for each force
+ * call and its result.
  */
 public final class SwarmHealer implements AutoCloseable {
 
-    /** Between two looks at the engine while MASTER. */
+    /** Poll interval while MASTER. */
     public static final Duration MASTER_POLL = Duration.ofSeconds(2);
 
-    /** Between two looks while MASTER without a leader. */
+    /** Poll interval while MASTER without a leader. */
     public static final Duration URGENT_POLL = Duration.ofSeconds(1);
 
-    /** Between two looks otherwise, only for the status. Less than {@link SwarmSnapshot#MAX_AGE}. */
+    /** Poll interval otherwise, only for the status. Less than {@link SwarmSnapshot#MAX_AGE}. */
     public static final Duration IDLE_POLL = Duration.ofSeconds(10);
 
-    /** How long another agent's word lasts that this node should heal; it is given anew in each round. */
+    /** How long another agent's request to heal is valid. It is renewed in each round. */
     private static final Duration MANDATE = Duration.ofSeconds(15);
 
     private static final int ORDER_ROUNDS = 3;
     private static final Logger LOG = LoggerFactory.getLogger(SwarmHealer.class);
 
     /**
-     * The latest look at the engine.
+     * The latest poll of the engine.
      *
-     * @param stateSinceNanos since when every look had its state, without a break, on the healer's clock
+     * @param stateSinceNanos since when every poll had its state, without a break, on the healer's clock
      * @param everInSwarm whether the engine was ever seen in a Swarm, also before a restart
      */
     public record Look(SwarmSnapshot snapshot, long stateSinceNanos, boolean everInSwarm) {}
 
-    /** A stretch of being MASTER; the number tells it from another that began at the same time. */
+    /** A period as MASTER. The number distinguishes periods with the same start time. */
     private record MasterTerm(long number, long sinceNanos) {}
 
-    /** Another agent's word that this host should act as if it were MASTER. */
+    /** Another agent's request that this host should act as if it were MASTER. */
     private record Mandate(MasterTerm term, long untilNanos) {}
 
     /**
-     * What to go by.
+     * The active settings.
      *
-     * @param ordered an operator's word in place of the configured policy, and since when; null if there is none
+     * @param ordered the policy that an operator set, or null
      */
     private record Settings(
             SwarmConfig configured,
@@ -104,7 +104,7 @@ public final class SwarmHealer implements AutoCloseable {
      * A healer that does nothing until {@link #start()}.
      *
      * @param stateDir for the journal and the known managers; made if it does not exist
-     * @param maintenance called after each look
+     * @param maintenance called after each poll
      */
     public SwarmHealer(
             SwarmConfig config, HealPorts ports, Path stateDir, HealListener listener, Maintenance maintenance) {
@@ -117,7 +117,7 @@ public final class SwarmHealer implements AutoCloseable {
                 Executors.newVirtualThreadPerTaskExecutor());
     }
 
-    /** The same for a simulation: the state anywhere, questions asked by any thread. */
+    /** For simulations, with any state folder and executor. */
     SwarmHealer(
             SwarmConfig config,
             HealPorts ports,
@@ -154,7 +154,7 @@ public final class SwarmHealer implements AutoCloseable {
                 lookAndRest();
             }
         } finally {
-            // Here, and not in close(): a call that is on its way must not be cut off.
+            // Not in close(), which would abort a running call.
             release();
         }
     }
@@ -165,7 +165,7 @@ public final class SwarmHealer implements AutoCloseable {
             pause = step();
         } catch (RuntimeException e) {
             if (!closed) {
-                LOG.error("Swarm: a look failed; trying again", e);
+                LOG.error("Swarm: a poll failed; trying again", e);
             }
         }
         try {
@@ -173,12 +173,12 @@ public final class SwarmHealer implements AutoCloseable {
                 wake.drainPermits();
             }
         } catch (InterruptedException e) {
-            LOG.debug("Swarm: the next look comes at once, if any");
+            LOG.debug("Swarm: interrupted between polls");
         }
     }
 
     /**
-     * One round: look, decide, act, tell.
+     * One round: poll, decide, act, report.
      *
      * @return nanoseconds until the next round is due
      */
@@ -186,7 +186,7 @@ public final class SwarmHealer implements AutoCloseable {
         carryOutOrders();
         Plan plan = cycle.run(authority(false));
         if (plan.reason() == Reason.NOT_MASTER && entitled() != null) {
-            // It has become MASTER while the engine thought.
+            // This host became MASTER during the poll.
             plan = new Plan.Wait(Reason.FIRST_LOOK, "", clock.nanos());
         }
         SwarmSnapshot seen = engine.snapshot();
@@ -205,7 +205,7 @@ public final class SwarmHealer implements AutoCloseable {
         if (seen == null || seen.state() != SwarmState.NO_LEADER) {
             return MASTER_POLL;
         }
-        // What is waited for is over in the middle of a pause, as a rule.
+        // Wake up early if the wait ends before the next poll.
         Duration left =
                 plan instanceof Plan.Wait wait ? Duration.ofNanos(wait.untilNanos() - clock.nanos()) : URGENT_POLL;
         return left.isPositive() && left.compareTo(URGENT_POLL) < 0 ? left : URGENT_POLL;
@@ -224,7 +224,7 @@ public final class SwarmHealer implements AutoCloseable {
         }
     }
 
-    /** Stops; a force call on its way is waited for up to a second, but not taken back. */
+    /** Stops. Waits up to a second for a running force call, and does not undo it. */
     @Override
     public void close() {
         closed = true;
@@ -252,7 +252,7 @@ public final class SwarmHealer implements AutoCloseable {
         ports.services().close();
     }
 
-    // ---- by what right this host heals
+    // ---- permission to heal
 
     /**
      * This host is MASTER. Repeating it changes nothing.
@@ -266,7 +266,7 @@ public final class SwarmHealer implements AutoCloseable {
         }
     }
 
-    /** This host is not MASTER, or no longer. A force call that is not yet on its way is not made. */
+    /** This host is not MASTER, or no longer. Cancels a force call that has not started. */
     public synchronized void notMaster() {
         if (term != null) {
             term = null;
@@ -274,7 +274,7 @@ public final class SwarmHealer implements AutoCloseable {
         }
     }
 
-    /** {@return what answers the requests of other agents that are about healing: {@code Promise}, {@code Release}, {@code Heal}} */
+    /** {@return the handler for healing requests: {@code Promise}, {@code Release}, {@code Heal}} */
     public PeerAnswers answers() {
         return (from, request) -> switch (request) {
             case PeerRequest.Promise promise ->
@@ -285,7 +285,7 @@ public final class SwarmHealer implements AutoCloseable {
         };
     }
 
-    /** The MASTER asks: this node's copy is the newer one. All gates of this healer stay as they are. */
+    /** The MASTER asks this node to heal because its copy is newer. All other conditions still apply. */
     private synchronized PeerReply entitle(String from) {
         SwarmConfig now = settings.config();
         Look look = engine.latest();
@@ -299,7 +299,7 @@ public final class SwarmHealer implements AutoCloseable {
         if (seen == null || seen.state() != SwarmState.NO_LEADER) {
             return new PeerReply.Refused(
                     "other-state",
-                    seen == null ? "not looked yet" : seen.state().name());
+                    seen == null ? "not polled yet" : seen.state().name());
         }
         long nanos = clock.nanos();
         Mandate before = mandate;
@@ -307,13 +307,13 @@ public final class SwarmHealer implements AutoCloseable {
         MasterTerm given = running == null ? new MasterTerm(++terms, nanos) : running;
         mandate = new Mandate(given, nanos + MANDATE.toNanos());
         if (running == null) {
-            LOG.info("Swarm: {} asks this node to heal, whose state is the newer one", from);
+            LOG.info("Swarm: {} asks this node to heal because its state is newer", from);
             wake.release();
         }
         return new PeerReply.Done(status.explanation());
     }
 
-    /** {@return the right to act: being MASTER, or a MASTER's word as long as it is true; null without} */
+    /** {@return the term as MASTER, or of a MASTER's valid request; otherwise null} */
     private @Nullable MasterTerm entitled() {
         MasterTerm mine = term;
         Mandate given = mandate;
@@ -322,7 +322,7 @@ public final class SwarmHealer implements AutoCloseable {
                 : given.term();
     }
 
-    /** @param ordered whether it is an operator's, who need not be MASTER: the last word counts, and another policy takes an order back */
+    /** @param ordered whether an operator ordered it; that needs no MASTER, but a policy change cancels it */
     private HealCycle.Authority authority(boolean ordered) {
         SwarmConfig now = settings.config();
         MasterTerm mine = ordered ? term : entitled();
@@ -338,8 +338,8 @@ public final class SwarmHealer implements AutoCloseable {
     }
 
     /**
-     * Takes a new configuration from the next look on. For another {@code dockerHost} make another healer. An operator's policy
-     * stands unless the configured one is another now.
+     * Takes a new configuration from the next poll on. For another {@code dockerHost} make another healer. An
+     * operator's policy stays unless the configured policy changed.
      */
     public synchronized void reconfigure(SwarmConfig changed) {
         Settings now = settings;
@@ -348,17 +348,17 @@ public final class SwarmHealer implements AutoCloseable {
         wake.release();
     }
 
-    /** Whether to look as often while not MASTER as while MASTER, because somebody goes by what is seen. */
+    /** Sets whether to poll at the MASTER's rate even while not MASTER. */
     public void watchClosely(boolean wanted) {
         closely = wanted;
         wake.release();
     }
 
-    // ---- an operator's word
+    // ---- operator commands
 
     /**
-     * Sets the policy, until the agent ends or a reload changes the configured one. It holds at once: a force that is being decided is not
-     * made any more; one that the engine has been called for can't be taken back.
+     * Sets the policy, until the agent ends or a reload changes the configured one. It applies at once: it cancels a
+     * pending force, but not one already sent to the engine.
      */
     public HealStatus setPolicy(HealMode mode) {
         HealMode configured;
@@ -373,7 +373,10 @@ public final class SwarmHealer implements AutoCloseable {
         return status();
     }
 
-    /** Looks and probes, and tells what {@link #order()} would do; changes nothing. Done on the healer's thread between two rounds. */
+    /**
+     * Polls, probes and reports what {@link #order()} would do; changes nothing. Done on the healer's thread between
+     * two rounds.
+     */
     public CompletableFuture<HealPreview> preview() {
         return submit(() -> {
             HealCycle.Authority operator = authority(true);
@@ -392,8 +395,8 @@ public final class SwarmHealer implements AutoCloseable {
     }
 
     /**
-     * Forces a new cluster on an operator's order, if {@link Conditions#order} lets it: looks and probes anew, records, calls, and
-     * verifies. Takes up to some minutes. One that is cancelled before it began is not carried out.
+     * Forces a new cluster on an operator's order, if {@link Conditions#order} allows it: polls, probes, records,
+     * calls, and verifies. Takes up to some minutes. The order can be cancelled until it starts.
      */
     public CompletableFuture<HealOutcome> order() {
         return submit(() -> {
@@ -445,16 +448,16 @@ public final class SwarmHealer implements AutoCloseable {
         return journal.tail(lines);
     }
 
-    // ---- what others may know
+    // ---- status
 
-    /** {@return the state of things after the latest look, under the policy that holds now} */
+    /** {@return the status after the latest poll, with the current policy} */
     public HealStatus status() {
         Settings now = settings;
         return status.withLatest(
                 now.config().heal().mode(), now.configured().heal().mode(), now.since(), term != null);
     }
 
-    /** {@return the latest look at the engine, null before the first} */
+    /** {@return the latest poll of the engine, null before the first} */
     public @Nullable Look latest() {
         return engine.latest();
     }
@@ -514,7 +517,7 @@ public final class SwarmHealer implements AutoCloseable {
     }
 
     /**
-     * What became of an operator's order to heal.
+     * The result of an operator's order to heal.
      *
      * @param plan a {@link Plan.Act} if the call was made, or else why not
      * @param result null if no call was made

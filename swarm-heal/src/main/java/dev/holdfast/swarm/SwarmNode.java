@@ -3,11 +3,11 @@ package dev.holdfast.swarm;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A node in {@code GET /nodes}, manager or worker, in the words of the leader.
+ * A node in {@code GET /nodes}, manager or worker, as the leader reports it.
  *
  * @param id the Swarm's node id
- * @param hostname empty if the node never told
- * @param role what it shall be: {@code manager} or {@code worker}
+ * @param hostname empty if unknown
+ * @param role the desired role: {@code manager} or {@code worker}
  * @param availability {@code active}, {@code pause} or {@code drain}
  * @param state {@code ready}, {@code down}, {@code disconnected} or {@code unknown}
  * @param address the IP address the leader sees it at, empty if it does not
@@ -29,7 +29,7 @@ public record SwarmNode(
         return new SwarmNode(id, hostname, role, availability, state, address, version, other);
     }
 
-    /** {@return whether it shall be a manager, whether or not it takes part in raft} */
+    /** {@return whether its role is manager, whether or not it takes part in raft} */
     public boolean isManagerByRole() {
         return role.equals("manager");
     }
@@ -44,7 +44,10 @@ public record SwarmNode(
         return availability.equals("active");
     }
 
-    /** {@return the host's address, empty if the leader does not tell} It sees itself at 0.0.0.0 where it was not told another; its raft address is right then. */
+    /**
+     * {@return the host's address, empty if unknown} Prefers the raft address, because the leader may list itself as
+     * 0.0.0.0.
+     */
     public String reachedAt() {
         Endpoint raft = manager == null ? null : manager.endpoint();
         return raft == null ? address : raft.host();

@@ -3,7 +3,7 @@ package dev.holdfast.swarm;
 import java.util.List;
 
 /**
- * One look at the engine: the raw answers, not yet judged.
+ * One poll of the engine: the raw answers, not yet classified.
  *
  * @param info {@code GET /info}
  * @param nodes {@code GET /nodes}, which only a swarm with a leader answers

@@ -8,10 +8,10 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One observation, judged.
+ * A classified observation.
  *
- * @param state the verdict
- * @param detail why, in the engine's words where it has some
+ * @param state the classification
+ * @param detail why, with the engine's message if any
  * @param fault null unless the state is {@link SwarmState#DOCKER_DOWN}
  * @param nodeId empty if the node is in no swarm
  * @param nodeAddress the address the Swarm knows this node by, empty if none
@@ -34,15 +34,14 @@ public record SwarmSnapshot(
     /** Older knowledge is not acted on. More than the longest poll interval and the slowest round of probes together. */
     public static final Duration MAX_AGE = Duration.ofSeconds(15);
 
-    /** Copies the lists. */
     public SwarmSnapshot {
         managers = List.copyOf(managers);
         nodes = List.copyOf(nodes);
     }
 
     /**
-     * {@return whether the engine is in no Swarm and says nothing else} One that is locked out of its Swarm can say that it is in none while
-     * all of it is on its disk; then it reports an error, too.
+     * {@return whether the engine is in no Swarm and reports no error} A locked-out engine can report "inactive" with
+     * an error while its data is still on disk.
      */
     public boolean isCleanlyInactive() {
         return state == SwarmState.INACTIVE && nodeId.isEmpty() && detail.equals(SwarmClassifier.IN_NO_SWARM);
@@ -63,15 +62,12 @@ public record SwarmSnapshot(
         return managers.stream().filter(Manager::isReached).toList();
     }
 
-    /** {@return the nodes that the leader hears, by id} */
+    /** {@return the ids of the ready nodes} */
     public Set<String> readyNodes() {
         return nodes.stream().filter(SwarmNode::isReady).map(SwarmNode::id).collect(Collectors.toSet());
     }
 
-    /**
-     * The newest change of the nodes that the leader told of: raft's index, so that of two members of one cluster the one
-     * that saw the greater index has the newer state. Zero without a leader.
-     */
+    /** The highest raft index of any node entry; zero without a leader. Within one cluster, greater means newer. */
     public long index() {
         return nodes.stream().mapToLong(SwarmNode::version).max().orElse(0);
     }
@@ -81,7 +77,7 @@ public record SwarmSnapshot(
         return managers.stream().filter(Manager::leader).findFirst();
     }
 
-    /** {@return whether this very node leads the swarm: the only proof that a force succeeded} */
+    /** {@return whether this node leads the swarm: the only proof that a force succeeded} */
     public boolean selfIsLeader() {
         return state == SwarmState.HAS_LEADER
                 && leader().filter(m -> m.id().equals(nodeId)).isPresent();

@@ -1,8 +1,7 @@
 package dev.holdfast.swarm;
 
 /**
- * What this node is to its Swarm, as far as its own engine can tell. Only {@link #NO_LEADER} is a state to heal; every
- * doubt is some other state.
+ * This node's Swarm state according to its engine. Only {@link #NO_LEADER} is healed; any doubt gives another state.
  */
 public enum SwarmState {
     /** The engine does not answer; {@link EngineFault} says why. */
@@ -11,7 +10,7 @@ public enum SwarmState {
     INACTIVE,
     /** The swarm is autolocked and waits for its key. */
     LOCKED,
-    /** A worker, or a manager that was evicted from raft: it has no say in the control plane. */
+    /** A worker, or a manager that was evicted from raft: it has no vote in the control plane. */
     WORKER,
     /** The manager is coming up; nothing is known yet. */
     STARTING,
@@ -19,8 +18,8 @@ public enum SwarmState {
     HAS_LEADER,
     /** No answer, or one that means nothing certain: an election may be running. Forcing here would destroy its outcome. */
     ELECTING,
-    /** The engine says, in so many words, that the swarm has no leader. */
+    /** The engine explicitly reports that the swarm has no leader. */
     NO_LEADER,
-    /** The node is in a state that no force can mend (a zombie without a node id, a raft node that does not start). */
+    /** A force cannot fix the node: it has no node id, or its raft does not start. */
     BROKEN
 }

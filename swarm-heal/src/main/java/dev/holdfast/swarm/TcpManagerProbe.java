@@ -29,7 +29,7 @@ public record TcpManagerProbe(Predicate<InetAddress> hosts) implements ManagerPr
     /** The state of a socket that listens, as the kernel lists it. */
     private static final String LISTENS = "0A";
 
-    /** A probe that tells no firewall from a dead host. */
+    /** A probe that cannot distinguish a firewall from a dead host. */
     public TcpManagerProbe() {
         this(_ -> false);
     }

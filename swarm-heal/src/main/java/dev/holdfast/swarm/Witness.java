@@ -5,8 +5,8 @@ import java.util.Locale;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Something outside the swarm whose answer shows that it is not this host which is cut off. A witness is worth as much as
- * its place in the network: one behind the same switch as this host alone proves little.
+ * A host or service outside the swarm whose answer shows that this host is not cut off. Its location matters: a witness
+ * on a switch with only this host proves little.
  */
 public sealed interface Witness {
 
@@ -37,7 +37,7 @@ public sealed interface Witness {
         }
     }
 
-    /** {@return the witness written so in a configuration, or null if the text is none of {@link #ACCEPTED}} */
+    /** {@return the parsed witness, or null if the text is none of {@link #ACCEPTED}} */
     static @Nullable Witness parse(String text) {
         String value = text.strip();
         if (value.toLowerCase(Locale.ROOT).equals("gateway")) {

@@ -3,7 +3,7 @@ package dev.holdfast.swarm;
 import java.net.InetAddress;
 import org.jspecify.annotations.Nullable;
 
-/** Asks a witness; a port, so that the agent can ask by better means (ARP through its own raw sockets). */
+/** Probes a witness. */
 @FunctionalInterface
 public interface WitnessProbe {
 
@@ -15,7 +15,6 @@ public interface WitnessProbe {
      */
     Answer ask(Witness witness, @Nullable InetAddress swarmAddress);
 
-    /** What came of it. */
     enum Outcome {
         /** It answered. */
         ANSWERED,
@@ -23,7 +22,7 @@ public interface WitnessProbe {
         SILENT,
         /** There is nobody to ask: this host has no default gateway. */
         ABSENT,
-        /** It is an address of this host, which would answer also on an island. */
+        /** It is an address of this host, which answers even when the host is cut off. */
         SELF,
         /** It is reached over another interface than the Swarm, whose network may be cut all the same. */
         ELSEWHERE

@@ -4,7 +4,7 @@ import dev.holdfast.swarm.AdvertiseAddress;
 import dev.holdfast.swarm.Plan;
 import org.jspecify.annotations.Nullable;
 
-/** The engine stops the node before it looks at the address: a wrong one leaves a node that only a restart of the engine cures. */
+/** The engine stops the node before it checks the address. After a wrong one, only an engine restart helps. */
 final class AddressToAdvertise implements Condition {
 
     @Override

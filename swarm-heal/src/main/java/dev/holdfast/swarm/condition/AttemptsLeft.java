@@ -7,7 +7,7 @@ import dev.holdfast.swarm.Plan;
 import dev.holdfast.swarm.Reason;
 import org.jspecify.annotations.Nullable;
 
-/** A pause after a force that failed, and a long one after {@code max-attempts}, also of such that succeeded. */
+/** A pause after a force that failed, and a long one after {@code max-attempts} forces, even successful ones. */
 final class AttemptsLeft implements OverridableCondition {
 
     @Override

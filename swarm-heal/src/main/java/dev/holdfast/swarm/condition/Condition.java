@@ -6,14 +6,14 @@ import org.jspecify.annotations.Nullable;
 /** Something that must hold before a new cluster is forced. Pure: the same situation gives the same answer. */
 interface Condition {
 
-    /** {@return what must hold, as a sentence for people} */
+    /** {@return what must hold, as a sentence for display} */
     String sentence();
 
     /** {@return null if it holds, or else the plan in place of a force} */
     @Nullable
     Plan objection(Situation now);
 
-    /** {@return whether an operator's order goes past it} Never past one behind which a force destroys something. */
+    /** {@return whether an operator's order overrides it} False for conditions that prevent damage. */
     default boolean yieldsToOrder() {
         return false;
     }

@@ -15,12 +15,12 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Decides whether to force a new cluster: when every condition holds, and never otherwise. The first one that does not names the reason. First,
- * do no harm: without a quorum the services run on and only can't be changed, while a wrongful force costs the cluster.
+ * Allows a force only if every condition holds. The first one that fails gives the reason. Waiting is safer: without a
+ * quorum the services keep running, but a wrong force destroys the cluster.
  */
 public final class Conditions {
 
-    /** In the order in which they are asked. */
+    /** In the order in which they are checked. */
     private static final List<Condition> ALL = List.of(
             new SwarmWatched(),
             new HostIsMaster(),
@@ -46,7 +46,7 @@ public final class Conditions {
     private Conditions() {}
 
     /**
-     * A condition and how it stands, for people.
+     * A condition and its result.
      *
      * @param sentence what must hold
      * @param objection null if it holds
@@ -61,8 +61,8 @@ public final class Conditions {
     }
 
     /**
-     * {@return the plan for an operator's order to heal} It goes past the conditions that only make healing patient or cautious, and not past those
-     * behind which a force destroys something. An operator who knows that managers that answer are beyond help stops Docker on them.
+     * {@return the plan for an operator's order to heal} The order overrides delays and precautions, but not conditions
+     * that prevent damage. If broken managers still answer, the operator must stop Docker on them.
      */
     public static Plan order(Situation now) {
         String overruled = overruled(now).stream().map(Plan::reasonLabel).collect(Collectors.joining(", "));
@@ -76,7 +76,7 @@ public final class Conditions {
         return ALL.stream().filter(asked).flatMap(condition -> Stream.ofNullable(condition.objection(now)));
     }
 
-    /** {@return what an order would go past now; empty if a force is due anyway} */
+    /** {@return what an order would override now; empty if a force is due anyway} */
     public static List<Plan> overruled(Situation now) {
         List<Plan> overruled =
                 new ArrayList<>(objections(now, Condition::yieldsToOrder).toList());
@@ -88,7 +88,7 @@ public final class Conditions {
         return overruled;
     }
 
-    /** {@return every condition as it stands, in their order} */
+    /** {@return every condition with its result, in order} */
     public static List<Checked> all(Situation now) {
         return ALL.stream()
                 .map(condition -> new Checked(condition.sentence(), condition.objection(now)))
@@ -103,7 +103,7 @@ public final class Conditions {
         return new Plan.Act(Action.FORCE, host, Reason.QUORUM_LOST, "advertising " + host + "; " + evidence, onlySaid);
     }
 
-    /** What speaks for a force, in words and numbers. */
+    /** Describes the evidence for a force. */
     private static String evidence(Situation now) {
         List<String> parts = new ArrayList<>();
         parts.add(NoQuorumAlive.numbers(now));

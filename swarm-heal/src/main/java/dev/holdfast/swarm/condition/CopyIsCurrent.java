@@ -5,7 +5,7 @@ import dev.holdfast.swarm.Plan;
 import dev.holdfast.swarm.Reason;
 import org.jspecify.annotations.Nullable;
 
-/** A force makes this copy the only one: what came after an old backup would be lost, though it may be whole on another manager's disk. */
+/** Forcing an old backup would lose later changes that another manager may still have. */
 final class CopyIsCurrent implements OverridableCondition {
 
     @Override

@@ -9,15 +9,15 @@ import dev.holdfast.swarm.peer.StateVersion;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One host heals. Where several virtual addresses are shared out, several hosts are MASTER at once, and two that both force have two
- * leaders that never become one again. All agents know the rule: the newest copy of the Swarm goes first, and of equal ones the smallest node
- * id. A manager that answers, but whose agent can't be asked, may be about to force; nobody knows, so nobody goes.
+ * Only one host may heal. With several virtual addresses, several hosts can be MASTER, and two forces would split the
+ * cluster permanently. The newest copy wins, then the smallest node id. A manager that answers while its agent does not
+ * also blocks the force, because it may be about to force.
  */
 final class FirstOfTheMasters implements OverridableCondition {
 
     @Override
     public String sentence() {
-        return "No other MASTER goes first in healing this Swarm.";
+        return "No other MASTER takes precedence in healing this Swarm.";
     }
 
     @Override

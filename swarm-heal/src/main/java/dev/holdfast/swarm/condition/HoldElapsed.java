@@ -6,14 +6,14 @@ import dev.holdfast.swarm.SwarmSnapshot;
 import org.jspecify.annotations.Nullable;
 
 /**
- * {@code hold}. It runs from the later of both beginnings: a host that has just become MASTER has just seen its network change. It
- * is measured up to the latest look and not up to now, since nobody knows what came after it.
+ * Waits for {@code hold}. The time starts when the leader was lost or this host became MASTER, whichever is later,
+ * because a new MASTER means that the network changed. It counts only up to the latest poll.
  */
 final class HoldElapsed implements OverridableCondition {
 
     @Override
     public String sentence() {
-        return "There has been no leader for as long as hold says, without a break.";
+        return "There has been no leader for the whole hold time.";
     }
 
     @Override

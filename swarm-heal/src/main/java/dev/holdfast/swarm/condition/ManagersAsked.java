@@ -5,7 +5,7 @@ import dev.holdfast.swarm.Plan;
 import dev.holdfast.swarm.Reason;
 import org.jspecify.annotations.Nullable;
 
-/** Nothing is decided on what was true a while ago. */
+/** The probe results must be fresh. */
 final class ManagersAsked implements Condition {
 
     @Override
@@ -17,7 +17,7 @@ final class ManagersAsked implements Condition {
     public @Nullable Plan objection(Situation now) {
         Evidence evidence = now.evidence();
         return evidence == null || now.isStale(evidence.gatheredNanos())
-                ? new Plan.Refuse(Reason.STALE_EVIDENCE, "the other managers were not asked lately")
+                ? new Plan.Refuse(Reason.STALE_EVIDENCE, "the other managers were not asked recently")
                 : null;
     }
 }

@@ -6,7 +6,7 @@ import dev.holdfast.swarm.Reason;
 import dev.holdfast.swarm.SwarmHealer;
 import org.jspecify.annotations.Nullable;
 
-/** Of several survivors the one with the newest state is forced, and none to which somebody else was preferred by a promise. */
+/** Only the survivor with the newest state may force, and only if it has not given another agent a promise. */
 final class NewestCopyHere implements OverridableCondition {
 
     @Override

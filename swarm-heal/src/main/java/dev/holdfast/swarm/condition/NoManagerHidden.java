@@ -9,14 +9,14 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A manager whose host answers, and whose port drops packets, is no dead one: a firewall, perhaps this host's own, hides it, and the others may have a
- * leader. An engine that does not run refuses connections.
+ * If a host answers but its raft port times out, a firewall (perhaps on this host) may hide a running manager. A
+ * stopped engine would refuse the connection.
  */
 final class NoManagerHidden implements OverridableCondition {
 
     @Override
     public String sentence() {
-        return "No firewall may be hiding managers that are a quorum.";
+        return "No firewall can be hiding a quorum of managers.";
     }
 
     @Override

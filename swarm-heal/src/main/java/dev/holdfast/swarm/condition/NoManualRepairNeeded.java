@@ -6,7 +6,7 @@ import dev.holdfast.swarm.Reason;
 import dev.holdfast.swarm.SwarmState;
 import org.jspecify.annotations.Nullable;
 
-/** What only a hand can mend, a force would make worse: the most treacherous is a host with a new address, see {@link Diagnosis}. */
+/** A force makes some problems worse, above all a changed host address. See {@link Diagnosis}. */
 final class NoManualRepairNeeded implements Condition {
 
     @Override

@@ -11,33 +11,32 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Keeps a force away from a quorum that lives, or can still form.
+ * Prevents a force while a quorum exists or can still form.
  *
- * <p>Let N be the number of managers that raft counts, Q = N/2 + 1 the quorum, and A the number of <em>other</em> managers
- * whose raft port answered lately. The condition holds only if {@code A + 1 < Q}.
+ * <p>Let N be the number of managers that raft counts, Q = N/2 + 1 the quorum, and A the number of <em>other</em>
+ * managers whose raft port answered recently. The condition holds only if {@code A + 1 < Q}.
  *
- * <p><b>Why {@code A + 1} and not {@code A}.</b> {@code A >= Q} is the case of a sick node beside a healthy quorum
+ * <p><b>Why {@code A + 1} and not {@code A}.</b> {@code A >= Q} is the case of a faulty node beside a healthy quorum
  * ({@link Reason#QUORUM_WITHOUT_US}). With {@code A + 1 = Q} the others are no quorum alone, but together with this
- * node they are, and raft elects a leader without anybody's help, normally within 40 seconds. Three managers of which the
- * leader's host is cut off are exactly this case on both survivors: N = 3, Q = 2, A = 1. There a force would destroy the
- * healthy pair. Whether the other survivor also says "no leader" does not matter, so that not being able to ask it costs no
- * safety: it says so during the first seconds of every such failure, and a quorum forms all the same. So the condition is stricter
- * than "those that answer and do not report no-leader are fewer than a quorum".
+ * node they are, and raft elects a leader by itself, normally within 40 seconds. Example: the leader of three managers
+ * is cut off, and both survivors see N = 3, Q = 2, A = 1. There a force would destroy the healthy pair. The other
+ * survivor counts even if it also reports "no leader": it always does in the first seconds, and a quorum still forms.
  *
- * <p><b>What it costs.</b> If enough managers answer but cannot elect (a raft log destroyed on one of them, say), nothing is
- * forced and the refusal says why. People have time: services go on running without a leader.
+ * <p><b>What it costs.</b> If enough managers answer but cannot elect (a raft log destroyed on one of them, say),
+ * nothing is forced and the refusal says why. Services keep running without a leader.
  *
- * <p><b>Whom it counts as alive.</b> Everybody who accepted a TCP connection within the last {@code hold}, not only at
- * this moment: one lost packet is no death. A manager that is up but has no leader listens too, and counts. A refused
- * connection is no answer: the host is there, its engine is not, and it takes part in no vote.
+ * <p><b>Who counts as alive.</b> Every manager that accepted a TCP connection within the last {@code hold}, so one lost
+ * packet does not matter. A manager that is up but has no leader listens too, and counts. A refused connection is no
+ * answer: the host is there, its engine is not, and it takes part in no vote.
  *
- * <p><b>Which N.</b> The last leader's list and the engine's own can disagree (a manager was removed while this node was not
- * told). N from the longer list makes Q larger and the condition easier to meet, so it must hold for each list by
- * itself, and not at all with a manager whose address is unknown, since that one could be alive.
+ * <p><b>Which N.</b> The last leader's list and the engine's own can disagree (a manager was removed while this node
+ * was not told). N from the longer list makes Q larger and the condition easier to meet, so it must hold for each list
+ * separately. It fails if a manager's address is unknown, because that manager could be alive.
  *
- * <p><b>What it cannot see.</b> Managers on the far side of a cut look dead. If they are a quorum there, only a witness can
- * tell; that is why {@code guarded} asks witnesses, and why a witness must stand where the majority stands. When the others
- * are dead and not cut off, the same view is right: N = 2, Q = 2, A = 0 is the two-node swarm that lost its leader's host.
+ * <p><b>What it cannot see.</b> Managers on the far side of a partition appear dead. If they are a quorum there, only a
+ * witness can tell; that is why {@code guarded} asks witnesses, and why a witness must be on the majority's side. When
+ * the others are dead and not cut off, the same view is right: N = 2, Q = 2, A = 0 is the two-node swarm that lost its
+ * leader's host.
  */
 final class NoQuorumAlive implements Condition {
 
@@ -72,7 +71,7 @@ final class NoQuorumAlive implements Condition {
         return null;
     }
 
-    /** {@return how many managers answer, in words, for each list of them} */
+    /** {@return how many managers answer as text, for each list of them} */
     static String numbers(Situation now) {
         return now.membership().views().stream()
                 .map(view -> numbers(view, now))
@@ -98,7 +97,7 @@ final class NoQuorumAlive implements Condition {
         return (others.size() + 1) / 2 + 1;
     }
 
-    /** One that a list has at an address where nobody was asked may be alive. On one address there is one engine, however many entries. */
+    /** A manager that was not probed counts as alive. Entries with the same address count once. */
     private static List<Manager> alive(List<Manager> view, Situation now) {
         Set<Object> addresses = new HashSet<>();
         return view.stream()

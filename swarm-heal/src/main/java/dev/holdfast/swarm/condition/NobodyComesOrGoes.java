@@ -5,7 +5,7 @@ import dev.holdfast.swarm.Plan;
 import dev.holdfast.swarm.Reason;
 import org.jspecify.annotations.Nullable;
 
-/** Managers that come or go while this node has no leader: of their own accord they do so where somebody else has healed. */
+/** Waits if managers appear or disappear while this node has no leader: another host may have healed. */
 final class NobodyComesOrGoes implements OverridableCondition {
 
     @Override
@@ -43,10 +43,9 @@ final class NobodyComesOrGoes implements OverridableCondition {
     }
 
     /**
-     * A manager that answered since this node has no leader, and does no longer, while another one still answers. If that one was
-     * forced, the rest of the old managers fall out of raft, close their ports for the better part of a minute and join anew; a
-     * node that was away meanwhile sees them go, and is about to be taken in itself. Those that were dead from the beginning
-     * never answered, and where nobody answers, nobody can take this node in.
+     * Waits if one manager stopped answering during the outage while another still answers. That one may have been
+     * forced: the old managers then close their ports for most of a minute and rejoin, and so will this node. Managers
+     * that never answered do not count.
      */
     private static @Nullable Plan gone(Situation now, Evidence evidence) {
         long hold = now.config().hold().toNanos();
@@ -64,7 +63,7 @@ final class NobodyComesOrGoes implements OverridableCondition {
         return last == null || !somebodyAnswers ? null : graceAfter(last, told, Reason.GONE_GRACE, now);
     }
 
-    /** @param told the agent by whose word alone it happened, empty if this host has seen it */
+    /** @param told the agent that reported the event, empty if this host has seen it */
     private static @Nullable Plan graceAfter(long eventNanos, String told, Reason reason, Situation now) {
         long until = eventNanos + now.config().bootGrace().toNanos();
         Plan wait = OthersHadTimeToBoot.graceUntil(until, reason, now);

@@ -7,7 +7,7 @@ import dev.holdfast.swarm.peer.AgentReport;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
-/** Whatever this node sees: a leader of its cluster is one too many already. Over the channel or over plain HTTP, on any network. */
+/** No agent may report a leader of this cluster, over the channel or over plain HTTP. */
 final class NobodySeesLeader implements Condition {
 
     @Override

@@ -4,7 +4,7 @@ import dev.holdfast.swarm.Plan;
 import dev.holdfast.swarm.Reason;
 import org.jspecify.annotations.Nullable;
 
-/** {@code boot-grace}: where this host or its engine has just started, the others may be starting too. */
+/** {@code boot-grace}: if this host or its engine has just started, the others may be starting too. */
 final class OthersHadTimeToBoot implements OverridableCondition {
 
     @Override

@@ -1,6 +1,6 @@
 package dev.holdfast.swarm.condition;
 
-/** A condition that only makes healing patient or cautious: an operator's order goes past it. */
+/** A delay or precaution that an operator's order overrides. */
 interface OverridableCondition extends Condition {
 
     @Override

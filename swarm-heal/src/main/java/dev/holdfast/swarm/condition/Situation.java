@@ -17,14 +17,14 @@ import dev.holdfast.swarm.SwarmState;
 import org.jspecify.annotations.Nullable;
 
 /**
- * All that the conditions may know. All times are on the same monotonic clock.
+ * The input of the conditions. All times are on the same monotonic clock.
  *
  * @param enabled whether the Swarm is watched at all
  * @param masterSinceNanos null if this host is not MASTER
  * @param snapshot the latest; null before the first
- * @param diagnosis what ails this host's part in the Swarm; null if nothing that is known does
+ * @param diagnosis a known problem of this node, or null
  * @param stateSinceNanos since when every snapshot had its state, without a break
- * @param graceUntilNanos until when the others may still be booting, as this host or its engine was; null: they need not
+ * @param graceUntilNanos until when the others may still be booting; null without a recent start
  * @param membership who the managers are
  * @param cluster what the last leader said of the Swarm; null if there never was one
  * @param evidence null if nobody was asked
@@ -68,7 +68,7 @@ public record Situation(
                 : HealPreview.Answer.SILENT;
     }
 
-    /** {@return how people call a manager, and who says that it answers if only another agent does} */
+    /** {@return the manager's name, plus the reporting agent if only another agent reached it} */
     String name(Manager manager) {
         Evidence.Sighting sighting =
                 evidence == null ? null : evidence.sightings().get(manager.endpoint());

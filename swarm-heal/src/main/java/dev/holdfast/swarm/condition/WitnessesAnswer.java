@@ -8,7 +8,7 @@ import dev.holdfast.swarm.Witness;
 import dev.holdfast.swarm.WitnessProbe;
 import org.jspecify.annotations.Nullable;
 
-/** Somebody on the Swarm's network answers, so it is not this host that is cut off. */
+/** Checks that this host is not cut off from the Swarm's network. */
 final class WitnessesAnswer implements OverridableCondition {
 
     @Override

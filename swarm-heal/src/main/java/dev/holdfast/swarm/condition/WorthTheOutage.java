@@ -8,9 +8,8 @@ import dev.holdfast.swarm.Reason;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A force stops every service container of this host for half a minute. While every service still runs somewhere, and while a host that
- * left on purpose may come back, that is no good bargain: the others get {@code patience}. Where no service runs at all, there is nothing to
- * interrupt.
+ * A force stops every service container of this host for half a minute. So wait up to {@code patience} while every
+ * service still runs, or a host that left on purpose may return. If no service runs, a force interrupts nothing.
  */
 final class WorthTheOutage implements OverridableCondition {
 

@@ -1,4 +1,4 @@
-/** What must hold before a new cluster is forced: a class for each condition, listed in the order in which they are asked in {@link Conditions}. */
+/** The conditions for a force, one class each. {@link Conditions} defines their order. */
 @NullMarked
 package dev.holdfast.swarm.condition;
 

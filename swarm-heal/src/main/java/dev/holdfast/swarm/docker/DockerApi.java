@@ -56,7 +56,7 @@ import org.slf4j.LoggerFactory;
  */
 final class DockerApi implements AutoCloseable {
 
-    /** A token takes some 50 bytes in memory; a task of a service has about 200. */
+    /** A JSON token takes about 50 bytes in memory; a task of a service has about 200. */
     private static final int MAX_TOKENS = 300_000;
 
     static final ObjectMapper JSON = new ObjectMapper(JsonFactory.builder()
@@ -66,15 +66,15 @@ final class DockerApi implements AutoCloseable {
 
     private static final Duration CONNECT_TIMEOUT = Duration.ofSeconds(5);
 
-    /** More than the engine's own 20 s, so that its verdict arrives and not ours. */
+    /** More than the engine's own 20 s, so that its error arrives before our time-out. */
     static final Duration READ_TIMEOUT = Duration.ofSeconds(28);
 
     private static final int MAX_BODY = 4 << 20;
 
-    /** So much of a failure's text is kept. */
+    /** Error messages are cut to this length. */
     private static final int MAX_MESSAGE = 500;
 
-    static final String TOO_LONG = "the answer is longer than this agent has memory for";
+    static final String TOO_LONG = "the answer is too large for this agent's memory";
     private static final Logger LOG = LoggerFactory.getLogger(DockerApi.class);
 
     private final URI dockerHost;
@@ -117,13 +117,13 @@ private boolean closed;
         return builder.build();
     }
 
-    /** The client wants to be ready for TLS also where there is none, and would read all the system's certificates for it. */
+    /** Without this, the client loads all system certificates even for a Unix socket. */
     private static SSLContext noTls() {
 return new SSLContext(null, null, "none") {};
     }
 
     /**
-     * Asks, and reads the answer.
+     * Sends a GET request and parses the answer.
      *
      * @param reader throws IllegalArgumentException, without quoting the answer, if this is not what was asked for
      */
@@ -143,7 +143,7 @@ return new SSLContext(null, null, "none") {};
     }
 
     /**
-     * Has something done; there is no more to the answer than that it was.
+     * Sends a request and ignores the body of a successful answer.
      *
      * @param body null for none
      */
@@ -152,8 +152,8 @@ return new SSLContext(null, null, "none") {};
     }
 
     /**
-     * Reads the spec of a node or a service, changes it, and sends it back with its version: where somebody else has just changed it, this
-     * change fails.
+     * Reads the spec of a node or a service, changes it, and sends it back with its version: if somebody else has just
+     * changed it, this change fails.
      *
      * @param options of the request, each with its {@code &}
      */
@@ -168,9 +168,9 @@ return new SSLContext(null, null, "none") {};
         });
     }
 
-    /** Has the tasks of a service replaced, at the service's own pace, as {@code docker service update --force} does. */
+    /** Replaces the tasks of a service, at the service's own pace, as {@code docker service update --force} does. */
     ApiReply<String> replaceTasks(String serviceId) {
-        // Private images go on being pulled with what the service has for them.
+        // Keep the service's registry credentials for private images.
         return update("/services/" + serviceId, "&registryAuthFrom=spec", spec -> {
             ObjectNode template = spec.withObject("/TaskTemplate");
             template.put("ForceUpdate", template.path("ForceUpdate").asLong() + 1);
@@ -194,20 +194,23 @@ return new SSLContext(null, null, "none") {};
                 }));
     }
 
-    /** {@return each item of a list, read} */
+    /** {@return the parsed items of a list} */
     static <T> List<T> items(JsonNode list, Function<JsonNode, T> reader) {
         if (!list.isArray()) {
-            throw new IllegalArgumentException("the engine's answer is no list");
+            throw new IllegalArgumentException("the engine's answer is not a list");
         }
         return list.valueStream().map(reader).toList();
     }
 
-    /** {@return the query that asks for the items with that property alone} */
+    /** {@return the query string for one filter} */
     static String filter(String name, String value) {
         return "?filters=" + URLEncoder.encode("{\"" + name + "\":[\"" + value + "\"]}", StandardCharsets.UTF_8);
     }
 
-    /** {@return the start of an init or a join: the node listens on every address of the family that it advertises} */
+    /**
+     * {@return the address fields of an init or a join: the node listens on every address of the family that it
+     * advertises}
+     */
     static ObjectNode nodeAddresses(InetAddress advertised, int port) {
         return JSON.createObjectNode()
                 .put("ListenAddr", (advertised instanceof Inet6Address ? "[::]:" : "0.0.0.0:") + port)
@@ -228,10 +231,7 @@ if (client != null) { client.close(); }
         }
     }
 
-    /**
-     * The transport's own time-out does not reach Unix sockets, where an engine that hangs would be waited for without end. An interrupt
-     * closes them.
-     */
+    /** The transport's time-out does not apply to Unix sockets, so enforce it here. An interrupt closes the socket. */
     private ApiReply<byte[]> request(String method, String path, @Nullable JsonNode body) {
         FutureTask<ApiReply<byte[]>> answer = new FutureTask<>(() -> exchange(method, path, body));
         Thread.ofPlatform().daemon().name("engine").start(answer);
@@ -255,8 +255,7 @@ if (client != null) { client.close(); }
             request.putHeader("Content-Type", "application/json");
         }
         if (!method.equals("GET")) {
-            // As a stream, also an empty one: the client repeats a request that was answered with 503, unless its body
-            // can be read but once.
+            // Always send a stream, even an empty one. Otherwise the client repeats the request after a 503.
             String text = body == null ? "" : body.toString();
             request.body(new ByteArrayInputStream(text.getBytes(StandardCharsets.UTF_8)));
         }
@@ -347,7 +346,7 @@ if (client != null) { client.close(); }
         } catch (StreamConstraintsException e) {
             return new ApiReply.Failed<>(EngineFault.NOT_UNDERSTOOD, TOO_LONG);
         } catch (IOException e) {
-            return new ApiReply.Failed<>(EngineFault.NOT_UNDERSTOOD, "the answer is no JSON");
+            return new ApiReply.Failed<>(EngineFault.NOT_UNDERSTOOD, "the answer is not JSON");
         } catch (IllegalArgumentException e) {
             return new ApiReply.Failed<>(EngineFault.NOT_UNDERSTOOD, String.valueOf(e.getMessage()));
         }

@@ -22,7 +22,7 @@ import java.util.Set;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
-/** Asks the engine's HTTP API. Managers pass on to the leader what is asked of nodes, services and tasks. */
+/** Asks the engine's HTTP API. Managers forward requests about nodes, services and tasks to the leader. */
 public final class DockerOnceEngine implements OnceEngine {
 
     /** Shorter than an election: the next question may find the new leader. */
@@ -33,7 +33,7 @@ public final class DockerOnceEngine implements OnceEngine {
     /** In all other states a container may still run: one that breaks a placement rule is "rejected" at once. */
     private static final Set<String> ENDED = Set.of("complete", "shutdown", "failed", "remove");
 
-    /** So long Swarm waits for the end of a task that it has stopped, and then starts the next one all the same. */
+    /** How long Swarm waits for a task to stop before it starts the replacement anyway, in milliseconds. */
     private static final long PATIENCE_FOR_OLD = 60_000;
 
     private static final long DELAY_NANOS = 5_000_000_000L;
@@ -96,9 +96,8 @@ public final class DockerOnceEngine implements OnceEngine {
                         if (next.runs()) {
                             replaced.add(old.id());
                         } else {
-                            // The leader does not wait for what it takes for ended, nor for a node that it had lost:
-                            // only
-                            // for the pause before a restart. Such a node has come back since, which has changed it.
+                            // If the leader considers the task ended or had lost the node, it waits only for the
+                            // restart delay. A lost node that returned has a newer update time.
                             boolean waits = old.runs() && known.changed().isBefore(next.created());
                             followed.put(old.id(), waits ? PATIENCE_FOR_OLD : next.delayMillis());
                         }

@@ -26,10 +26,10 @@ import java.util.function.Predicate;
 /** Services, tasks and their containers from the engine's HTTP API. */
 public final class DockerServiceGateway implements ServiceGateway {
 
-    /** More than a look-up takes that finds nothing. */
+    /** Longer than a failing DNS look-up. */
     private static final Duration INSIDE_TIMEOUT = Duration.ofSeconds(20);
 
-    /** What a command inside of a container must find free there: its start takes most of it. */
+    /** Free memory needed to start a command in a container, in bytes. */
     private static final long MEMORY_INSIDE = 32L << 20;
 
     private static final long PROCESSES_INSIDE = 16;
@@ -39,7 +39,7 @@ public final class DockerServiceGateway implements ServiceGateway {
 
     private final DockerApi api;
     private final DockerApi inside;
-    /** In a large Swarm the ended tasks are more than this agent has memory for: what runs is enough then. */
+    /** Set when the task history does not fit in memory. Then only wanted tasks are read. */
     private volatile boolean historyIsLong;
 
     private final Predicate<String> frozen;
@@ -49,7 +49,7 @@ public final class DockerServiceGateway implements ServiceGateway {
         this(dockerHost, _ -> false);
     }
 
-    /** @param frozen whether a container, by its id, stands still: nobody is served by it, and a force would stop nothing */
+    /** @param frozen whether a container, by its id, is frozen; it then does not count as running */
     public DockerServiceGateway(URI dockerHost, Predicate<String> frozen) {
         this.frozen = frozen;
         this.api = new DockerApi(dockerHost, DockerApi.READ_TIMEOUT);
@@ -132,7 +132,10 @@ public final class DockerServiceGateway implements ServiceGateway {
                 : new ApiReply.NotAsked<>();
     }
 
-    /** {@return whether a container can run one more command within its limits} A task must not be killed for lack of memory because it was asked something. */
+    /**
+     * {@return whether a container can run one more command within its limits} A check must not cause an out-of-memory
+     * kill.
+     */
     static boolean hasRoom(JsonNode stats) {
         JsonNode memory = stats.path("memory_stats");
         JsonNode cache = memory.path("stats");
@@ -144,7 +147,7 @@ public final class DockerServiceGateway implements ServiceGateway {
                 && isFree(processes.path("limit"), processes.path("current").asLong(), PROCESSES_INSIDE);
     }
 
-    /** Without a limit it is missing, 0 or more than a long has room for. */
+    /** A limit that is missing, 0 or too large for a long means unlimited. */
     private static boolean isFree(JsonNode limit, long used, long needed) {
         return !limit.canConvertToLong() || limit.asLong() == 0 || limit.asLong() - used >= needed;
     }
@@ -236,7 +239,7 @@ public final class DockerServiceGateway implements ServiceGateway {
                 isRefreshed(service));
     }
 
-    /** By whoever did it: the other agents must not do it again. */
+    /** Detects a refresh by anybody within the last hour, so that agents do not repeat it. */
     private static boolean isRefreshed(JsonNode service) {
         return instant(text(service, "UpdatedAt")).isAfter(Instant.now().minus(Duration.ofHours(1)))
                 && service.path("PreviousSpec").path("TaskTemplate") instanceof ObjectNode before

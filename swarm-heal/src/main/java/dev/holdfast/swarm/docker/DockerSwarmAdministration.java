@@ -80,7 +80,7 @@ public final class DockerSwarmAdministration implements SwarmAdministration {
         ApiReply<List<Inventory.Item>> all = new ApiReply.Ok<>(List.of());
         for (String kind : List.of("service", "secret", "config", "network")) {
             String path = "/" + kind + "s" + (kind.equals("network") ? filter("scope", "swarm") : "");
-            // After the first that is not answered no other one is asked.
+            // Stops at the first failure.
             all = all.then(before -> api.get(
                     path,
                     list -> Stream.concat(before.stream(), items(kind, list)).toList()));
@@ -94,7 +94,7 @@ public final class DockerSwarmAdministration implements SwarmAdministration {
                 .filter(item -> !item.path("Ingress").asBoolean(false))
                 .map(item -> {
                     JsonNode spec = item.path("Spec");
-                    // A network has no spec: it can't be changed, only made anew under another id.
+                    // A network has no spec: it can't be changed, only recreated under another id.
                     boolean hasSpec = spec.isObject();
                     return new Inventory.Item(
                             kind,

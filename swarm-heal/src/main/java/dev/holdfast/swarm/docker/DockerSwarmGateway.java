@@ -33,7 +33,7 @@ public final class DockerSwarmGateway implements SwarmGateway {
     /** A force was seen to take 9 s; with the engine's own time-outs behind it, it can be more. */
     private static final Duration FORCE_TIMEOUT = Duration.ofSeconds(90);
 
-    /** So long the ended node may need to let go of its networks. */
+    /** Time for the stopped node to release its networks. */
     private static final Duration LET_GO = Duration.ofSeconds(4);
 
     private final DockerApi poll;
@@ -42,7 +42,9 @@ public final class DockerSwarmGateway implements SwarmGateway {
     private final boolean here;
     private volatile String dataFolder = SwarmGateway.super.dataFolder();
 
-    /** A gateway that connects at the first look; {@code DOCKER_TLS_VERIFY} and {@code DOCKER_CERT_PATH} are honoured. */
+    /**
+     * A gateway that connects at the first poll; {@code DOCKER_TLS_VERIFY} and {@code DOCKER_CERT_PATH} are honoured.
+     */
     public DockerSwarmGateway(URI dockerHost) {
         this(dockerHost, DockerApi.READ_TIMEOUT);
     }
@@ -104,9 +106,9 @@ public final class DockerSwarmGateway implements SwarmGateway {
                 return ended;
             }
         } catch (IOException e) {
-            return new ApiReply.Failed<>(EngineFault.NOT_RUNNING, "no port to take: " + e.getMessage());
+            return new ApiReply.Failed<>(EngineFault.NOT_RUNNING, "no free port: " + e.getMessage());
         }
-        // An agent that is about to end still makes the second call: the engine must not be left without its node.
+        // Make the second call even during shutdown: the engine must not be left without its node.
         boolean interrupted = false;
         try {
             Thread.sleep(LET_GO);
@@ -187,10 +189,7 @@ public final class DockerSwarmGateway implements SwarmGateway {
         return nodes.stream().map(node -> withTrueReachability(node, nodes)).toList();
     }
 
-    /**
-     * What the leader sends to a manager that is dead reaches whoever has its address now, such as the host that was put in its place. So it calls
-     * both reachable, and there is one.
-     */
+    /** The leader reports a dead manager as reachable if another manager now has its address. This corrects that. */
     private static SwarmNode withTrueReachability(SwarmNode old, List<SwarmNode> all) {
         Manager raft = old.manager();
         if (raft == null || raft.endpoint() == null || !old.state().equals("down")) {

@@ -10,12 +10,12 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.regex.Pattern;
 
 /**
- * The last words of an engine that does not run: why it ended. One that finds its copy of the Swarm damaged panics at each start, and nobody
- * but its log tells. Where there is no journal, nothing is told.
+ * Reads from the systemd journal, if there is one, why the engine exited. An engine with damaged Swarm data panics at
+ * each start, and only its log shows that.
  */
 final class EngineLog {
 
-    /** What the engine itself has written: with the journal as their log driver, containers write under its unit as well. */
+    /** Selects only the engine's own output. With the journald log driver, containers log under the same unit. */
     private static final List<String> JOURNAL = List.of(
             "journalctl", "--unit", "docker", "--lines", "300", "--output", "cat", "--no-pager", "_TRANSPORT=stdout");
 
@@ -25,7 +25,9 @@ final class EngineLog {
     private static final int LINE = 300;
     private static final String READING = " (while it read raft's log)";
 
-    /** How an engine ends by itself; or, in a group, that it has come up or was ended after that. The panic of its logger says nothing. */
+    /**
+     * Matches a crash or, in group 1, a start or normal stop. Skips the logger's own panic, which has no cause in it.
+     */
     private static final Pattern TURNS =
             Pattern.compile("(?m)^.*(?:level=(?:panic|fatal) |panic: (?!\\(\\*logrus)|failed to start daemon: "
                     + "|(API listen on|Processing signal|shutdown complete)).*$");
@@ -44,7 +46,7 @@ final class EngineLog {
         this.readNanos = System.nanoTime() - EVERY.toNanos();
     }
 
-    /** {@return what is known by now; empty if nothing is} Never waits: reading goes on beside. */
+    /** {@return the last known cause, or empty} Does not block: the log is read in the background. */
     String lastWords() {
         if (System.nanoTime() - readNanos >= EVERY.toNanos() && reading.compareAndSet(false, true)) {
             Thread.ofVirtual().name("engine-log").start(() -> {
@@ -59,7 +61,7 @@ final class EngineLog {
         return words;
     }
 
-    /** The engine runs: what its log says is of the past. */
+    /** Clears the cause, because the engine runs again. */
     void forget() {
         words = "";
         readNanos = System.nanoTime() - EVERY.toNanos();
@@ -81,7 +83,7 @@ final class EngineLog {
         }
     }
 
-    /** {@return the line that tells why the engine ended by itself; empty if it did not} */
+    /** {@return the line that shows why the engine crashed; empty if it did not} */
     static String pick(String log) {
         return TURNS.matcher(log)
                 .results()
@@ -89,7 +91,7 @@ final class EngineLog {
                 .filter(last -> last.group(1) == null)
                 .map(last -> {
                     String line = last.group().strip();
-                    // Some damage shows only in the calls that led there.
+                    // Some damage shows only in the stack trace.
                     return line.substring(0, Math.min(line.length(), LINE))
                             + (log.indexOf("/etcd/wal.", last.end()) >= 0 ? READING : "");
                 })

@@ -13,8 +13,9 @@ import java.util.List;
 import java.util.stream.Stream;
 
 /**
- * How far an engine's copy of the Swarm goes, from its log on the disk: without a leader the engine does not tell. The log is that of etcd: frames
- * of a length (8 bytes, the lowest first; the highest byte has the padding) and a record. What is encrypted in it is not needed.
+ * Reads the last raft index from disk, because the engine does not report it without a leader. The log has etcd's
+ * format: each frame is a length (8 bytes, little-endian, padding in the highest byte) and a record. The encrypted
+ * parts are not needed.
  */
 final class RaftLog {
 
@@ -24,7 +25,7 @@ final class RaftLog {
 
     private RaftLog() {}
 
-    /** {@return raft's index of the last entry, 0 if it can't be told} */
+    /** {@return raft's index of the last entry, 0 if unknown} */
     static long lastIndex(Path dataFolder) {
         try (Stream<Path> files = Files.list(dataFolder.resolve("swarm/raft/wal-v3-encrypted"))) {
             List<Path> newestFirst = files.filter(file -> file.toString().endsWith(".wal"))
@@ -46,7 +47,7 @@ final class RaftLog {
     private static long last(Path file) throws IOException {
         long last = 0;
         try (DataInputStream log = new DataInputStream(new BufferedInputStream(Files.newInputStream(file), 1 << 16))) {
-            // Room that was made in advance is empty.
+            // Preallocated space is zero.
             for (long frame = next(log); frame != 0; frame = next(log)) {
                 long size = frame & 0xff_ffff_ffff_ffffL;
                 long padding = frame < 0 ? frame >>> 56 & 7 : 0;
@@ -54,7 +55,7 @@ final class RaftLog {
                 log.skipNBytes(size - head.length + padding);
                 ByteBuffer record = ByteBuffer.wrap(head);
                 if (number(record) == ENTRY) {
-                    // Its checksum, its length, and of the entry itself its type and term.
+                    // Skip checksum, length, entry type and term.
                     for (int i = 0; i < 4; i++) {
                         number(record);
                     }
@@ -71,7 +72,7 @@ final class RaftLog {
         return Long.reverseBytes(log.readLong());
     }
 
-    /** A field of protobuf: a byte that names it, then seven bits a byte, the lowest first. */
+    /** Reads a protobuf field: a tag byte, then a varint. */
     private static long number(ByteBuffer record) {
         record.get();
         long value = 0;

@@ -1,43 +1,41 @@
 package dev.holdfast.swarm.managers;
 
 /**
- * Who may make the first Swarm, as one agent has it on its disk ({@value #FILE}). A value; {@link BootstrapPolicy} says when it changes,
- * and why that lets no two Swarms come to be.
+ * This agent's record ({@value #FILE}) of who may create the first Swarm. {@link BootstrapPolicy} has the rules.
  *
- * @param nonce names the attempt that it belongs to; empty with {@link Kind#NOBODY}
- * @param holder for people: the agent that has it
+ * @param nonce identifies the attempt; empty with {@link Kind#NOBODY}
+ * @param holder the agent that holds the claim, for display
  */
 record BootstrapClaim(Kind kind, String nonce, String holder) {
 
-    /** The kinds. */
     enum Kind {
-        /** Nobody has asked for it. */
+        /** Nobody holds the claim. */
         NOBODY,
-        /** This agent leaves it to another, and has no attempt of its own. */
+        /** This agent has yielded to another, and has no attempt of its own. */
         YIELDED,
-        /** This agent has it, and has not begun. */
+        /** This agent holds the claim and has not begun. */
         OWN,
-        /** This agent has it, and has called its engine, or was about to. */
+        /** This agent holds the claim and has called its engine, or was about to. */
         BEGUN
     }
 
     static final String FILE = "bootstrap.json";
     static final BootstrapClaim NOBODY = new BootstrapClaim(Kind.NOBODY, "", "");
 
-    /** Whoever has the initiative keeps it, others take it for an attempt that never was before. */
+    /** Keeps this agent's claim, or starts a new attempt. */
     BootstrapClaim claimed(String self, String freshNonce) {
         return kind == Kind.OWN || kind == Kind.BEGUN ? this : new BootstrapClaim(Kind.OWN, freshNonce, self);
     }
 
-    /** Leaves it to another; an attempt of one's own is over for ever. */
+    /** Yields to another agent. This permanently ends this agent's attempt. */
     BootstrapClaim yieldedTo(String agent, String attempt) {
         if (kind == Kind.BEGUN) {
-            throw new IllegalStateException("what has begun is not left to others");
+            throw new IllegalStateException("cannot yield an attempt that has begun");
         }
         return new BootstrapClaim(Kind.YIELDED, attempt, agent);
     }
 
-    /** {@return whether this agent has it for that attempt} */
+    /** {@return whether this agent holds the claim for that attempt} */
     boolean holds(String attempt) {
         return (kind == Kind.OWN || kind == Kind.BEGUN) && nonce.equals(attempt);
     }
@@ -45,7 +43,7 @@ record BootstrapClaim(Kind kind, String nonce, String holder) {
     /** The engine is about to be called. */
     BootstrapClaim begun() {
         if (kind != Kind.OWN && kind != Kind.BEGUN) {
-            throw new IllegalStateException("only one's own attempt begins");
+            throw new IllegalStateException("cannot begin another agent's attempt");
         }
         return new BootstrapClaim(Kind.BEGUN, nonce, holder);
     }

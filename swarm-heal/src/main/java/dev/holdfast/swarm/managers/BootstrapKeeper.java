@@ -26,10 +26,10 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Carries out {@link BootstrapPolicy}: asks the others, makes the first Swarm, or joins the one that is there. */
+/** Executes {@link BootstrapPolicy}: asks the others, makes the first Swarm, or joins the one that is there. */
 final class BootstrapKeeper implements Keeper {
 
-    /** Made when somebody takes this host out of its Swarm while its agent looks on. */
+    /** Marker file: the agent saw somebody take this host out of its Swarm. */
     static final String LEFT = "left-swarm";
 
     private static final Logger LOG = LoggerFactory.getLogger(Keepers.class);
@@ -39,7 +39,7 @@ final class BootstrapKeeper implements Keeper {
     private final Repairs repairs;
     private final Function<String, AdvertiseAddress> addresses;
 
-    /** Guards what the answers to others share with the healer's thread: an agent yields, or begins, never both. */
+    /** Guards state that request handlers share with the healer's thread: an agent yields, or begins, never both. */
     private final Object lock = new Object();
 
     private BootstrapClaim held = BootstrapClaim.NOBODY;
@@ -48,14 +48,14 @@ final class BootstrapKeeper implements Keeper {
     private boolean fresh;
     private boolean ready;
 
-    // The healer's thread alone.
+    // Healer thread only.
     private boolean left;
     private boolean loaded;
     private @Nullable SwarmState before;
-    /** The engine agreed to a call at this time that put it into a Swarm, and it was not looked at since; null otherwise. */
+    /** When an init or join succeeded; null after the next poll. */
     private @Nullable Long enteredNanos;
 
-    /** A call to make the Swarm has failed, and until then another agent may make it; null otherwise. */
+    /** After a failed init, this agent yields to others until this time; otherwise null. */
     private @Nullable Long failedUntil;
 
     /** The only call since the attempt began was refused at this time; null otherwise. */
@@ -122,7 +122,7 @@ final class BootstrapKeeper implements Keeper {
         }
     }
 
-    /** Somebody took this host out of its Swarm if it was in one, and simply is in none now. */
+    /** Detects that somebody took this host out of its Swarm. */
     private void notice(SwarmSnapshot seen, boolean bootstrap) throws IOException {
         boolean taken = wasInSwarm(seen) && seen.isCleanlyInactive() && folder.size(RejoinKeeper.PendingJoin.FILE) == 0;
         before = seen.state();
@@ -148,7 +148,7 @@ final class BootstrapKeeper implements Keeper {
                 };
     }
 
-    /** The engine has refused, and this look came after that: the call had no effect, and never will have one. */
+    /** Undoes BEGUN if the engine refused the call and a later poll shows no Swarm. */
     private void takeBack(SwarmSnapshot seen) throws IOException {
         Long refused = refusedNanos;
         if (refused != null && seen.isCleanlyInactive() && seen.observedNanos() - refused > 0) {
@@ -207,7 +207,7 @@ final class BootstrapKeeper implements Keeper {
         synchronized (lock) {
             BootstrapClaim now = held;
             if (!now.holds(own.nonce())) {
-                return notYet(Reason.NOT_PROMISED, "it was left to another one meanwhile");
+                return notYet(Reason.NOT_PROMISED, "this agent has yielded to another meanwhile");
             }
             only = now.kind() == BootstrapClaim.Kind.OWN;
             keep(now.begun());
@@ -227,7 +227,7 @@ final class BootstrapKeeper implements Keeper {
         return repairs.stop(new Plan.Refuse(reason, detail), JoinAccess.SHORT_PAUSE);
     }
 
-    /** A proxy before the engine may answer 502 or 504 while the engine goes on. */
+    /** A proxy in front of the engine may answer 502 or 504 while the engine continues. */
     private static boolean isCertainlyOver(ApiReply<String> reply) {
         return reply instanceof ApiReply.NotAsked<String>
                 || (reply instanceof ApiReply.Refused<String>(int status, String _) && status != 502 && status != 504);
@@ -240,7 +240,7 @@ final class BootstrapKeeper implements Keeper {
 
     private @Nullable Obstacle join(Plan.Act act, InetAddress address) {
         synchronized (lock) {
-            // From now on the last look says nothing.
+            // The last poll is now out of date.
             fresh = false;
         }
         List<AgentReport> members = BootstrapPolicy.inSwarm(ports.heard());
@@ -264,7 +264,7 @@ final class BootstrapKeeper implements Keeper {
             BootstrapClaim known = held;
             SwarmSnapshot seen = latest;
             if (seen == null) {
-                return PeerReply.refused(Reason.STALE_EVIDENCE, "not looked yet");
+                return PeerReply.refused(Reason.STALE_EVIDENCE, "not polled yet");
             }
             boolean recent = ports.clock().nanos() - seen.observedNanos() <= SwarmSnapshot.MAX_AGE.toNanos();
             BootstrapPolicy.Answer answer = BootstrapPolicy.answer(
@@ -285,7 +285,7 @@ final class BootstrapKeeper implements Keeper {
                 return PeerReply.refused(Reason.STATE_NOT_SAVED, e.toString());
             }
             if (answer.reply() instanceof PeerReply.Yielded && !known.nonce().equals(asked.nonce())) {
-                LOG.info("Swarm: left to {} to make the first swarm", from);
+                LOG.info("Swarm: agreed that {} makes the first swarm", from);
             }
             return answer.reply();
         }

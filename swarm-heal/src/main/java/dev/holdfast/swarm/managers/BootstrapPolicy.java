@@ -17,40 +17,39 @@ import java.util.TreeSet;
 import java.util.stream.Collectors;
 
 /**
- * Decides how fresh hosts become one Swarm, and how one that comes later gets into it. Pure.
+ * Decides how fresh hosts form one Swarm, and how later hosts join it. Pure.
  *
- * <p>A host in no Swarm joins the one that another agent's host is in. Where there is none, the MASTER makes the first: only when it
- * hears every configured agent, every engine is in no Swarm and never was in one, and every other agent, asked in that very round, has
- * yielded: it leaves it to this one to make the Swarm, and has that on its disk before it says so.
+ * <p>A host joins the Swarm of another agent if there is one. Otherwise the MASTER creates it, but only if it hears
+ * every configured agent, no engine was ever in a Swarm, and every other agent yields in this round. An agent saves its
+ * yield before it answers.
  *
- * <p><b>Why two Swarms never come to be.</b> An attempt has a name that is never used twice, and an agent that yields gives up its own attempt
- * for ever. Right before the call an agent writes down that it has {@linkplain BootstrapClaim.Kind#BEGUN begun}, which it can only if its
- * attempt is still its own; from then on it yields to nobody. Suppose that X and Y both begin, with the attempts x and y, X first. Y has X's
- * yield to y, given at a time g. X had not begun then, and had no attempt afterwards, so x was claimed after g. X has
- * Y's yield to x, given after x was claimed, hence after g, hence after y was claimed; with it Y gave up y. So Y does not begin y.
+ * <p><b>Why there are never two Swarms.</b> Each attempt has a unique nonce. An agent that yields ends its own attempt
+ * permanently. Right before the call, an agent that still holds its attempt records that it has
+ * {@linkplain BootstrapClaim.Kind#BEGUN begun}, and then yields to nobody. Suppose X begins attempt x, and later Y
+ * begins y. X yielded to y at some time g, so X claimed x after g, and thus after Y claimed y. Y yielded to x even
+ * later, which ended y. So Y cannot begin y.
  *
- * <p>The argument needs that X and Y ask each other. They do: an agent yields only to one that names the same agents as it does itself,
- * so if only one agent is asked by both, all three have one list, and it names X and Y. It needs no clock, nobody's view of who is dead, and
- * no bound on messages; what is lost or late only costs another round. An agent may therefore yield to B after it has yielded to A at any
- * time, also while A is away: not its word to A, but A's own word to B lets B begin.
+ * <p>This requires that X and Y ask each other. An agent yields only to one with the same list of agents. So if both
+ * ask a common agent, their lists are equal and contain X and Y. The proof needs no clock, no failure detection and no
+ * limit on message delay. An agent may yield to B after yielding to A, because B still needs A's own yield.
  *
- * <p><b>A crash.</b> Before it has begun nothing has happened. After that the call may have been made or not, and may still be under way in
- * the engine. So the agent yields to nobody, and when it is back and the engine still is in no Swarm, only it can make the Swarm, under the
- * same gates. It takes back that it has begun only if the engine, called once since, has refused, and was then seen in no Swarm. Should such
- * a host never return, nobody begins: one agent is missing. A Swarm that was made is seen by its agent, which then never counts as fresh again.
- * Another MASTER has to ask that agent too, so it does not make a second one, and neither does a host that lost its disk.
+ * <p><b>Crashes.</b> After an agent has begun, its call may have reached the engine. So after a restart it still yields
+ * to nobody, and only it can create the Swarm, under the same conditions. It undoes this only if the engine refused its
+ * only call and was then seen in no Swarm. If the host never returns, nobody begins, because an agent is missing. An
+ * agent that has seen its Swarm is never fresh again. That stops other MASTERs, and hosts that lost their disk, from
+ * creating a second one.
  */
 final class BootstrapPolicy {
 
     private BootstrapPolicy() {}
 
     /**
-     * All that the policy may know. All times are on the same monotonic clock.
+     * The policy's input. All times are on the same monotonic clock.
      *
      * @param configured how many agents count, this one included; 0 without a channel
-     * @param heard the reports of the others that count and were heard lately
+     * @param heard the reports of the others that count and were heard recently
      * @param everInSwarm whether this host was ever seen in a Swarm
-     * @param leftOnPurpose whether it was taken out of one while its agent looked on
+     * @param leftOnPurpose whether it was taken out of one while its agent was running
      * @param begun whether this agent has begun to make the Swarm, so that no other one can, MASTER or not
      * @param rejoining whether it has left a Swarm to join it again, which is not decided here
      */
@@ -68,7 +67,9 @@ final class BootstrapPolicy {
             AdvertiseAddress advertise,
             long nowNanos) {}
 
-    /** Makes the plan for this moment: to {@link Action#JOIN} the Swarm that is there, to {@link Action#INIT} one, or why not. */
+    /**
+     * Decides what to do now: to {@link Action#JOIN} the Swarm that is there, to {@link Action#INIT} one, or why not.
+     */
     static Plan decide(Inputs in) {
         if (!in.bootstrap()) {
             return new Plan.Nothing(Reason.DISABLED, "swarm.bootstrap is false");
@@ -112,7 +113,7 @@ final class BootstrapPolicy {
         return first(in);
     }
 
-    /** Nobody that is heard is in a Swarm. */
+    /** No reporting agent is in a Swarm. */
     private static Plan first(Inputs in) {
         if (in.everInSwarm()) {
             return new Plan.Refuse(Reason.NOT_FRESH, "");
@@ -124,7 +125,7 @@ final class BootstrapPolicy {
                 .filter(report -> report.state() != SwarmState.INACTIVE || report.everInSwarm())
                 .map(report -> report.agent() + ": "
                         + (report.state() != SwarmState.INACTIVE
-                                ? "its engine is not seen in no swarm"
+                                ? "its engine may be in a swarm"
                                 : "was in a swarm before"))
                 .collect(Collectors.joining(", "));
         if (!others.isEmpty()) {
@@ -148,7 +149,7 @@ final class BootstrapPolicy {
         return report.state() == SwarmState.HAS_LEADER && !report.clusterId().isEmpty();
     }
 
-    /** A node id alone does not tell: an engine has one for a moment while it tries to join. */
+    /** A node id is not enough: an engine has one for a moment while it tries to join. */
     private static boolean isInSwarm(AgentReport report) {
         return !report.nodeId().isEmpty() && report.state() != SwarmState.INACTIVE;
     }
@@ -164,8 +165,8 @@ final class BootstrapPolicy {
      * What an agent that is asked to yield knows of itself and the others.
      *
      * @param counts whether the asking agent is one of those that count
-     * @param agents the names of all that count and were heard lately, this one included
-     * @param fresh whether this host's engine was, lately, seen cleanly in no Swarm, and never in one
+     * @param agents the names of all that count and were heard recently, this one included
+     * @param fresh whether this host's engine was, recently, seen cleanly in no Swarm, and never in one
      * @param ready whether this agent would make the Swarm itself now
      */
     record Situation(
@@ -174,7 +175,7 @@ final class BootstrapPolicy {
     /** The answer, and what must be on disk before it is given. */
     record Answer(BootstrapClaim initiative, PeerReply reply) {}
 
-    /** Another agent asks to be left to make the Swarm. */
+    /** Answers another agent's request to create the Swarm. */
     static Answer answer(BootstrapClaim held, String from, PeerRequest.Bootstrap asked, Situation here) {
         if (!here.bootstrap()) {
             return no(held, Reason.BOOTSTRAP_OFF, "");
@@ -188,8 +189,8 @@ final class BootstrapPolicy {
         if (held.kind() == BootstrapClaim.Kind.BEGUN) {
             return no(held, Reason.INIT_UNDER_WAY, "");
         }
-        // Who has begun must go on, for nobody else can. Two MASTERs, of different instances: without an order they
-        // could take it from each other for ever.
+        // Of two MASTERs the smaller name wins, or they could yield to each other forever. An agent that has begun
+        // always wins, because no other can continue.
         if (here.ready() && !asked.begun() && here.self().compareTo(from) < 0) {
             return no(held, Reason.OTHERS_TURN, "");
         }
@@ -200,7 +201,7 @@ final class BootstrapPolicy {
         return new Answer(held, PeerReply.refused(reason, detail));
     }
 
-    /** As what a host is let in. */
+    /** The role of a joining host. */
     enum Entry {
         MANAGER,
         WORKER,
@@ -209,17 +210,18 @@ final class BootstrapPolicy {
     }
 
     /**
-     * As what the leader's agent lets a host in that was in no Swarm.
+     * Chooses the role of a fresh host.
      *
-     * @param target how many managers there shall be at most
-     * @param agents how many agents there are; of an even number of hosts one is a worker, for it would not make the Swarm survive more
+     * @param target the maximum number of managers
+     * @param agents how many agents there are; if even and above two, one host is a worker, because it adds no fault
+     *     tolerance
      * @param underWay whether another host has been given the manager token and is not yet a manager
      */
     static Entry entry(SwarmSnapshot seen, int target, int agents, boolean underWay) {
         int members = seen.managers().size();
         int reached = seen.reachedManagers().size();
         int most = Math.min(target, agents > 2 && agents % 2 == 0 ? agents - 1 : agents);
-        // With a manager gone, one more that failed at once must not cost the quorum.
+        // If a manager is down, the quorum must survive a failure of the new one.
         boolean risky = reached < members && reached < RedundancyPolicy.quorum(members + 1);
         if (members >= most || risky) {
             return Entry.WORKER;

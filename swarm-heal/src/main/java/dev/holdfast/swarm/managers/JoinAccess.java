@@ -17,19 +17,19 @@ import java.util.function.Predicate;
 import java.util.stream.Gatherers;
 import org.jspecify.annotations.Nullable;
 
-/** The way of this host into a Swarm. */
+/** What this host needs to join a Swarm. */
 sealed interface JoinAccess {
 
     /** More managers than that are not tried. */
     int MOST_MANAGERS = 9;
 
-    /** After an answer that did not help; costs nobody anything. */
+    /** Pause after a refused request; a retry is cheap. */
     Duration SHORT_PAUSE = Duration.ofSeconds(3);
 
     /** An agent has given the token, and managers answer. */
     record Open(JoinRequest request, boolean manager) implements JoinAccess {}
 
-    /** There is none now. */
+    /** Joining is not possible now. */
     record Closed(Plan plan) implements JoinAccess {}
 
     /**
@@ -37,9 +37,9 @@ sealed interface JoinAccess {
      *
      * @param members agents whose engine has a leader of that Swarm
      * @param formerNodeId the node that this host was there, empty if it is fresh
-     * @param advertise a local address that is no VIP
-     * @param port where this host shall speak raft
-     * @param own by what the Swarm is known that this host must come back to; null if any will do
+     * @param advertise a local address that is not a VIP
+     * @param port the raft port
+     * @param own the CA that the Swarm must have; null if any will do
      */
     static JoinAccess find(
             KeeperPorts ports,
@@ -58,7 +58,7 @@ sealed interface JoinAccess {
                         ? answering
                         : those(answering, one -> ports.managers().isManagerOf(own, one, formerNodeId));
                 if (own != null && (!own.isNamedBy(token) || (proven.isEmpty() && !answering.isEmpty()))) {
-                    closed = new Plan.Refuse(Reason.ANOTHER_SWARM, "as " + member.agent() + " has it");
+                    closed = new Plan.Refuse(Reason.ANOTHER_SWARM, "as " + member.agent() + " says");
                     continue;
                 }
                 return proven.isEmpty()
@@ -75,7 +75,7 @@ sealed interface JoinAccess {
         return new Closed(closed);
     }
 
-    /** All at the same time, so that many that are slow take no longer than one. */
+    /** Tests the managers in parallel. */
     private static List<Endpoint> those(List<Endpoint> managers, Predicate<Endpoint> wanted) {
         return managers.stream()
                 .limit(MOST_MANAGERS)

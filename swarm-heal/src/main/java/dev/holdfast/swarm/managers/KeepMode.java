@@ -6,7 +6,7 @@ import dev.holdfast.swarm.Labelled;
 public enum KeepMode implements Labelled {
     /** Never promotes and never demotes. The default. */
     OFF,
-    /** Says what {@link #ON} would do. */
+    /** Reports what {@link #ON} would do. */
     OBSERVE,
     /** Keeps the number of managers. */
     ON

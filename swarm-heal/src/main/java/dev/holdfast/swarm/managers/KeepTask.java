@@ -2,20 +2,20 @@ package dev.holdfast.swarm.managers;
 
 import dev.holdfast.swarm.Labelled;
 
-/** What the keepers look after, in the order in which they are asked. */
+/** The maintenance tasks, in the order in which they run. */
 public enum KeepTask implements Labelled {
     /** A locked Swarm is opened. */
     UNLOCK,
-    /** A manager that fell out leaves and joins again. */
+    /** A manager that dropped out leaves and joins again. */
     REJOIN,
     /** Fresh hosts become one Swarm. */
     BOOTSTRAP,
     /** The number of managers is kept. */
     MANAGERS,
-    /** What a node that rejoined has left behind is removed. */
+    /** Old entries of rejoined nodes are removed. */
     OLD_ENTRIES,
-    /** Services use a host again that has returned. */
+    /** Tasks move back to a host that has returned. */
     REBALANCE,
-    /** A task that must not run twice stands still while this host is cut off. */
+    /** A task that must not run twice is frozen while this host is cut off. */
     ONCE
 }

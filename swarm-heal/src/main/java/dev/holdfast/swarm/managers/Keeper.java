@@ -5,16 +5,16 @@ import dev.holdfast.swarm.Plan;
 import java.io.IOException;
 import org.jspecify.annotations.Nullable;
 
-/** Looks after one thing. Called on the healer's thread alone. */
+/** Performs one maintenance task. Healer thread only. */
 interface Keeper {
 
     /** What stopped a keeper, and until when it does not try again, on the healer's clock. */
     record Obstacle(Plan plan, long untilNanos) {}
 
-    /** Makes the plan for this moment; changes nothing in the Swarm. */
+    /** Decides what to do now; changes nothing in the Swarm. */
     Plan plan(Maintenance.Round round, ManagersConfig config) throws IOException;
 
-    /** Does what the plan of this very round says; {@return what stopped it, or null} */
+    /** Executes this round's plan; {@return what stopped it, or null} */
     @Nullable
     Obstacle act(Plan.Act act, ManagersConfig config) throws IOException;
 }

@@ -25,13 +25,10 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/**
- * Answers the other agents out of what this one's leader says: what a node is, what the Swarm holds, and, to a manager that fell out and to
- * fresh hosts, the token to join with.
- */
+/** Answers other agents' requests for a node's status, the Swarm's inventory and join tokens. */
 final class KeeperAnswers implements PeerAnswers {
 
-    /** So long a fresh host may need from the token to being a manager. */
+    /** Time for a fresh host to become a manager after it gets the token. */
     private static final Duration JOINING = Duration.ofSeconds(60);
 
     private static final Logger LOG = LoggerFactory.getLogger(Keepers.class);
@@ -52,7 +49,7 @@ final class KeeperAnswers implements PeerAnswers {
         this.repairs = repairs;
     }
 
-    /** Remembers a look. Called on the healer's thread alone. */
+    /** Remembers a poll. Healer thread only. */
     synchronized void looked(SwarmSnapshot seen, ManagersConfig now) {
         config = now;
         latest = seen;
@@ -85,7 +82,7 @@ final class KeeperAnswers implements PeerAnswers {
                 }
                 yield formerNodeId.isEmpty() ? letIn(from, seen) : letBack(from, formerNodeId, seen);
             }
-            default -> PeerReply.refused(Reason.NO_TOKEN, "that is not asked of keepers");
+            default -> PeerReply.refused(Reason.NO_TOKEN, "unsupported request");
         };
     }
 
@@ -110,23 +107,23 @@ final class KeeperAnswers implements PeerAnswers {
         return raft.isReached() ? NodeStatus.Kind.REACHABLE : NodeStatus.Kind.UNREACHABLE;
     }
 
-    /** A manager that fell out, or one that was made a worker meanwhile. */
+    /** Handles the token request of a manager that dropped out or was demoted. */
     private PeerReply letBack(String from, String formerNodeId, SwarmSnapshot seen) {
         String role = roleOf(formerNodeId, seen);
         if (role.isEmpty()) {
-            return PeerReply.refused(Reason.NO_TOKEN, "that node is none that fell out");
+            return PeerReply.refused(Reason.NO_TOKEN, "that node has not dropped out");
         }
         String there = agentOf(formerNodeId, seen);
         if (!there.isEmpty() && !there.equals(from)) {
-            return PeerReply.refused(Reason.NO_TOKEN, "that node is the one of " + there);
+            return PeerReply.refused(Reason.NO_TOKEN, "that node belongs to " + there);
         }
         boolean manager = role.equals("manager");
         int members = seen.managers().size();
         int reached = seen.reachedManagers().size();
         boolean stillMember =
                 seen.managers().stream().anyMatch(member -> member.id().equals(formerNodeId));
-        // Its old entry goes on counting beside the new one: if the newcomer failed at once, there must still be a
-        // quorum. So of three managers the one that fell out leaves raft first.
+        // Its old entry still counts in raft: if the newcomer failed at once, there must still be a quorum. So of three
+        // managers the one that dropped out leaves raft first.
         if (manager && stillMember && reached < RedundancyPolicy.quorum(members + 1)) {
             String numbers = "%d of %d managers reached".formatted(reached, members);
             return config.rejoin() != RejoinMode.OFF && !repairs.isObserving() && makeRoom(formerNodeId, numbers)
@@ -138,7 +135,7 @@ final class KeeperAnswers implements PeerAnswers {
         return token(manager, seen);
     }
 
-    /** {@return who answers at the address that the leader has of a node; empty if nobody is known} */
+    /** {@return the agent at a node's address; empty if unknown} */
     private String agentOf(String nodeId, SwarmSnapshot seen) {
         return seen.node(nodeId)
                 .map(node -> Endpoint.parse(node.reachedAt(), Endpoint.SWARM_PORT))
@@ -146,7 +143,7 @@ final class KeeperAnswers implements PeerAnswers {
                 .orElse("");
     }
 
-    /** A fresh host, if this agent is beside the leader: only there it is known who else was let in. */
+    /** Admits a fresh host. Only the leader's agent does this, so that it knows who else is joining. */
     private synchronized PeerReply letIn(String from, SwarmSnapshot seen) {
         ManagersConfig now = config;
         if (!now.bootstrap()) {
@@ -191,11 +188,11 @@ final class KeeperAnswers implements PeerAnswers {
         return switch (ports.administration().tokens()) {
             case ApiReply.Ok<SwarmAdministration.JoinTokens>(var tokens) ->
                 new PeerReply.Tokens(manager ? tokens.manager() : tokens.worker(), manager, managers);
-            default -> PeerReply.refused(Reason.NO_TOKEN, "the engine does not tell it");
+            default -> PeerReply.refused(Reason.NO_TOKEN, "the engine did not return it");
         };
     }
 
-    /** Demotes a node that is not reached, and remembers that nobody wanted it to stay a worker. */
+    /** Demotes an unreachable node, and records that it may return as a manager. */
     private boolean makeRoom(String nodeId, String numbers) {
         return roles.letReturn(nodeId)
                 && repairs.perform(
@@ -204,11 +201,11 @@ final class KeeperAnswers implements PeerAnswers {
                         == null;
     }
 
-    /** {@return as what that node may come back; empty if it may not, because it is there, or nobody knows it} */
+    /** {@return the role in which the node may rejoin; empty if it is reachable or unknown} */
     private String roleOf(String nodeId, SwarmSnapshot seen) {
         return switch (standing(nodeId, seen).kind()) {
             case LIMBO, UNREACHABLE -> "manager";
-            // Demoted while it was away: that holds for the copy that it kept, too.
+            // It was demoted while away, so it returns as a worker.
             case WORKER -> "worker";
             case ABSENT -> roles.roleOf(nodeId);
             case REACHABLE -> "";

@@ -12,7 +12,7 @@ import java.util.List;
 import java.util.function.Supplier;
 
 /**
- * The world around the keepers.
+ * The keepers' external dependencies.
  *
  * @param administration the engine's calls
  * @param peers the other agents
@@ -29,7 +29,7 @@ public record KeeperPorts(
         LocalAddresses addresses,
         HealClock clock) {
 
-    /** {@return the reports of the other agents that count and were heard lately} */
+    /** {@return the reports of the other agents that count and were heard recently} */
     List<AgentReport> heard() {
         return peers.heardWithin(SwarmSnapshot.MAX_AGE, clock.nanos()).stream()
                 .filter(report -> peers.counts(report.agent()))

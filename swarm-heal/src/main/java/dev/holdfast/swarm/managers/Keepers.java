@@ -21,8 +21,7 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Looks after the managers of a Swarm: asks each {@link Keeper} in turn, says what has changed, and lets at most one of them act in a
- * round, so that the next one decides on what is then seen.
+ * Runs each {@link Keeper} in turn and logs changes. At most one acts in a round, so that the next one sees the result.
  */
 public final class Keepers implements Maintenance, PeerAnswers, AutoCloseable {
 
@@ -96,7 +95,7 @@ public final class Keepers implements Maintenance, PeerAnswers, AutoCloseable {
                 : answers.answer(from, request);
     }
 
-    /** {@return the state of things after the latest round} */
+    /** {@return the status after the latest round} */
     public ManagersStatus status() {
         return status;
     }
@@ -132,7 +131,7 @@ public final class Keepers implements Maintenance, PeerAnswers, AutoCloseable {
             return plan;
         }
         Keeper.Obstacle stopped = obstacles.get(task);
-        // The pause after a join that seemed to fail is none for a node that is back.
+        // If a join reported a failure but worked, restore the labels without a pause.
         if (act.action() != Action.LABEL && stopped != null && stopped.untilNanos() - round.nowNanos() > 0) {
             return stopped.plan();
         }

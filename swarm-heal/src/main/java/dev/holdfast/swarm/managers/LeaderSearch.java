@@ -21,10 +21,10 @@ import org.jspecify.annotations.Nullable;
 /** Finds the agents whose engines have a leader of this node's cluster, and asks them. */
 final class LeaderSearch {
 
-    /** For one answer. The healer's thread waits for it. */
+    /** Time-out for one answer; blocks the healer's thread. */
     static final Duration PATIENCE = Duration.ofSeconds(2);
 
-    /** A leader's word is asked for no more often than that. */
+    /** Minimum interval between identical requests. */
     private static final Duration EVERY = Duration.ofSeconds(10);
 
     private final KeeperPorts ports;
@@ -37,8 +37,8 @@ final class LeaderSearch {
     }
 
     /**
-     * {@return what they say, the newest copy first; none where nobody need be asked, or nobody can} If to any of them this node is what it should
-     * be, that one alone.
+     * {@return their answers, newest copy first; empty if nobody was asked} If one says that this node belongs to its
+     * Swarm, only that answer is returned.
      */
     List<RejoinPolicy.Survivor> find(Maintenance.Round round, OwnNode own) {
         SwarmSnapshot seen = round.snapshot();
@@ -68,8 +68,8 @@ final class LeaderSearch {
     }
 
     /**
-     * One for each leader, for a fork has another one: the agent on its host, which also knows whom it has demoted only so that it can come back. Where
-     * several say that they are there, all of them, for one of them lies.
+     * Picks one agent for each leader (each fork has its own). Prefers the agent on the leader's host, which knows
+     * about temporary demotions. If several claim to be there, one lies, so all are returned.
      */
     private static List<AgentReport> besideLeaders(List<AgentReport> members) {
         Map<String, List<AgentReport>> byLeader = members.stream()
@@ -104,7 +104,10 @@ final class LeaderSearch {
                 : null;
     }
 
-    /** {@return the agents that see a leader of that cluster} The newest copy first; of one copy the agent beside its leader. */
+    /**
+     * {@return the agents that see a leader of that cluster} The newest copy first; within a copy, the leader's agent
+     * first.
+     */
     List<AgentReport> members(String clusterId) {
         return ports.heard().stream()
                 .filter(report -> report.state() == SwarmState.HAS_LEADER

@@ -5,15 +5,15 @@ import java.time.Duration;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What the keepers of managers are configured with.
+ * The configuration of the keepers.
  *
- * @param target how many managers there shall be, odd, 1 to 7
+ * @param target the wanted number of managers, odd, 1 to 7
  * @param mode whether that number is kept
  * @param deadAfter for how long a manager must be gone, without a break, before it is replaced; a minute or more
- * @param rejoin what a manager does that fell out
+ * @param rejoin what a manager does after it dropped out
  * @param unlockKey opens a locked Swarm; null if there is none
  * @param bootstrap whether fresh hosts become one Swarm by themselves
- * @param rebalance whether services use a host again that has returned
+ * @param rebalance whether tasks move back to a host that has returned
  */
 public record ManagersConfig(
         int target,
@@ -27,7 +27,6 @@ public record ManagersConfig(
     /** The shortest {@code dead-after}. */
     public static final Duration LEAST_DEAD_AFTER = Duration.ofMinutes(1);
 
-    /** Checks the ranges. */
     public ManagersConfig {
         if (target < 1 || target > 7 || target % 2 == 0) {
             throw new IllegalArgumentException("target is 1, 3, 5 or 7, not " + target);

@@ -7,27 +7,26 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What the keepers of managers see and mean to do, for status and metrics.
+ * The keepers' plans, for status and metrics.
  *
  * @param mode whether the number of managers is kept
- * @param wanted how many managers there shall be; 0 if the mode is off
- * @param tasks one for each that was looked at, in the order of {@link KeepTask}
+ * @param wanted the wanted number of managers; 0 if the mode is off
+ * @param tasks one for each that was checked, in the order of {@link KeepTask}
  * @param repairs the calls made since the start
  */
 public record ManagersStatus(KeepMode mode, int wanted, List<Task> tasks, Map<Action, Count> repairs) {
 
-    /** Copies the collections. */
     public ManagersStatus {
         tasks = List.copyOf(tasks);
         repairs = Map.copyOf(repairs);
     }
 
     /**
-     * One thing that is looked after.
+     * The status of one maintenance task.
      *
      * @param plan its kind, e.g. {@code wait}
      * @param reason its name
-     * @param explanation in words
+     * @param explanation as text
      * @param waitingUntil null unless it waits
      */
     public record Task(
@@ -37,7 +36,7 @@ public record ManagersStatus(KeepMode mode, int wanted, List<Task> tasks, Map<Ac
             String explanation,
             @Nullable Instant waitingUntil) {}
 
-    /** How often the engine agreed to a call, and how often not. */
+    /** How many calls succeeded and failed. */
     public record Count(long succeeded, long failed) {
 
         /** Never called. */

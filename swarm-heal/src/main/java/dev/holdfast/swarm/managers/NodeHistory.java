@@ -9,19 +9,18 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * For how long things have been as they are, without a break. Immutable and pure: each look makes the next history. A look without a
- * leader, and a gap between looks, is a break of everything, for nobody knows what happened meanwhile.
+ * Tracks how long each node has been in its state. Immutable. A poll without a leader, or a gap between polls, resets
+ * all timers.
  *
  * @param nodes what was seen of each node
  * @param membersSince since when roles and raft's members have been the same
- * @param lookNanos when the latest look with a leader was; meaningless if {@code nodes} is empty
+ * @param lookNanos when the latest poll with a leader was; meaningless if {@code nodes} is empty
  */
 public record NodeHistory(Map<String, Seen> nodes, long membersSince, long lookNanos) {
 
     /** Nothing was seen yet. */
     public static final NodeHistory NONE = new NodeHistory(Map.of(), 0, 0);
 
-    /** How a node is, as far as keeping managers goes. */
     public enum Health {
         /** A manager that raft reaches, or any other node that is ready. */
         WELL,
@@ -29,11 +28,11 @@ public record NodeHistory(Map<String, Seen> nodes, long membersSince, long lookN
         GONE
     }
 
-    /** What a node is to raft. */
+    /** A node's role and raft membership. */
     public enum Membership {
         /** A manager by role, and a member. */
         MANAGER,
-        /** A manager by role, and no member: it is coming, or in limbo. */
+        /** A manager by role, and no member: it is joining, or stuck outside raft. */
         MANAGER_OUTSIDE,
         /** A worker by role, and still a member. */
         LEAVING,
@@ -41,10 +40,8 @@ public record NodeHistory(Map<String, Seen> nodes, long membersSince, long lookN
         WORKER
     }
 
-    /** One node. */
     record Seen(Health health, long healthSince, Membership membership, long membershipSince) {}
 
-    /** Copies the map. */
     public NodeHistory {
         nodes = Map.copyOf(nodes);
     }
@@ -62,7 +59,7 @@ public record NodeHistory(Map<String, Seen> nodes, long membersSince, long lookN
                 : member ? Membership.LEAVING : Membership.WORKER;
     }
 
-    /** {@return the history with one look more} */
+    /** {@return the history updated with a poll} */
     public NodeHistory after(SwarmSnapshot look) {
         if (look.state() != SwarmState.HAS_LEADER) {
             return NONE;
@@ -87,13 +84,13 @@ public record NodeHistory(Map<String, Seen> nodes, long membersSince, long lookN
         return new NodeHistory(next, sameMembers ? membersSince : now, now);
     }
 
-    /** {@return for how long the node has been so, up to now; 0 if it is not so} */
+    /** {@return how long the node has had that health, in nanoseconds; 0 if it has another} */
     long longBeing(Health wanted, SwarmNode node, long nowNanos) {
         Seen seen = nodes.get(node.id());
         return seen == null || seen.health() != wanted ? 0 : nowNanos - seen.healthSince();
     }
 
-    /** {@return for how long the node has been to raft what it is, up to now} */
+    /** {@return how long the node's membership has been unchanged, in nanoseconds} */
     long longMember(SwarmNode node, long nowNanos) {
         Seen seen = nodes.get(node.id());
         return seen == null ? 0 : nowNanos - seen.membershipSince();

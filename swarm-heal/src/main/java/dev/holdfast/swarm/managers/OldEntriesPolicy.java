@@ -9,15 +9,15 @@ import java.time.Duration;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Decides which entries of nodes are to be removed. Pure. A host that leaves and joins again is a new node; the old one stays in the list,
- * down for ever, and if it was a manager it still counts in raft and makes the quorum larger.
+ * Decides which entries of nodes are to be removed. Pure. A host that leaves and joins again is a new node; the old one
+ * stays in the list, down for ever, and if it was a manager it still counts in raft and makes the quorum larger.
  *
- * <p>An old entry is one that is down, while another node of the same host name and the same address is ready: on one address there
- * is one engine. Both must have been so for {@link RedundancyPolicy#STABLE}. A member of raft is demoted first, and never if the leader
- * reaches it.
+ * <p>An old entry is one that is down, while another node of the same host name and the same address is ready: on one
+ * address there is one engine. Both must have been so for {@link RedundancyPolicy#STABLE}. A member of raft is demoted
+ * first, and never if the leader reaches it.
  *
- * <p>Another one is that of a node that was let in and never came: it has neither told its name nor been seen anywhere, in
- * {@link #NEVER}. Each join of a manager that the leader can't call back leaves one.
+ * <p>An entry is also removed if its node has reported no name or address for {@link #NEVER}. A manager's join leaves
+ * such an entry if the leader can't connect back.
  */
 final class OldEntriesPolicy {
 
@@ -26,7 +26,7 @@ final class OldEntriesPolicy {
 
     private OldEntriesPolicy() {}
 
-    /** {@return what to do about the first old entry; nothing if there is none, or it is not this agent's business} */
+    /** {@return what to do about the first old entry; nothing if there is none, or this agent is not responsible} */
     static Plan decide(RedundancyPolicy.Inputs in) {
         if (in.config().rejoin() == RejoinMode.OFF || RedundancyPolicy.mayChange(in) != null) {
             return Plan.allWell();
@@ -43,7 +43,7 @@ final class OldEntriesPolicy {
                 return new Plan.Act(Action.REMOVE, node.id(), Reason.OLD_ENTRY, name(node, successor), false);
             }
             if (!node.isManagerByRole()) {
-                // Demoted already; raft has not let go of it yet.
+                // Demoted already; raft has not removed it yet.
                 return Plan.allWell();
             }
             long stableAt = in.history().membersSince() + RedundancyPolicy.STABLE.toNanos();

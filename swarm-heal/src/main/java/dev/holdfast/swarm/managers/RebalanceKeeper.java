@@ -13,13 +13,13 @@ import java.util.Map;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
-/** Carries out {@link RebalancePolicy}. */
+/** Executes {@link RebalancePolicy}. */
 final class RebalanceKeeper implements Keeper {
 
-    /** Between two questions what runs where, and so between two services. */
+    /** Interval between placement checks, and so between two rebalanced services. */
     private static final Duration EVERY = Duration.ofMinutes(1);
 
-    /** Where a service can't run, its tasks move away again: it is not tried again and again. */
+    /** Pause before a service is rebalanced again, in case it can't run on that host. */
     private static final Duration AGAIN = Duration.ofDays(1);
 
     private final SwarmAdministration administration;

@@ -12,19 +12,20 @@ import java.util.Collection;
 import java.util.List;
 
 /**
- * Decides which service is to use a host again that has returned. Pure. Swarm moves tasks away from a lost host and never back.
+ * Decides which service to move back to a host that has returned. Pure. Swarm moves tasks away from a lost host and
+ * never back.
  *
- * <p>A node may run a service if it did before. The service is touched once for each time that the node has lost it: the index of an update
- * is greater than that of the task that ended there, whoever made it, and whichever agent is MASTER by then.
+ * <p>A node may run a service if it did before. The service is updated only once for each such loss: afterwards its
+ * index is greater than that of the task that ended there. Every agent can see this.
  */
 final class RebalancePolicy {
 
-    /** For so long every node must have been well. */
+    /** How long every node must have been healthy. */
     static final Duration SETTLED = Duration.ofMinutes(5);
 
     private RebalancePolicy() {}
 
-    /** {@return whether it is worth asking what runs where} */
+    /** {@return whether the Swarm is stable enough to rebalance} */
     static boolean isCalm(RedundancyPolicy.Inputs in) {
         return RedundancyPolicy.mayChange(in) == null
                 && in.snapshot().nodes().stream()
@@ -32,7 +33,7 @@ final class RebalancePolicy {
                                 && in.history().longBeing(Health.WELL, node, in.nowNanos()) >= SETTLED.toNanos());
     }
 
-    /** Makes the plan for this moment; all nodes are well. */
+    /** Decides what to do now; all nodes are healthy. */
     static Plan decide(List<SwarmNode> nodes, List<PlacedService> services) {
         for (PlacedService placed : services) {
             if (placed.service().changing()) {

@@ -13,10 +13,10 @@ import java.util.function.Function;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
-/** Carries out {@link RedundancyPolicy} or {@link OldEntriesPolicy}. */
+/** Executes {@link RedundancyPolicy} or {@link OldEntriesPolicy}. */
 final class RedundancyKeeper implements Keeper {
 
-    /** A node with which something went wrong is not promoted for that long, unless there is no other. */
+    /** How long a node is not promoted after a demotion or a failed call. */
     static final Duration PASSED_OVER = Duration.ofMinutes(10);
 
     private final Function<RedundancyPolicy.Inputs, Plan> policy;

@@ -17,46 +17,49 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Decides who is to be a manager, so that the next failure is no disaster. Pure.
+ * Decides which nodes are managers, so that the Swarm survives the next failure. Pure.
  *
- * <p>Let N be the members of raft, Q = N/2 + 1 the quorum, R the members that are reached; R - Q members more may fail. Only with R
- * &gt;= Q, that is with a leader, can anything change.
+ * <p>Let N be the members of raft, Q = N/2 + 1 the quorum, R the members that are reached; R - Q members more may fail.
+ * Only with R &gt;= Q, that is with a leader, can anything change.
  *
- * <p><b>A dead member is replaced</b>, in one of two orders. Both steps leave R - Q as it was or make it greater by one:
- * promoting makes R and N greater by one, demoting a member that is not reached makes only N smaller. They differ in what the
- * step between exposes. Promoted first, the newcomer counts: if it fails at once, R is as before and N greater. So that comes first only
- * if one member more could then still be lost; otherwise (2 of 3 reached, 3 of 5) the dead one is demoted first, after which the
- * newcomer can only help.
+ * <p><b>A dead member is replaced</b>, in one of two orders. Both steps leave R - Q as it was or make it greater by
+ * one: promoting makes R and N greater by one, demoting a member that is not reached makes only N smaller. The risk
+ * lies between the steps: if a promoted node fails at once, R is unchanged but N is greater. So promotion comes first
+ * only if the Swarm then tolerates one more failure. Otherwise (2 of 3 reached, 3 of 5) the dead member is demoted
+ * first.
  *
- * <p><b>A dead member without a replacement stays</b> if N is odd: without it N is even, which tolerates no more, and the member could
- * come back. If N is even, without it one failure more is tolerated, so it goes.
+ * <p><b>A dead member without a replacement stays</b> if N is odd: without it N is even, which tolerates no more, and
+ * the member could come back. If N is even, without it one failure more is tolerated, so it is demoted.
  *
- * <p><b>Nothing else is demoted</b>: neither a member that is reached, nor the leader, nor one beyond the target. That a member is
- * gone is judged like HashiCorp's raft-autopilot does: by the leader alone, over {@code dead-after} without a break, never more at once than
- * leaves a quorum, and each change only when the one before has been in effect for {@link #STABLE}. Swarm's own role manager
- * checks once more before it takes a member out of raft.
+ * <p><b>Nothing else is demoted</b>: neither a member that is reached, nor the leader, nor one beyond the target. As in
+ * HashiCorp's raft-autopilot, a member is dead only if the leader has reported it unreachable for all of
+ * {@code dead-after}. Every change keeps a quorum, and waits until the previous one has been in effect for
+ * {@link #STABLE}. Swarm's own role manager checks once more before it takes a member out of raft.
  *
- * <p><b>What it cannot exclude.</b> Between the look and the change lie milliseconds, and the leader itself notices a failure after
- * some seconds. A member that is demoted in the very seconds in which it comes back and another one dies is missed.
+ * <p><b>Remaining risk.</b> The leader needs some seconds to notice a failure. If the dead member returns and another
+ * one dies in those seconds, the demotion removes a needed vote.
  */
 public final class RedundancyPolicy {
 
     /** How long a change must have been in effect before the next one. */
     public static final Duration STABLE = Duration.ofSeconds(30);
 
-    /** After this long a promotion that has not taken effect is taken back. More than a returning manager and its repair need. */
+    /**
+     * After this long a promotion that has not taken effect is undone. More than a returning manager and its repair
+     * need.
+     */
     public static final Duration STUCK = Duration.ofMinutes(5);
 
     private RedundancyPolicy() {}
 
     /**
-     * All that {@link RedundancyPolicy} and {@link OldEntriesPolicy} may know. All times are on the same monotonic clock.
+     * The input of {@link RedundancyPolicy} and {@link OldEntriesPolicy}. All times are on the same monotonic clock.
      *
      * @param master whether this host is MASTER
-     * @param snapshot the latest look
-     * @param history up to that look
-     * @param agentNodes node ids of hosts whose agent was heard lately
-     * @param passedOver node ids that are not to be promoted for now, since that, or being a manager, went wrong lately
+     * @param snapshot the latest poll
+     * @param history up to that poll
+     * @param agentNodes node ids of hosts whose agent was heard recently
+     * @param passedOver node ids not to promote now, after a recent demotion or failed call
      */
     public record Inputs(
             ManagersConfig config,
@@ -67,7 +70,7 @@ public final class RedundancyPolicy {
             Set<String> passedOver,
             long nowNanos) {}
 
-    /** Makes the plan for this moment. */
+    /** Decides what to do now. */
     public static Plan decide(Inputs in) {
         if (in.config().mode() == KeepMode.OFF) {
             return new Plan.Nothing(Reason.DISABLED, "swarm.managers.mode is off");
@@ -105,7 +108,7 @@ public final class RedundancyPolicy {
                 : new Plan.Wait(Reason.MANAGER_GONE, names(gone), now + deadAfter - longest);
     }
 
-    /** What every change of the members needs; null if it is there. */
+    /** {@return why the members must not be changed now, or null} */
     static @Nullable Plan mayChange(Inputs in) {
         if (!in.master()) {
             return new Plan.Nothing(Reason.NOT_MASTER, "");
@@ -135,7 +138,7 @@ public final class RedundancyPolicy {
                         end);
             }
             return coming
-                    ? act(Action.DEMOTE, node, Reason.LIMBO, "so that it can be promoted anew", in)
+                    ? act(Action.DEMOTE, node, Reason.LIMBO, "so that it can be promoted again", in)
                     : new Plan.Refuse(Reason.CHANGE_STUCK, name(node) + " is still a member of raft");
         }
         return null;
@@ -193,7 +196,7 @@ public final class RedundancyPolicy {
                 : new Plan.Refuse(
                         Reason.NOT_ENOUGH_NODES,
                         target + " wanted, " + there + " there, and " + candidates.size()
-                                + " more that could be one (never made an even number)");
+                                + " more that could be one (an even number is avoided)");
     }
 
     private static List<SwarmNode> candidates(Inputs in) {

@@ -29,12 +29,12 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Carries out {@link RejoinPolicy}: before a node leaves, the token for its return is there, a manager answers, and what it is about to
- * do is on disk, so that an agent that ends in between goes on when it is started.
+ * Executes {@link RejoinPolicy}. Before the node leaves, the agent gets a join token, checks that a manager answers,
+ * and saves its plan, so that it can continue after a restart.
  */
 final class RejoinKeeper implements Keeper {
 
-    /** So long an engine may need to leave or to join, also after an answer that did not come. */
+    /** Time for the engine to leave or join, even if the call timed out. */
     static final Duration LEAVING = Duration.ofMinutes(2);
 
     private static final Duration LATELY = Duration.ofHours(1);
@@ -55,13 +55,13 @@ final class RejoinKeeper implements Keeper {
     private boolean foundLeader;
     private long caseSince;
     private long leaveEnd;
-    /** How often it may still be tried to give the node its labels back since it has left. */
+    /** Remaining tries to restore the node's labels. */
     private int labelTries = MOST_LABEL_TRIES;
 
     private @Nullable Plan loss;
     private long lossEnd;
 
-    /** @param addresses judges the address to join with, given the one that the Swarm knew this node by */
+    /** @param addresses chooses the address to join with, given the one that the Swarm knew this node by */
     RejoinKeeper(KeeperPorts ports, StateFolder folder, Repairs repairs, Function<String, AdvertiseAddress> addresses) {
         this.ports = ports;
         this.folder = folder;
@@ -73,7 +73,7 @@ final class RejoinKeeper implements Keeper {
     @Override
     public Plan plan(Maintenance.Round round, ManagersConfig config) throws IOException {
         load(round.nowNanos());
-        // One that is on its way back must not forget what it was.
+        // Keep the old identity while the node rejoins.
         if (pending == null || round.snapshot().state() == SwarmState.HAS_LEADER) {
             learn(round.snapshot());
         }
@@ -101,7 +101,7 @@ final class RejoinKeeper implements Keeper {
         OwnNode now = before;
         if (seen.state() == SwarmState.HAS_LEADER && seen.cluster() != null) {
             SwarmNode self = seen.self().orElse(null);
-            // A leader that does not list this node says nothing of what it was.
+            // If the leader does not list this node, keep what is known.
             if (self != null) {
                 Manager raft = self.manager();
                 Endpoint endpoint = raft == null ? null : raft.endpoint();
@@ -137,14 +137,14 @@ final class RejoinKeeper implements Keeper {
             boolean late = leaveEnd - round.nowNanos() <= 0;
             boolean stuck = !still && (seen.state() == SwarmState.BROKEN || seen.state() == SwarmState.STARTING);
             if (stuck && late && config.rejoin() != RejoinMode.OFF) {
-                // The engine goes on by itself after it has answered, and then gives up for good.
+                // The engine keeps trying to join after it has answered, then gives up permanently.
                 return new Plan.Act(Action.LEAVE, "", Reason.REJOINING, "the engine has not joined", false);
             }
             if (known && !still && seen.state() == SwarmState.HAS_LEADER && labelTries > 0) {
                 return new Plan.Act(Action.LABEL, seen.nodeId(), Reason.REJOINING, "", false);
             }
             if (known && !stuck && (!still || late)) {
-                // It is in a Swarm again, or still; what is wrong then is found anew.
+                // The node is in a Swarm. Later rounds detect any remaining problem.
                 folder.delete(PendingJoin.FILE);
                 pending = null;
                 foundCase = null;
@@ -154,14 +154,14 @@ final class RejoinKeeper implements Keeper {
                     ? new Plan.Wait(Reason.REJOINING, "until the engine has left or joined", leaveEnd)
                     : new Plan.Nothing(Reason.ENGINE_NOT_READY, seen.state().name());
         }
-        // Whoever joins it by hand has as much time as this agent.
+        // A manual join gets the same time limit.
         leaveEnd = round.nowNanos() + LEAVING.toNanos();
         if (config.rejoin() == RejoinMode.OFF) {
             return new Plan.Refuse(Reason.REJOIN_OFF, "this node has left its swarm in order to rejoin it");
         }
         if (ports.peers().configured() == 0) {
             return new Plan.Refuse(
-                    Reason.PEER_CHANNEL_MISSING, "this node has left its swarm and can't ask the way back");
+                    Reason.PEER_CHANNEL_MISSING, "this node has left its swarm and can't ask for a join token");
         }
         return new Plan.Act(Action.JOIN, "", Reason.REJOINING, "", false);
     }
@@ -193,14 +193,14 @@ final class RejoinKeeper implements Keeper {
         Plan known = loss;
         if (known == null || lossEnd - round.nowNanos() <= 0) {
             known = RejoinPolicy.decide(inputs(round, config, survivor, lost(survivor)));
-            // Only a no is remembered: what a yes gives up is what was just looked at.
+            // Cache only a refusal: leaving needs a fresh inventory.
             loss = known instanceof Plan.Refuse ? known : null;
             lossEnd = ports.clock().nanos() + Repairs.PAUSE.toNanos();
         }
         return known;
     }
 
-    /** A node that can't know itself leaves only if all of them have a reason for it. Of copies, the newest counts. */
+    /** A worker or broken node leaves only if every answer gives a reason to. Otherwise the newest copy decides. */
     private RejoinPolicy.@Nullable Survivor decisive(
             List<RejoinPolicy.Survivor> all, Maintenance.Round round, ManagersConfig config) throws IOException {
         SwarmState state = round.snapshot().state();
@@ -303,13 +303,16 @@ final class RejoinKeeper implements Keeper {
         return waiting(repairs.perform(act, SwarmAdministration::leave));
     }
 
-    /** The engine was told to leave or to join, and takes its time. */
+    /** Starts the time limit for a leave or join. */
     private @Nullable Obstacle waiting(@Nullable Obstacle failed) {
         leaveEnd = repairs.nanos() + LEAVING.toNanos();
         return failed;
     }
 
-    /** Copies of one cluster have the same tokens. Only a copy with a leader tells them: one without may be on its way out anyway. */
+    /**
+     * Copies of one cluster have the same tokens. Only a copy with a leader reports them; without one this check
+     * passes.
+     */
     private boolean isTokenOfOwnCopy(Secret token) {
         return !(ports.administration().tokens() instanceof ApiReply.Ok<SwarmAdministration.JoinTokens>(var mine))
                 || token.equals(mine.manager())
@@ -327,13 +330,13 @@ final class RejoinKeeper implements Keeper {
     }
 
     /**
-     * A node that has left its Swarm, or is about to, in order to join it again; kept in {@code rejoin.json}, so that an agent that ends in
-     * between goes on when it is started.
+     * A node that has left its Swarm, or is about to, in order to join it again; kept in {@code rejoin.json}, so that
+     * the agent can continue after a restart.
      *
      * @param clusterId the cluster to join
      * @param formerNodeId the node id that was given up
      * @param address the address to advertise, empty for the configured one
-     * @param port where to speak raft
+     * @param port the raft port
      * @param epoch of the copy that it left for; an older one is not joined
      */
     record PendingJoin(String clusterId, String formerNodeId, String address, int port, long epoch) {

@@ -18,48 +18,48 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Decides whether this node leaves and joins again. Pure. A node that does has lost its copy of the cluster, so it must be one that the
- * cluster does not need: in every case a leader, asked over the channel, has said that it does not reach this node as a
- * manager, and has gone on saying so for {@link #GRACE}.
+ * Decides whether this node leaves and joins again. Pure. Leaving deletes the node's copy of the cluster. So a leader
+ * must first report, over the channel and for a whole grace period (normally {@link #GRACE}), that it does not reach
+ * this node as a manager.
  *
- * <p><b>Worker by role is never a case.</b> Raft does not change a role; only a call of the API does. So whoever finds itself
- * a worker in the leader's list was demoted on purpose, by a person or by {@link RedundancyPolicy}, which promotes it again if
- * it is needed. Nor does raft remove an entry: a node that is no longer listed was removed on purpose, too, unless the cluster was forced
- * anew since this node had a leader, so that the list may come from a copy that never had it.
+ * <p><b>A demoted node stays a worker.</b> Only an API call changes a role, so a person or {@link RedundancyPolicy}
+ * demoted it on purpose. A node that is no longer listed was also removed on purpose, unless the cluster was forced
+ * since: the forced copy may never have had it.
  *
- * <p><b>A fork</b> is a copy of the same cluster that was left behind by a force. It is recognised by its epoch, which a force
- * makes greater, and gives way only if nothing is lost: it has one manager, and the other swarm has everything that it holds. A fork
- * of several managers is a living quorum, and without a leader a copy can't be asked what it holds: both are kept.
+ * <p><b>A fork</b> is a copy of the cluster that a force left behind, so its epoch is lower. It is discarded only if it
+ * has one manager and the other swarm has all of its objects. A fork with several managers is a working quorum, and a
+ * copy without a leader can't list its objects: both are kept.
  *
- * <p><b>What others say may be a lie.</b> So before a node leaves, {@link JoinAccess} has proof that it comes back to the same cluster.
+ * <p><b>Other agents may lie.</b> So before a node leaves, {@link JoinAccess} verifies that it will join the same
+ * cluster.
  */
 final class RejoinPolicy {
 
     /** Managers that come back were measured to need up to 57 s to rejoin by themselves. */
     static final Duration GRACE = Duration.ofMinutes(2);
 
-    /** What can't mend itself is waited for no longer than a wrong look lasts. */
+    /** For faults that never clear by themselves: just long enough to rule out a wrong poll. */
     static final Duration SHORT_GRACE = Duration.ofSeconds(30);
 
-    /** An address that is gone may be back with its cable or its switch. */
+    /** A lost address may return when a cable or switch is fixed. */
     static final Duration ADDRESS_GRACE = Duration.ofMinutes(5);
 
-    /** More repairs than this within an hour help nobody. */
+    /** The limit per hour. */
     static final int MAX_REPAIRS = 3;
 
     private RejoinPolicy() {}
 
     /**
-     * All that {@link RejoinPolicy} may know. All times are on the same monotonic clock.
+     * The policy's input. All times are on the same monotonic clock.
      *
      * @param channel whether other agents can be asked at all
-     * @param snapshot the latest look at this host's engine
+     * @param snapshot the latest poll of this host's engine
      * @param own what is remembered of this node
      * @param lineage how new this node's copy is
      * @param survivor the agent to ask, null if none has a leader of this cluster
-     * @param caseSinceNanos since when the same case has been seen without a break; null if none was
+     * @param caseSinceNanos since when the same reason to rejoin has been seen without a break; null if none was
      * @param moved whether this host has lost the address by which the Swarm knows it
-     * @param lost what would be given up with a fork; null if that is not known, or was not asked
+     * @param lost what would be lost with a fork; null if that is not known, or was not asked
      * @param advertise the address to join with
      * @param repairsLately how often this node was taken out of a Swarm by its agent within the last hour
      */
@@ -84,18 +84,18 @@ final class RejoinPolicy {
      */
     record Survivor(AgentReport report, @Nullable NodeStatus standing) {}
 
-    /** {@return the case that this node is, null if it is none} */
+    /** {@return why this node should rejoin, or null} */
     static @Nullable Reason caseOf(Inputs in) {
         return find(in) instanceof Plan.Act found ? found.reason() : null;
     }
 
-    /** Makes the plan for this moment: to {@link Action#LEAVE}, which is followed by a join, or why not. */
+    /** Decides what to do now: to {@link Action#LEAVE}, which is followed by a join, or why not. */
     static Plan decide(Inputs in) {
         Plan found = find(in);
         return found instanceof Plan.Act ? repair(found.reason(), in) : found;
     }
 
-    /** {@return an act for a node that is a case for joining anew, whatever else that needs; any other plan as it is} */
+    /** {@return an act if this node should rejoin, before grace periods and limits apply; otherwise why not} */
     private static Plan find(Inputs in) {
         SwarmSnapshot seen = in.snapshot();
         return switch (seen.state()) {
@@ -166,7 +166,7 @@ final class RejoinPolicy {
         long mine = in.lineage().epoch();
         long theirs = survivor.report().lineage().epoch();
         if (theirs > mine) {
-            // Counted with those that are away: they may be back in a moment.
+            // Unreachable managers count too: they may return soon.
             int managers = seen.managers().size();
             return leads && managers > 1 && in.mode() != RejoinMode.FORCE
                     ? new Plan.Refuse(
@@ -175,13 +175,13 @@ final class RejoinPolicy {
         }
         if (leads) {
             return theirs < mine
-                    // The other one will give way.
+                    // The other node will rejoin.
                     ? new Plan.Nothing(Reason.AS_IT_SHOULD_BE, survivor.report().agent() + " has an older copy")
                     : new Plan.Refuse(
                             Reason.FORKS_OF_EQUAL_AGE,
                             "the other one is that of " + survivor.report().agent());
         }
-        // At the same age there was no force, and a leader's majority has all that this copy has.
+        // With equal epochs there was no force, and a leader's majority has all that this copy has.
         return in.moved() && theirs == mine && !standing.belongs()
                 ? leave(Reason.ADDRESS_CHANGED)
                 : new Plan.Nothing(Reason.ENGINE_NOT_READY, seen.state().name());
@@ -228,7 +228,7 @@ final class RejoinPolicy {
         return in.survivor() == null ? null : in.survivor().standing();
     }
 
-    /** It may be a lie, and people must know whose. */
+    /** Names the source, because the report may be false. */
     private static String said(Inputs in) {
         return in.survivor() == null ? "" : "as " + in.survivor().report().agent() + " says";
     }

@@ -48,7 +48,10 @@ final class Repairs {
         return observing.getAsBoolean();
     }
 
-    /** Under observe the agent still unlocks with the key it was given, and brings back a node that it took out itself. */
+    /**
+     * Under policy observe the agent still unlocks with the key it was given, and brings back a node that it took out
+     * itself.
+     */
     boolean isAllowed(Plan.Act act) {
         return !isObserving() || act.action() == Action.UNLOCK || act.reason() == Reason.REJOINING;
     }
@@ -56,7 +59,7 @@ final class Repairs {
     /**
      * Makes a call, unless the policy has become observe since the plan was made, or the journal can't be written.
      *
-     * @return null if it was made and the engine agreed; what came of it only the next look shows
+     * @return null if it was made and succeeded; only the next poll shows its effect
      */
     synchronized Keeper.@Nullable Obstacle perform(Plan.Act act, Function<SwarmAdministration, ApiReply<String>> call) {
         if (!isAllowed(act)) {
@@ -76,7 +79,7 @@ final class Repairs {
                 act.action() == Action.JOIN ? pauseBeforeNextJoin() : PAUSE);
     }
 
-    /** {@return that plan in the place of an action, for that long from now on} */
+    /** {@return an obstacle that replaces the action with this plan during the pause} */
     Keeper.Obstacle stop(Plan plan, Duration pause) {
         return new Keeper.Obstacle(plan, clock.nanos() + pause.toNanos());
     }
@@ -90,10 +93,7 @@ final class Repairs {
         return journal.begun(action, within);
     }
 
-    /**
-     * How long to wait after a join that failed: twice as long as the time before. A manager that the leader takes in, but can't call
-     * back, leaves an entry in its list each time.
-     */
+    /** Doubles the pause after each failed join. If the leader can't connect back, each try leaves a node entry. */
     private Duration pauseBeforeNextJoin() {
         long pause = PAUSE.toNanos() << Math.clamp(failedJoins - 1L, 0, MOST_DOUBLINGS);
         return Duration.ofNanos(Math.min(pause, LONGEST_PAUSE.toNanos()));

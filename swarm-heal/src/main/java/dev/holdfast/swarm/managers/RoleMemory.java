@@ -8,13 +8,13 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * The role of each node when it was last listed, kept in {@value #FILE}: it tells a node that somebody demoted and removed from one that
- * the list has lost by a force. May be used by several threads.
+ * The role of each node when it was last listed, kept in {@value #FILE}. It distinguishes a demoted and removed node
+ * from one lost in a force. May be used by several threads.
  */
 final class RoleMemory {
     static final String FILE = "roles.json";
 
-    /** The role of a manager that an agent has demoted so that it can join anew. */
+    /** The role of a manager that an agent has demoted so that it can join again. */
     private static final String RETURNING = "returning";
 
     private static final int REMEMBERED = 500;
@@ -22,7 +22,7 @@ final class RoleMemory {
     /** By node id, the oldest first. */
     private Map<String, String> roles = new LinkedHashMap<>();
 
-    /** Reads it; one that is damaged counts as none, for nothing is done on its word alone. */
+    /** Loads the roles. A damaged file counts as empty, because no action depends only on it. */
     RoleMemory(StateFolder folder) {
         this.folder = folder;
         Map<?, ?> read = folder.recall(FILE, LinkedHashMap.class);
@@ -36,19 +36,19 @@ final class RoleMemory {
         return returns(nodeId) ? "manager" : roles.getOrDefault(nodeId, "");
     }
 
-    /** {@return whether an agent has demoted this manager so that it can join anew} */
+    /** {@return whether an agent has demoted this manager so that it can join again} */
     synchronized boolean returns(String nodeId) {
         return RETURNING.equals(roles.get(nodeId));
     }
 
-    /** A manager is about to be demoted so that it can join anew; {@return whether that is on disk} */
+    /** A manager is about to be demoted so that it can join again; {@return whether that is on disk} */
     synchronized boolean letReturn(String nodeId) {
         Map<String, String> next = new LinkedHashMap<>(roles);
         next.put(nodeId, RETURNING);
         return keep(next);
     }
 
-    /** Learns from a look. Without a leader nobody is listed. */
+    /** Records the roles from a poll. Without a leader nobody is listed. */
     synchronized void looked(List<SwarmNode> nodes) {
         Map<String, String> next = new LinkedHashMap<>(roles);
         for (SwarmNode node : nodes) {

@@ -13,23 +13,23 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Opens a locked Swarm with the configured key. Nothing else is ever done to such an engine: its state is on disk, encrypted, and a force, an
- * init or a join would give it up.
+ * Opens a locked Swarm with the configured key. Nothing else is ever done to such an engine: its state is on disk,
+ * encrypted, and a force, an init or a join would discard it.
  */
 final class UnlockKeeper implements Keeper {
 
     static final String FILE = "unlock.json";
 
-    /** A key that was tried so often is the wrong one; an operator must look. */
+    /** After this many tries the key counts as wrong. */
     static final int MAX_TRIES = 3;
 
-    /** After the first try; twice as long after each one more. */
+    /** Pause after the first try; doubles with each further try. */
     private static final Duration PAUSE = Duration.ofSeconds(10);
 
     /**
-     * How often a key was tried since the Swarm was last seen open; on disk, for an agent that is started again and again.
+     * How often a key was tried since the Swarm was last seen open; saved across restarts.
      *
-     * @param key tells the key from another and says nothing of it; empty before the first try
+     * @param key the key's fingerprint; empty before the first try
      */
     private record Tries(String key, int tries) {
         static final Tries NONE = new Tries("", 0);
@@ -38,7 +38,7 @@ final class UnlockKeeper implements Keeper {
             return key.equals(fingerprint(secret)) ? tries : 0;
         }
 
-        /** {@return 32 bits of the key's hash: enough to tell two keys apart, and nothing beside the key's own 256 bits} */
+        /** {@return 32 bits of the key's hash: enough to tell two keys apart, too few to reveal a 256-bit key} */
         static String fingerprint(Secret secret) {
             return StateFolder.checksum(secret.reveal()).substring(0, 8);
         }
@@ -62,7 +62,7 @@ final class UnlockKeeper implements Keeper {
         if (known == null) {
             known = Objects.requireNonNullElse(folder.load(FILE, Tries.class), Tries.NONE);
             tries = known;
-            // When the last try of an earlier run was is not known: as if just now.
+            // The time of the last try is not saved, so assume now.
             lastNanos = round.nowNanos();
         }
         boolean open = state == SwarmState.HAS_LEADER || state == SwarmState.NO_LEADER || state == SwarmState.WORKER;
@@ -80,7 +80,7 @@ final class UnlockKeeper implements Keeper {
             return new Plan.Refuse(Reason.NO_KEY, "");
         }
         if (tried >= MAX_TRIES) {
-            return new Plan.Refuse(Reason.KEY_REFUSED, "a reload with another key tries anew");
+            return new Plan.Refuse(Reason.KEY_REFUSED, "reload with another key to try again");
         }
         long until = tried == 0 ? nowNanos : lastNanos + PAUSE.toNanos() * (1L << (tried - 1));
         return until - nowNanos > 0
@@ -94,7 +94,7 @@ final class UnlockKeeper implements Keeper {
         if (key == null || tries == null) {
             return null;
         }
-        // Counted before it is made: a crash in between costs a try and never gives one away.
+        // Count first, so that a crash cannot allow an extra try.
         keep(new Tries(Tries.fingerprint(key), tries.of(key) + 1));
         repairs.perform(act, swarm -> swarm.unlock(key));
         lastNanos = repairs.nanos();

@@ -15,8 +15,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Stops the time of containers through their control groups, of version 1 or 2. That needs no engine that answers, and an engine that is to
- * end a container does not thaw it first, as it does with one that {@code docker pause} has frozen.
+ * Freezes containers through cgroups v1 or v2. This works even if the engine hangs. Unlike after {@code docker pause},
+ * the engine does not thaw such a container before stopping it.
  */
 final class CgroupFreezer implements Freezer {
     private static final Logger LOG = LoggerFactory.getLogger(CgroupFreezer.class);
@@ -24,7 +24,7 @@ final class CgroupFreezer implements Freezer {
     /** Deeper than any engine puts its containers. */
     private static final int DEPTH = 8;
 
-    /** What the two versions say of a group that is not frozen. */
+    /** The values for "not frozen" in v2 and v1. */
     private static final Set<String> RUNS = Set.of("0", "THAWED");
 
     private final Path root;
@@ -42,7 +42,7 @@ final class CgroupFreezer implements Freezer {
         guard.close();
     }
 
-    /** {@return the control group of a container, whatever the engine has made it part of; null if there is none} */
+    /** {@return the control group of a container, under any parent; null if there is none} */
     private @Nullable Path group(String container) {
         Path known = groups.get(container);
         if (known != null && Files.isDirectory(known)) {
@@ -121,10 +121,10 @@ final class CgroupFreezer implements Freezer {
                 }
             }
         } catch (IOException | UncheckedIOException e) {
-            LOG.warn("Cannot end container {}: {}", container, e.toString());
+            LOG.warn("Cannot kill container {}: {}", container, e.toString());
             return;
         }
-        // In version 1 what is frozen does not even die.
+        // In cgroups v1 a killed process exits only after a thaw.
         thaw(group);
     }
 

@@ -2,34 +2,33 @@ package dev.holdfast.swarm.once;
 
 import java.util.List;
 
-/** Stops the time of containers, named by their ids. */
+/** Freezes containers by id. */
 interface Freezer extends AutoCloseable {
 
     /** {@return whether this process may freeze a container: not from inside most containers} */
     boolean canFreeze(String container);
 
-    /** {@return whether a container is there at all} */
     default boolean exists(String container) {
         return true;
     }
 
-    /** {@return whether it stands still, or is about to} */
+    /** {@return whether the container is frozen or freezing} */
     boolean isFrozen(String container);
 
     /**
-     * Freezes containers at a time, whatever becomes of this process meanwhile. Each call replaces the one before.
+     * Freezes containers at the given time, even if this process dies. Each call replaces the one before.
      *
-     * @param millis since the host booted; at once if that is over
+     * @param millis since the host booted; at once if that has passed
      */
     void freezeAt(long millis, List<String> containers);
 
-    /** Lets it go on. */
+    /** Resumes the container. */
     void thaw(String container);
 
-    /** Kills a frozen one. Nothing of it runs again, not even to end itself. */
+    /** Kills a frozen container. It runs no more code, not even signal handlers. */
     void end(String container);
 
-    /** Nothing is frozen any more; what is, stays so. */
+    /** Cancels pending freezes. Frozen containers stay frozen. */
     @Override
     void close();
 }

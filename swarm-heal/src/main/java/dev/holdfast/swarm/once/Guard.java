@@ -11,10 +11,7 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/**
- * A process of its own that freezes containers when their time is up. Only this process freezes: so it does not matter whether the agent
- * found nobody, hangs, or was killed.
- */
+/** A separate process that freezes containers at their deadline, even if the agent hangs or is killed. */
 final class Guard implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(Guard.class);
 
@@ -57,9 +54,9 @@ final class Guard implements AutoCloseable {
     private @Nullable Writer lines;
 
     /**
-     * Lets containers run until then. What it was told before is forgotten.
+     * Sets the deadline, replacing the previous one.
      *
-     * @param untilMillis since the host booted; they are frozen at once if that is over
+     * @param untilMillis since the host booted; they are frozen at once if that has passed
      * @param groups their control groups
      */
     void tell(long untilMillis, List<Path> groups) {
@@ -68,7 +65,7 @@ final class Guard implements AutoCloseable {
         }
         try {
             if (process == null || !process.isAlive()) {
-                // In a session of its own, so that nothing that ends the agent's reaches it.
+                // Use a new session, so that signals to the agent's session do not reach it.
                 process = new ProcessBuilder("setsid", "bash", "-c", SCRIPT, "holdfast-once")
                         .directory(new File("/"))
                         .redirectOutput(ProcessBuilder.Redirect.DISCARD)
@@ -78,7 +75,7 @@ final class Guard implements AutoCloseable {
             }
             say(untilMillis / 10 + groups.stream().map(group -> " " + group).collect(Collectors.joining()));
         } catch (IOException e) {
-            LOG.warn("Nobody guards the tasks that must not run twice: {}", e.toString());
+            LOG.warn("Cannot guard the tasks that must not run twice: {}", e.toString());
         }
     }
 
@@ -89,7 +86,7 @@ final class Guard implements AutoCloseable {
         }
     }
 
-    /** Nothing is frozen any more; what is, stays so. */
+    /** Cancels pending freezes. Frozen containers stay frozen. */
     @Override
     public void close() {
         try {

@@ -6,7 +6,7 @@ import dev.holdfast.swarm.services.TaskContainer;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** What the engine is asked about tasks that must not run twice. Methods may block for some seconds, and throw nothing. */
+/** Engine queries about tasks that must not run twice. Methods may block for some seconds, and throw nothing. */
 public interface OnceEngine extends AutoCloseable {
 
     /** The label, {@code true} on a service or on its containers. */
@@ -16,11 +16,11 @@ public interface OnceEngine extends AutoCloseable {
     @Nullable
     List<TaskContainer> tasks();
 
-    /** {@return what the leader says of a node; null if it was not reached, or if this engine is no manager} */
+    /** {@return what the leader says of a node; null if it was not reached, or if this engine is not a manager} */
     @Nullable
     TaskAssignments ask(String nodeId);
 
-    /** {@return where managers are, if this engine is in a Swarm and none itself, so that it can't ask the leader; else nobody} */
+    /** {@return the managers' addresses if this engine is a worker; otherwise empty} */
     List<Endpoint> managers();
 
     @Override

@@ -29,35 +29,34 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Keeps tasks of services with the label {@value OnceEngine#LABEL} from running twice: asks the leader about them each second, and has them
- * frozen when there is no answer in time.
+ * Keeps tasks of services with the label {@value OnceEngine#LABEL} from running twice: asks the leader about them each
+ * second, and freezes them when there is no answer in time.
  */
 public final class OnceKeeper implements PeerAnswers, AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(OnceKeeper.class);
     private static final String FILE = "once.json";
     private static final Duration EVERY = Duration.ofSeconds(1);
 
-    /** Between two looks while there is nothing to guard. */
+    /** Poll interval while there is nothing to guard. */
     private static final Duration IDLE = Duration.ofSeconds(3);
 
-    /** What a new agent needs for the first word of the leader, milliseconds. */
+    /** Time for a starting agent to get the leader's first answer, in milliseconds. */
     private static final long FIRST_LOOK = 3_000;
 
     private static final Duration PEER_LIMIT = Duration.ofSeconds(1);
     private static final int MOST_PEERS = 3;
 
     /**
-     * What an agent must know that starts without a leader, or beside an engine that hangs.
+     * Saved state, for an agent that starts without a leader or while the engine hangs.
      *
-     * @param until when the tasks were to stand still, as the agent before it ended in order; 0 if it did not
+     * @param until the freeze deadline at the last clean shutdown; otherwise 0
      */
     private record Known(Set<String> services, List<TaskContainer> guarded, long until) {}
 
-    /** What a task that must not run twice does now. */
+    /** The state of a task that must not run twice. */
     public enum State implements Labelled {
         /** It runs, and would be frozen in time. */
         RUNNING,
-        /** It stands still. */
         FROZEN,
         /** It runs, and nobody would freeze it. */
         NOT_GUARDED
@@ -74,13 +73,15 @@ public final class OnceKeeper implements PeerAnswers, AutoCloseable {
     private List<TaskContainer> running;
     private volatile List<ManagersStatus.Task> status = List.of();
     private volatile Set<String> frozen = Set.of();
-    /** What stood still at the end of the last look: the engine has had the time to say that somebody paused it. */
+    /** Containers that were frozen after the last poll. By now the engine reports whether somebody paused them. */
     private Set<String> still = Set.of();
 
-    /** What could not be frozen at the last look. A container that has just ended can't be, and is not listed the next time. */
+    /**
+     * Containers that could not be frozen at the last poll. Reported only the second time: they may just have ended.
+     */
     private Set<String> outOfReach = new HashSet<>();
 
-    /** Whether the leader can be asked at all on a quiet day: who can't do that can't tell it from a cut. */
+    /** Whether the leader has answered before. If not, silence does not indicate a partition. */
     private boolean answered;
 
     /** The agents that have asked the leader for this one. */
@@ -89,7 +90,7 @@ public final class OnceKeeper implements PeerAnswers, AutoCloseable {
     private volatile boolean closed;
 
     /**
-     * Looks after the tasks of this host.
+     * Guards the tasks of this host.
      *
      * @param peers the other agents, which a worker needs
      */
@@ -109,11 +110,11 @@ public final class OnceKeeper implements PeerAnswers, AutoCloseable {
         this.answered = !known.guarded().isEmpty();
         long now = clock.sinceBoot().toMillis();
         this.policy = new OncePolicy(known.services(), known.until(), now);
-        // The first look may take long where the engine hangs.
+        // The first poll may take long if the engine hangs.
         freezer.freezeAt(Math.max(policy.until(), now + FIRST_LOOK), containers(known.guarded()));
     }
 
-    /** Begins. Call once. */
+    /** Starts the thread. Call once. */
     public void start() {
         // A platform thread: the transport may pin its carrier for as long as the engine does not answer.
         thread = Thread.ofPlatform().daemon().name("swarm-once").start(this::run);
@@ -131,7 +132,7 @@ public final class OnceKeeper implements PeerAnswers, AutoCloseable {
             try {
                 look();
             } catch (RuntimeException e) {
-                LOG.error("Swarm: looking after tasks that must not run twice", e);
+                LOG.error("Swarm: cannot check tasks that must not run twice", e);
             }
             try {
                 Thread.sleep(status.isEmpty() ? IDLE : EVERY);
@@ -174,10 +175,10 @@ public final class OnceKeeper implements PeerAnswers, AutoCloseable {
         }
         for (TaskContainer task : step.thaw()) {
             if (clock.sinceBoot().toMillis() >= step.until()) {
-                // This host stood still since it had the leader's word.
+                // This host stalled, and the leader's answer has expired.
                 break;
             }
-            LOG.info("Swarm: {} goes on: the leader still wants its task here", task.service());
+            LOG.info("Swarm: {} resumes: the leader still wants its task here", task.service());
             freezer.thaw(task.container());
         }
         still = ids(running, task -> !task.paused() && freezer.isFrozen(task.container()));
@@ -221,8 +222,8 @@ public final class OnceKeeper implements PeerAnswers, AutoCloseable {
     }
 
     /**
-     * A worker's engine can't ask the leader, but the agents beside managers can. Nobody else is asked: a lie would stop a task without need, or let
-     * two of them run.
+     * A worker's engine can't ask the leader, but the agents on managers can. Nobody else is asked: a lie would stop a
+     * task without need, or let two of them run.
      */
     private @Nullable TaskAssignments askOthers(String node, List<Endpoint> managers) {
         long now = System.nanoTime();
@@ -240,7 +241,7 @@ public final class OnceKeeper implements PeerAnswers, AutoCloseable {
             if (peers.ask(agent, new PeerRequest.Word(node), PEER_LIMIT)
                     instanceof PeerReply.Word(TaskAssignments word)) {
                 helpers.add(agent);
-                // Of two copies of a Swarm one does not hear this node, and its word is not for it.
+                // If the Swarm has forked, prefer the copy in which this node is ready.
                 if (word.isReady()) {
                     return word;
                 }
@@ -250,7 +251,7 @@ public final class OnceKeeper implements PeerAnswers, AutoCloseable {
         if (other != null) {
             return other;
         }
-        // They have ended on purpose, all of them: the silence says nothing of the leader.
+        // All those agents were stopped on purpose, so their silence says nothing about the leader.
         if (!helpers.isEmpty() && left.containsAll(helpers)) {
             answered = false;
         }
@@ -270,12 +271,11 @@ public final class OnceKeeper implements PeerAnswers, AutoCloseable {
         return status;
     }
 
-    /** {@return whether a container stands still, so that its service does not work} */
     public boolean isFrozen(String container) {
         return frozen.contains(container);
     }
 
-    /** Stops guarding: a planned end of the agent stops no service. What stands still stays so. */
+    /** Stops guarding, so that a clean shutdown stops no service. Frozen tasks stay frozen. */
     @Override
     public void close() {
         closed = true;

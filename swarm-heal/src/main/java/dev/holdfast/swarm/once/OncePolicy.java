@@ -12,13 +12,14 @@ import org.jspecify.annotations.Nullable;
 /**
  * Decides which tasks may run, and until when. Pure: times are milliseconds since the host booted.
  *
- * <p>The leader calls a node lost when it has missed three heartbeats, and only then starts its tasks elsewhere. Whoever has just spoken with the
- * leader has missed one at most. So its tasks may run for less than two more. After a silence the engine may not have found its way back although
- * the agent has: then the leader can lose the node at any time, and the tasks have only the pause that Swarm makes before it starts them elsewhere.
+ * <p>The leader marks a node as lost when it has missed three heartbeats, and only then starts its tasks elsewhere. A
+ * node that has just reached the leader has missed one at most. So its tasks may run for less than two more. After an
+ * outage the agent may reconnect before the engine does. Then the leader can mark the node as lost at any time, and
+ * only Swarm's restart delay is left.
  */
 final class OncePolicy {
 
-    /** What a heartbeat may be late, on its way and by the leader's own choice, and what a freeze takes. */
+    /** Covers network delay, heartbeat jitter and the time to freeze. */
     private static final long MARGIN = 3_000;
 
     /**
@@ -30,16 +31,16 @@ final class OncePolicy {
     /** For a Swarm with very short heartbeats: less would freeze healthy tasks. */
     private static final long SHORTEST = 3_000;
 
-    /** From the last heartbeat before a silence until the leader has lost the node, or it is back for good. */
+    /** Heartbeat periods after an outage until the node is either lost or safely back. */
     private static final int BEATS = 4;
 
     /** A leader that has just seen a node come back may still be moving its tasks. */
     private static final int SURE = 2;
 
-    /** From one question to the next, and for the kill. */
+    /** Time for one poll interval and the kill. */
     private static final long TO_END = 2_000;
 
-    /** Until when tasks may end in order that others follow. */
+    /** Deadlines of tasks that are being replaced, by task id. */
     private final Map<String, Long> ending = new HashMap<>();
 
     private Set<String> services;
@@ -48,14 +49,14 @@ final class OncePolicy {
     private long unsureUntil;
     private long heartbeat;
 
-    /** When the last question was asked that had an answer: what the leader decided since is new. */
+    /** When the last answered request was sent. */
     private long heard;
 
     /**
-     * Goes on where an agent before it ended.
+     * Continues from the saved state.
      *
-     * @param services ids of those that were known to have the label
-     * @param until when the guarded tasks were to stand still; 0 if nobody knows
+     * @param services ids of services known to have the label
+     * @param until the saved freeze deadline; 0 if unknown
      */
     OncePolicy(Set<String> services, long until, long now) {
         this.services = services;
@@ -65,23 +66,23 @@ final class OncePolicy {
     }
 
     /**
-     * What is to be done now.
+     * The actions for this round.
      *
-     * @param until when the guarded tasks must stand still, unless there is a later word
+     * @param until the freeze deadline; a later answer may extend it
      * @param guarded the tasks that must not run twice
-     * @param thaw tasks that stand still and may go on
-     * @param end tasks that others have replaced, and those that stand still and are not wanted any more. One that runs and is stopped in order, as for
-     *     an update, gets the time that Swarm waits for it
+     * @param thaw frozen tasks that may resume
+     * @param end tasks to kill: replaced ones, and frozen ones that are no longer wanted. A task that is shutting down,
+     *     as in an update, gets the time that Swarm waits for it
      */
     record Step(long until, List<TaskContainer> guarded, List<TaskContainer> thaw, List<TaskContainer> end) {}
 
     /**
-     * Learns from one question to the leader.
+     * Processes one answer of the leader.
      *
      * @param asked when the question was sent
      * @param word null if there was no answer
      * @param running all tasks of this host
-     * @param frozen whether one stands still, and nobody paused it
+     * @param frozen whether one is frozen, and nobody paused it
      */
     Step next(
             long asked, @Nullable TaskAssignments word, List<TaskContainer> running, Predicate<TaskContainer> frozen) {
@@ -107,7 +108,7 @@ final class OncePolicy {
         List<TaskContainer> guarded = running.stream()
                 .filter(task -> task.labelled() || services.contains(task.serviceId()))
                 .toList();
-        // The agent may be killed before it has ended them.
+        // Also freeze them at that time, in case the agent dies before it kills them.
         long firstEnd = guarded.stream()
                 .mapToLong(task -> ending.getOrDefault(task.taskId(), Long.MAX_VALUE))
                 .min()
@@ -139,7 +140,7 @@ final class OncePolicy {
         return word != null && word.wanted().contains(task.taskId());
     }
 
-    /** {@return when the guarded tasks must stand still, unless there is a later word} */
+    /** {@return the current freeze deadline} */
     long until() {
         return until;
     }

@@ -1,4 +1,6 @@
-/** Tasks that must never run twice: they stand still on a host that is cut off, before the Swarm starts them elsewhere. */
+/**
+ * Tasks that must never run twice: they are frozen on a host that is cut off, before the Swarm starts them elsewhere.
+ */
 @NullMarked
 package dev.holdfast.swarm.once;
 

@@ -4,14 +4,15 @@ import dev.holdfast.swarm.SwarmState;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What an agent tells the others of itself.
+ * An agent's report about itself.
  *
  * @param agent its name ({@code holdfast.node}), unique among the agents
  * @param master whether it holds a virtual address
- * @param state what its engine is to the Swarm; null before its first look, or if it does not watch one
+ * @param state its Swarm state; null before its first poll, or if it does not watch one
  * @param stateMillis for how long, without a break, milliseconds
  * @param nodeId its node id in the Swarm, empty if none
- * @param nodeAddress the address the Swarm knows that node by; over plain HTTP where the agent was asked, empty if nobody knows that a manager is there
+ * @param nodeAddress the address the Swarm knows that node by; over plain HTTP where the agent was asked, empty if
+ *     nobody knows that a manager is there
  * @param clusterId empty if not known
  * @param leaderId the node id of the leader it sees, empty without one
  * @param lineage how new its copy of the cluster is

@@ -1,25 +1,24 @@
 package dev.holdfast.swarm.peer;
 
 /**
- * What a node is in the words of a leader, asked by an agent whose own engine can't know.
+ * A node's status according to a leader, for an agent whose own engine has none.
  *
  * @param kind what the leader's list says
- * @param demoted whether the node was last seen there as a worker by role, which only a person or a keeper of managers brings about
+ * @param demoted whether the node was last seen there as a worker by role, which only a person or an agent can cause
  */
 public record NodeStatus(Kind kind, boolean demoted) {
 
-    /** {@return whether the leader has this node as what it is, so that it must not leave} */
+    /** {@return whether the leader lists this node as a reachable manager or a worker, so that it must not leave} */
     public boolean belongs() {
         return kind == Kind.REACHABLE || kind == Kind.WORKER;
     }
 
-    /** The kinds. */
     public enum Kind {
         /** A manager that takes part in raft, and is reached. */
         REACHABLE,
         /** A member of raft that is not reached. */
         UNREACHABLE,
-        /** A manager by role that is no member of raft. */
+        /** A manager by role that is not a member of raft. */
         LIMBO,
         /** A worker by role. */
         WORKER,

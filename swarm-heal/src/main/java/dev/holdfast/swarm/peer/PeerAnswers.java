@@ -7,7 +7,7 @@ public interface PeerAnswers {
     /**
      * {@return the answer}
      *
-     * @param from the name that the asking agent proved to be allowed to use
+     * @param from the caller's authenticated name
      */
     PeerReply answer(String from, PeerRequest request);
 }

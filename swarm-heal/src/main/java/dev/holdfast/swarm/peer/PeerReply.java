@@ -5,21 +5,21 @@ import dev.holdfast.swarm.Reason;
 import dev.holdfast.swarm.Secret;
 import java.util.List;
 
-/** What came of a {@link PeerRequest}. */
+/** The reply to a {@link PeerRequest}. */
 public sealed interface PeerReply {
 
-    /** {@return a refusal for that reason, in the reason's own words unless there are better ones} */
+    /** {@return a refusal; an empty detail defaults to the reason's text} */
     static PeerReply refused(Reason reason, String detail) {
         return new Refused(reason.label(), detail.isEmpty() ? reason.text() : detail);
     }
 
-    /** {@return what stands against what was asked, in words} */
+    /** {@return why the request failed, as text} */
     default String objection() {
         return switch (this) {
             case Refused(String reason, String detail) -> reason + (detail.isEmpty() ? "" : ", " + detail);
             case NotPromised(String reason, String detail, long _) -> reason + (detail.isEmpty() ? "" : ", " + detail);
             case NoAnswer(String detail) -> "no answer, " + detail;
-            default -> "no answer to what was asked";
+            default -> "unexpected answer";
         };
     }
 
@@ -36,7 +36,7 @@ public sealed interface PeerReply {
     record Word(TaskAssignments word) implements PeerReply {}
 
     /**
-     * The way into the Swarm.
+     * A join token and the managers to join.
      *
      * @param token for the role that the answering agent chose
      * @param manager whether that role is manager
@@ -44,13 +44,12 @@ public sealed interface PeerReply {
      */
     record Tokens(Secret token, boolean manager, List<Endpoint> managers) implements PeerReply {
 
-        /** Copies the list. */
         public Tokens {
             managers = List.copyOf(managers);
         }
     }
 
-    /** The other leaves it to the asking agent to make the first Swarm, and has written that down. */
+    /** The peer lets the caller create the first Swarm, and has saved that. */
     record Yielded(String nonce) implements PeerReply {}
 
     /** What the Swarm holds. */
@@ -75,7 +74,7 @@ public sealed interface PeerReply {
     /** It was done as asked. */
     record Done(String detail) implements PeerReply {}
 
-    /** The other will not, for a named reason. */
+    /** The peer refuses, for a named reason. */
     record Refused(String reason, String detail) implements PeerReply {}
 
     /** There was no answer, or none that could be understood. Never sent. */

@@ -35,16 +35,13 @@ public interface Peers {
      */
     record Roster(String self, String address, List<String> silent) {
 
-        /** Nobody is known. */
         public static final Roster NONE = new Roster("", "", List.of());
 
-        /** Copies the list. */
         public Roster {
             silent = List.copyOf(silent);
         }
     }
 
-    /** {@return who the agents are} */
     default Roster roster() {
         return Roster.NONE;
     }
@@ -61,21 +58,22 @@ public interface Peers {
     }
 
     /**
-     * {@return the agent that answers at a manager's address, or answered there last; empty if none is known} An agent may say of itself that it
-     * is beside any node. Where that would do harm, only the one that is reached there is believed.
+     * {@return the agent that answers at a manager's address, or answered there last; empty if none is known} An agent
+     * can claim any node id; use this to verify the claim.
      */
     String beside(Endpoint manager);
 
     /**
-     * {@return the agents that have ended on purpose and were not heard since, by name, and when they said so} An end by power loss
-     * says nothing.
+     * {@return the agents that were stopped on purpose and were not heard since, by name, and when they said so} A
+     * power loss is not announced.
      */
     default Map<String, Long> left() {
         return Map.of();
     }
 
     /**
-     * {@return the agents whose hosts are away for a reason that passes, by name, each with the reason} Somebody works on them, or their engine restarts.
+     * {@return the agents whose hosts are temporarily away, by name, each with the reason} Somebody works on them, or
+     * their engine restarts.
      *
      * @param lostNanos since when there is no leader
      */

@@ -13,7 +13,6 @@ public record StateVersion(long epoch, long index) implements Comparable<StateVe
     /** Nothing is known. */
     public static final StateVersion NONE = new StateVersion(0, 0);
 
-    /** Checks the ranges. */
     public StateVersion {
         if (epoch < 0 || index < 0) {
             throw new IllegalArgumentException("epoch and index are 0 or more, not " + epoch + " and " + index);

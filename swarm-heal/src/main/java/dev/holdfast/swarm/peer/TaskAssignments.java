@@ -6,12 +6,13 @@ import java.util.Map;
 /**
  * What the leader says to a node about its tasks.
  *
- * @param node the node's state: {@code ready}, {@code unknown} after a change of leaders, {@code down}; empty if there is no such node
- * @param wanted ids of the tasks that shall run on it
+ * @param node the node's state: {@code ready}, {@code unknown} after a change of leaders, {@code down}; empty if there
+ *     is no such node
+ * @param wanted ids of the tasks that should run on it
  * @param replaced ids of tasks that may still run on it although others run in their place by now
- * @param followed tasks that are to end, by id, and how long others wait for that which are to run in their place, milliseconds
+ * @param followed for each stopping task, by id, how long its replacement waits, in milliseconds
  * @param services names of the services whose tasks must not run twice, on whatever node, by id
- * @param heartbeatMillis how often a node tells the leader that it lives
+ * @param heartbeatMillis how often a node sends a heartbeat
  */
 public record TaskAssignments(
         String node,
@@ -21,7 +22,6 @@ public record TaskAssignments(
         Map<String, String> services,
         long heartbeatMillis) {
 
-    /** Copies the lists. */
     public TaskAssignments {
         wanted = List.copyOf(wanted);
         replaced = List.copyOf(replaced);

@@ -1,6 +1,6 @@
 /**
- * What agents say to each other about the Swarm: messages, and the port through which healing reaches the others. How the bytes
- * travel, and who may send them, is not known here.
+ * The messages between agents about the Swarm, and the interface that sends them. Transport and authentication are
+ * elsewhere.
  */
 @NullMarked
 package dev.holdfast.swarm.peer;

@@ -16,14 +16,14 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One round of asking, after this agent has promised itself. Pure.
+ * One round of voting, after this agent has promised itself. Pure.
  *
  * @param request what every agent was asked
  * @param members the managers of the copy that would be forced
  */
 record Ballot(PeerRequest.Promise request, Membership members) {
 
-    /** What to name first where no majority came together. */
+    /** The order in which refusal reasons are reported. */
     private static final List<Reason> ORDER = List.of(
             Reason.PEER_SEES_LEADER,
             Reason.STALE_COPY,
@@ -34,7 +34,7 @@ record Ballot(PeerRequest.Promise request, Membership members) {
             Reason.PROMISES_UNREADABLE,
             Reason.STATE_NOT_SAVED);
 
-    /** One agent that says so is enough, whatever the majority says. The proof does not need it; doing no harm does. */
+    /** One such refusal overrides a majority. This is a precaution that the proof does not need. */
     private static final Set<Reason> VETO = EnumSet.of(Reason.PEER_SEES_LEADER, Reason.STALE_COPY);
 
     /** {@return how many promises it takes, this agent's own among them} */
@@ -43,7 +43,7 @@ record Ballot(PeerRequest.Promise request, Membership members) {
     }
 
     /**
-     * Counts.
+     * Counts the promises.
      *
      * @param replies by the agent's name, so that each counts once
      * @param counts whether an agent is one of those that the configuration names
@@ -81,9 +81,9 @@ record Ballot(PeerRequest.Promise request, Membership members) {
     }
 
     /**
-     * After a force, and before all are back, most agents can be on hosts that have no part in the cluster any more. Their
-     * promises still say that nobody else forces; but they say nothing of a quorum among managers that did not promise. So if
-     * there could be one, only agents on managers of this copy count, and those on workers, who were put there to count.
+     * After a force, most agents may be on hosts that have not rejoined yet. Their promises prevent another force, but
+     * do not rule out a quorum among the managers that did not promise. If such a quorum is possible, only agents on
+     * this copy's managers and on workers count.
      *
      * @return what is wrong, empty if nothing is
      */
@@ -102,7 +102,7 @@ record Ballot(PeerRequest.Promise request, Membership members) {
                     .count();
             long part = 1 + heard.size() + workers;
             if (silent >= managers / 2 + 1 && part < needed()) {
-                return "%d of %d agents promised, %d of them with a part in this cluster, and %d of its %d managers did not"
+                return "%d of %d agents promised, %d of them in this cluster, and %d of its %d managers did not"
                         .formatted(promised.size() + 1, request.agents(), part, silent, managers);
             }
         }

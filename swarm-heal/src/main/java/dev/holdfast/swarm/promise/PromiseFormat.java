@@ -7,8 +7,8 @@ import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 
 /**
- * {@link PromiseState} as two lines of text: JSON, and the SHA-256 of it. Read strictly: content that is anything else than what was
- * written stops this agent from promising and from forcing with promises, since nobody knows what it has promised.
+ * {@link PromiseState} as two lines of text: JSON, and the SHA-256 of it. If the file is damaged, earlier promises are
+ * unknown, so the agent neither promises nor forces with promises.
  */
 final class PromiseFormat {
 
@@ -39,7 +39,7 @@ final class PromiseFormat {
             }
             return line.book();
         } catch (JacksonException e) {
-            throw new IOException("it is no book of promises: " + e.getOriginalMessage(), e);
+            throw new IOException("invalid promise file: " + e.getOriginalMessage(), e);
         }
     }
 }

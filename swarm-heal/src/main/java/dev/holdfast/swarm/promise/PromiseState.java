@@ -13,19 +13,20 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What an agent has promised and what it has done itself. Pure and immutable: every step makes another book, which must be on
- * disk before anybody hears of it.
+ * An agent's promises and its own forces. Immutable. Each new state must be saved before it is announced.
  *
- * <p>The rule that makes it safe: a grant stays until its holder says that it never called, or until the one who asks has a copy
- * that comes from that very force. Time does not end it. So of any two forces the second continues the first.
+ * <p>Safety rule: a grant stays until its holder says that it never forced, or until the requester has a copy that
+ * comes from that force. It never expires. So of any two forces the second continues the first.
  *
- * @param identity tells this book from every other, also from one that this agent had and lost
+ * @param identity a unique id; changes if the state is lost
  * @param highest the greatest epoch ever granted or heard of, 0 at first
  * @param lastOwn the epoch this agent last wanted to force in, 0 if it never did
- * @param lastCalled the epoch it last set out to call the engine for, 0 if it never did; not greater than {@code lastOwn}
+ * @param lastCalled the epoch it last prepared to call the engine for, 0 if it never did; not greater than
+ *     {@code lastOwn}
  * @param calledNode the node it called that for, empty if it never did
- * @param grants those not known to have come to nothing, in the order they were given
- * @param forces the greatest epoch of a force that is known to have happened, by cluster: older copies are promised nothing
+ * @param grants the open promises, in the order they were given
+ * @param forces the greatest epoch of a force that is known to have happened, by cluster: older copies are promised
+ *     nothing
  */
 public record PromiseState(
         String identity,
@@ -37,20 +38,19 @@ public record PromiseState(
         SortedMap<String, Long> forces) {
 
     /**
-     * So much greater than all that it knows an epoch may be that an agent hears of: an agent tries some five million in a year without a leader. One
-     * that has missed more catches up in steps, and a liar can't use the numbers up.
+     * The largest accepted jump of the epoch, so that a lying agent can't use up the numbers. An agent that is further
+     * behind catches up in steps. A year without a leader uses about five million epochs.
      */
     static final long MOST_AHEAD = 1 << 20;
 
-    /** Each is needed as long as nobody knows that it came to nothing; there are a few for each agent. */
+    /** The limit of open grants. Normally there are a few for each agent. */
     private static final int MOST_GRANTS = 1_000;
 
-    /** Copies the collections and checks the ranges. */
     public PromiseState {
         grants = List.copyOf(grants);
         forces = Collections.unmodifiableSortedMap(new TreeMap<>(forces));
         if (identity.isEmpty()) {
-            throw new IllegalArgumentException("a book needs an identity");
+            throw new IllegalArgumentException("the identity is empty");
         }
         if (lastCalled < 0 || lastOwn < lastCalled || highest < lastOwn || highest > PeerRequest.Promise.MAX_EPOCH) {
             throw new IllegalArgumentException(
@@ -70,13 +70,13 @@ public record PromiseState(
         }
     }
 
-    /** {@return the book of an agent that never promised anything} */
+    /** {@return the state of an agent that never promised anything} */
     public static PromiseState fresh(String identity) {
         return new PromiseState(identity, 0, 0, 0, "", List.of(), new TreeMap<>());
     }
 
     /**
-     * What comes of a request.
+     * The result of a request.
      *
      * @param book to be on disk before the answer is given
      * @param refusal null if it is promised
@@ -96,8 +96,8 @@ public record PromiseState(
                     Reason.EPOCH_PASSED,
                     "epoch " + ask.epoch() + " is too far ahead of epoch " + highest);
         }
-        // That holds whatever becomes of the request. What the copy is said to come from is no fact, for whoever asks
-        // may lie.
+        // The release applies even if the request is refused. The claimed epoch of the copy is not recorded: it may be
+        // false.
         PromiseState known = released(ask.identity(), ask.called(), ask.epoch() - 1);
         boolean related = isSame(own.clusterId(), ask.clusterId());
         if (related) {
@@ -135,7 +135,7 @@ public record PromiseState(
         return new Answer(known.with(wanted, ask.called()), null, "");
     }
 
-    /** What the promiser's own engine says against it. */
+    /** Checks the request against this agent's own engine state. */
     private @Nullable Answer bySight(PeerRequest.Promise ask, View own) {
         SwarmState state = own.state();
         Reason refusal = switch (state) {
@@ -145,9 +145,9 @@ public record PromiseState(
             case null -> Reason.PEER_NOT_SURE;
         };
         if (refusal != null) {
-            return new Answer(this, refusal, state == null ? "not looked lately" : state.name());
+            return new Answer(this, refusal, state == null ? "not polled recently" : state.name());
         }
-        // Where the engine does not run or has no copy any more, what index it had says nothing; the epoch still does.
+        // The index counts only if the engine runs and has a copy. The epoch always counts.
         boolean newer = state == SwarmState.NO_LEADER
                 ? own.lineage().compareTo(ask.lineage()) > 0
                 : own.lineage().epoch() > ask.lineage().epoch();
@@ -167,14 +167,14 @@ public record PromiseState(
                         + ask.lineage().index() + ", " + than);
     }
 
-    /** Not a copy that comes from that force, nor the very node that may have been forced. */
+    /** A grant blocks all copies except those that come from its force, and the node it was given for. */
     private static boolean blocks(Grant grant, PeerRequest.Promise ask) {
         return isSame(grant.cluster(), ask.clusterId())
                 && !grant.node().equals(ask.nodeId())
                 && ask.lineage().epoch() < grant.epoch();
     }
 
-    /** One that is not known may be the same. */
+    /** An unknown cluster may be the same one. */
     private static boolean isSame(String cluster, String other) {
         return cluster.isEmpty() || other.isEmpty() || cluster.equals(other);
     }
@@ -187,7 +187,7 @@ public record PromiseState(
                 .orElse(0);
     }
 
-    /** Of what the same holder has called for the same node, the latest says it all: so the book stays short. */
+    /** Adds a grant. Of the holder's used grants for the same node, only the latest is kept. */
     private PromiseState with(Grant wanted, long called) {
         Predicate<Grant> done = g -> g.identity().equals(wanted.identity())
                 && g.node().equals(wanted.node())
@@ -202,7 +202,7 @@ public record PromiseState(
                 identity, wanted.epoch(), mine ? wanted.epoch() : lastOwn, lastCalled, calledNode, all, forces);
     }
 
-    /** {@return the book after the holder's word that none of its epochs in {@code (after, through]} was or will be called} */
+    /** {@return the state after the holder released its epochs in {@code (after, through]}} */
     public PromiseState released(String holderIdentity, long after, long through) {
         List<Grant> kept = grants.stream()
                 .filter(g -> !(g.identity().equals(holderIdentity) && g.epoch() > after && g.epoch() <= through))
@@ -212,12 +212,15 @@ public record PromiseState(
         return new PromiseState(identity, heard, lastOwn, lastCalled, calledNode, kept, forces);
     }
 
-    /** {@return the book after this agent gave up every epoch that it has not called} */
+    /** {@return the state after this agent released its unused epochs} */
     public PromiseState abandoned() {
         return released(identity, lastCalled, lastOwn);
     }
 
-    /** {@return the book of an agent that is about to call the engine, with {@code epoch} greater than any it called before} */
+    /**
+     * {@return the state of an agent that is about to call the engine, with {@code epoch} greater than any it called
+     * before}
+     */
     public PromiseState called(long epoch, String nodeId) {
         if (epoch <= lastCalled) {
             throw new IllegalArgumentException("epoch " + epoch + " does not follow " + lastCalled);
@@ -226,12 +229,12 @@ public record PromiseState(
                 identity, Math.max(highest, epoch), Math.max(lastOwn, epoch), epoch, nodeId, grants, forces);
     }
 
-    /** {@return the book of an agent that was about to call the engine and did not: its call before that is again the last} */
+    /** {@return the state after a cancelled call, with the previous call restored} */
     public PromiseState takenBack(long epoch, String nodeId) {
         return new PromiseState(identity, highest, lastOwn, epoch, nodeId, grants, forces);
     }
 
-    /** {@return the book of an agent that knows of a force that has happened; its grants up to there need no more watching} */
+    /** {@return the state after learning of a force; drops that cluster's grants up to its epoch} */
     public PromiseState learned(String cluster, long epoch) {
         if (epoch == 0 || cluster.isEmpty() || epoch <= forces.getOrDefault(cluster, 0L)) {
             return this;
@@ -244,14 +247,14 @@ public record PromiseState(
         return new PromiseState(identity, Math.max(highest, epoch), lastOwn, lastCalled, calledNode, kept, all);
     }
 
-    /** {@return the book of an agent that heard of an epoch, whatever came of it} */
+    /** {@return the state after hearing of an epoch} */
     public PromiseState heardOf(long epoch) {
         return epoch <= highest
                 ? this
                 : new PromiseState(identity, epoch, lastOwn, lastCalled, calledNode, grants, forces);
     }
 
-    /** {@return whether that identity is another agent's: nobody can give up for it what it was promised} */
+    /** {@return whether the identity belongs to another agent; only the holder may release a promise} */
     public boolean isAnothers(String holderIdentity, String agent) {
         return holderIdentity.equals(identity)
                 || grants.stream()
@@ -277,11 +280,11 @@ public record PromiseState(
     }
 
     /**
-     * A promise not to force, nor to let anybody else, because somebody may be forcing.
+     * A promise not to force, or support another force, because the holder may be forcing.
      *
      * @param epoch the number of the force it is for, 1 or more; a promiser grants each number once
-     * @param identity of the holder's book, by which alone it is told from others
-     * @param holder the holder's name, for people
+     * @param identity the holder's unique id
+     * @param holder the holder's name, for display
      * @param node the Swarm node whose copy the holder wants to force
      * @param cluster of that copy, empty if not known
      */

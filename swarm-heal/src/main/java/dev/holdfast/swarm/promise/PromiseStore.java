@@ -13,10 +13,7 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/**
- * Keeps this agent's {@link PromiseState}: every change is on disk before anybody hears of it. May be used by several threads;
- * whatever happens between two of its methods, the book decides.
- */
+/** Stores this agent's {@link PromiseState}. Every promise is saved before it is announced. Thread-safe. */
 public final class PromiseStore {
 
     /** The file in the state folder. */
@@ -25,10 +22,10 @@ public final class PromiseStore {
     private static final Logger LOG = LoggerFactory.getLogger(PromiseStore.class);
 
     /**
-     * An own epoch, or why there is none.
+     * This agent's next request, or why there is none.
      *
-     * @param request what to ask the others, null if this agent does not even promise itself
-     * @param refusal null if it does
+     * @param request what to ask the others, null if this agent refuses it itself
+     * @param refusal null if there is a request
      */
     record Proposal(
             PeerRequest.@Nullable Promise request, @Nullable Reason refusal, String detail) {}
@@ -50,7 +47,7 @@ public final class PromiseStore {
 
     private long givenNanos;
 
-    /** Reads what was promised. A promise of an earlier run counts as given now: it may be as young as that. */
+    /** Loads the promises. Their age is unknown, so they count as given now. */
     public PromiseStore(StateFolder folder, HealClock clock) {
         this.folder = folder;
         this.clock = clock;
@@ -60,7 +57,7 @@ public final class PromiseStore {
             book = content == null ? PromiseState.fresh(UUID.randomUUID().toString()) : PromiseFormat.read(content);
         } catch (IOException e) {
             unreadable = e.getMessage() == null ? e.toString() : e.getMessage();
-            LOG.error("Swarm: cannot read what was promised, so nothing will be promised: {}", unreadable);
+            LOG.error("Swarm: cannot read the promises, so nothing will be promised: {}", unreadable);
         }
     }
 
@@ -114,7 +111,7 @@ public final class PromiseStore {
         return new PeerReply.NotPromised(refusal.label(), detail, highest);
     }
 
-    /** Hears from an agent that its epochs came to nothing. */
+    /** Handles another agent's release of unused epochs. */
     public synchronized PeerReply release(String from, PeerRequest.Release request) {
         PromiseState now = book;
         if (now == null) {
@@ -152,7 +149,7 @@ public final class PromiseStore {
         return new Proposal(answer.refusal() == null ? request : null, answer.refusal(), answer.detail());
     }
 
-    /** Gives up every own epoch that was not called; {@return what to tell the others, null if there is nothing} */
+    /** Releases this agent's unused epochs; {@return what to tell the others, null if there is nothing} */
     synchronized PeerRequest.@Nullable Release abandon() {
         PromiseState now = book;
         if (now == null || now.lastOwn() <= now.lastCalled() || !save(now.abandoned())) {
@@ -176,7 +173,7 @@ public final class PromiseStore {
     /** The same without anybody's promise, where the policy needs none; {@return false if it could not be recorded} */
     public synchronized boolean beginUnpromised(String nodeId) {
         PromiseState now = book;
-        // Without a readable book no promise is broken knowingly, and here an epoch is but a label.
+        // An unreadable file does not block this force: here the epoch is only a label.
         return now == null
                 || now.highest() == PeerRequest.Promise.MAX_EPOCH
                 || save(now.called(now.highest() + 1, nodeId));
@@ -190,7 +187,7 @@ public final class PromiseStore {
         }
     }
 
-    /** Takes note that a copy of the cluster was seen which comes from a force. */
+    /** Records that a force has happened. */
     public synchronized void learned(String clusterId, long epoch) {
         PromiseState now = book;
         if (now != null) {
@@ -198,16 +195,19 @@ public final class PromiseStore {
         }
     }
 
-    /** Takes note of an epoch, so that the next proposal is greater. */
+    /** Records an epoch, so that the next proposal is greater. */
     synchronized void heardOf(long epoch) {
         PromiseState now = book;
         if (now != null && epoch <= PeerRequest.Promise.MAX_EPOCH) {
-            // In memory alone: no promise depends on it. The others must not find the next one too far ahead.
+            // Not saved: no promise depends on it. The others must not find the next one too far ahead.
             book = now.heardOf(Math.min(epoch, now.highest() + PromiseState.MOST_AHEAD / 2));
         }
     }
 
-    /** {@return the agent that was promised something within that time, or empty} For policies that heed it without needing any. */
+    /**
+     * {@return the agent that was promised something within that time, or empty} For policies that respect promises but
+     * need none.
+     */
     public synchronized String promisedTo(Duration within) {
         PromiseState.Grant last = book == null ? null : book.lastToAnother();
         return last != null && clock.nanos() - givenNanos < within.toNanos() ? last.holder() : "";
@@ -217,7 +217,7 @@ public final class PromiseStore {
         return save(changed, "");
     }
 
-    /** @param from the agent by whose word it changes, empty if that is this one */
+    /** @param from the agent that caused the change, empty if that is this one */
     private boolean save(PromiseState changed, String from) {
         PromiseState before = book;
         if (changed.equals(before)) {
@@ -229,7 +229,7 @@ public final class PromiseStore {
             highestOf = before != null && before.highest() < changed.highest() ? from : highestOf;
             return true;
         } catch (IOException e) {
-            LOG.warn("Swarm: cannot save what was promised: {}", e.toString());
+            LOG.warn("Swarm: cannot save the promises: {}", e.toString());
             return false;
         }
     }

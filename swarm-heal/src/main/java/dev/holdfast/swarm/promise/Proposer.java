@@ -21,22 +21,19 @@ import java.util.concurrent.TimeUnit;
 import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 
-/**
- * The asking side: gets the promises of a majority, and tells the agents when they are no longer needed. Blocks; used by the
- * healer's thread alone.
- */
+/** Collects the promises of a majority and releases unused ones. Blocks; healer thread only. */
 public final class Proposer {
 
     /**
-     * How long a majority may be used. That no two sides force does not depend on it; that the agents did not see a leader lately
-     * does.
+     * How long a majority may be used. This keeps the "no leader" reports fresh; mutual exclusion does not depend on
+     * it.
      */
     static final Duration VALID = Duration.ofSeconds(10);
 
-    /** How long one agent may take: little of the time for which a majority is good. */
+    /** Time-out for one agent, well below {@link #VALID}. */
     private static final Duration WITHIN = Duration.ofMillis(2500);
 
-    /** The same agent's retries, and two agents that got in each other's way, keep this far apart, at random. */
+    /** Retries wait a random time in this range, so that two agents do not keep colliding. */
     private static final Duration PAUSE_MIN = Duration.ofSeconds(3);
 
     private static final Duration PAUSE_MAX = Duration.ofSeconds(10);
@@ -48,7 +45,7 @@ public final class Proposer {
     private final Executor executor;
     private final Set<String> told = new HashSet<>();
     private PeerRequest.@Nullable Release release;
-    /** What a majority has promised lately, and when the first agent was asked. */
+    /** What a majority has promised recently, and when the first agent was asked. */
     private PeerRequest.@Nullable Promise promised;
 
     private long askedNanos;
@@ -56,9 +53,9 @@ public final class Proposer {
     private long pauseUntil;
 
     /**
-     * Makes one.
+     * Creates a proposer.
      *
-     * @param executor runs one task an agent at once; each blocks
+     * @param executor runs one blocking task for each agent, in parallel
      */
     public Proposer(Peers peers, PromiseStore promises, HealClock clock, RandomGenerator random, Executor executor) {
         this.peers = peers;
@@ -69,10 +66,11 @@ public final class Proposer {
     }
 
     /**
-     * Asks the agents, 5 s at most. Without a majority nothing stays promised, as far as they can be reached. For 3 to 10 s after a
-     * refusal nobody is asked, and the refusal is repeated.
+     * Asks the agents, 5 s at most. Without a majority it releases the promises of all reachable agents. For 3 to 10 s
+     * after a refusal nobody is asked, and the refusal is repeated.
      *
-     * @param own what this agent itself sees, and the copy that it wants to force: it promises under the same rules as the others
+     * @param own what this agent itself sees, and the copy that it wants to force: it promises under the same rules as
+     *     the others
      * @param members the managers that this copy may have, as far as the node knows
      * @return null if a majority has promised, or else why it has not
      */
@@ -82,7 +80,7 @@ public final class Proposer {
         }
         last = vote(own, members);
         if (last != null && last.reason() == Reason.EPOCH_PASSED) {
-            // Now it is known what the next number is.
+            // Retry with the epoch learned from the refusals.
             last = vote(own, members);
         }
         if (last != null) {
@@ -118,7 +116,7 @@ public final class Proposer {
     }
 
     /**
-     * Must be called right before the engine is, after every other gate: records that this epoch was called.
+     * Marks the epoch as used. Call it after all other checks, right before calling the engine.
      *
      * @return why the engine must not be called, or null if it may, once
      */
@@ -132,9 +130,8 @@ public final class Proposer {
     }
 
     /**
-     * Gives up what was promised and not used, and tells those who have not heard it yet. To be called in every round that does
-     * not lead to a force, whether MASTER or not: an agent that was out of reach, or this one's own restart, must not leave a promise
-     * behind. Asks nobody where there is nothing to tell. After a call it gives up nothing of that call.
+     * Releases unused promises, and notifies agents that have not confirmed that yet. Call it in every round, MASTER or
+     * not, so that an outage or a restart leaves no promise behind. Promises used for a force stay.
      */
     public void release() {
         PeerRequest.Release undone = promises.abandon();

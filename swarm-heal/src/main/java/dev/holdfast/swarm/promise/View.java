@@ -7,7 +7,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * What a promiser sees of the Swarm itself.
  *
- * @param state null if its engine was not looked at lately
+ * @param state null if its engine was not polled recently
  * @param nodeId the node it is or was last on, empty if none
  * @param clusterId of its own copy, empty if not known
  * @param lineage how new its own copy is

@@ -1,6 +1,6 @@
 /**
- * Promises between agents, of which policy {@code quorum} needs a majority before a force: who may be promised what, as a state
- * machine without clock, file or network. The argument why it is safe is in {@code docs/healing-quorum.md}.
+ * Promises between agents. Policy {@code quorum} needs them from a majority before a force. The rules are a pure state
+ * machine; {@code docs/healing-quorum.md} explains why they are safe.
  */
 @NullMarked
 package dev.holdfast.swarm.promise;

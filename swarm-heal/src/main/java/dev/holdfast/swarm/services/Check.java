@@ -1,16 +1,17 @@
 package dev.holdfast.swarm.services;
 
 /**
- * One thing that was tried as a client would.
+ * The result of one check from a client's view.
  *
- * @param subject whom it is about: the id of a service, or of a node where it is about a node
- * @param target where: a node's id for {@link Kind#PORT} and {@link Kind#MESH}, a container's for {@link Kind#LOCAL_TASK}, else the same as the subject
- * @param good whether it is as it should be
- * @param text what it is and how it is, for people
+ * @param subject the id of the service or node
+ * @param target where: a node's id for {@link Kind#PORT} and {@link Kind#MESH}, a container's for
+ *     {@link Kind#LOCAL_TASK}, else the same as the subject
+ * @param good whether it passed
+ * @param text a description for users
  */
 public record Check(Kind kind, String subject, String target, boolean good, String text) {
 
-    /** What was tried. */
+    /** What is checked. */
     public enum Kind {
         /** Does the leader hear another node. */
         NODE,
@@ -20,7 +21,7 @@ public record Check(Kind kind, String subject, String target, boolean good, Stri
         TASKS,
         /** Does this node's part of the overlay networks answer: without it no name is found, and no task starts. */
         NETWORK,
-        /** Does a published port answer on a node that runs a task, or on any: whether a task opens its port is its own business. */
+        /** Does a published port answer on a node that runs a task. Also used for a mesh port that answers nowhere. */
         PORT,
         /** Does a port that is published on every node answer on this one, while it does on others. */
         MESH,
@@ -30,7 +31,10 @@ public record Check(Kind kind, String subject, String target, boolean good, Stri
         NAME,
         /** Do the tasks' own addresses answer a container of this host. */
         ADDRESS,
-        /** Does a task on this host answer a container beside it that reaches other tasks. No firewall between hosts plays a part. */
+        /**
+         * Does a task on this host answer a local container that reaches other tasks. No firewall between hosts plays a
+         * part.
+         */
         LOCAL_TASK
     }
 
@@ -38,7 +42,7 @@ public record Check(Kind kind, String subject, String target, boolean good, Stri
         return new Check(kind, subject, subject, good, text);
     }
 
-    /** {@return a name for the question, the same in each round} */
+    /** {@return a key that identifies the check across rounds} */
     String key() {
         return kind + " " + subject + (kind == Kind.PORT || kind == Kind.MESH ? " " + target : "");
     }

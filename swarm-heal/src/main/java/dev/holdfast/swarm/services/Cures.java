@@ -13,39 +13,45 @@ import java.util.function.ToIntFunction;
 import java.util.function.UnaryOperator;
 
 /**
- * Chooses the mildest cure for what clients do not reach. Pure.
+ * Chooses the least disruptive fix for an unreachable service. Pure.
  *
- * <p>A cure stops tasks that run. So it is for what nothing else explains: a name that leads to tasks that are gone, a published port that answers on other
- * nodes, a task that its neighbours on this host no longer reach, an engine that has lost its part of the overlay networks. No restart opens a firewall.
+ * <p>A fix stops running tasks, so it is used only for faults that a firewall does not explain: a name that resolves to
+ * old tasks, a published port that answers only on other nodes, a task that local containers no longer reach, or a dead
+ * overlay network on this engine.
  */
 public final class Cures {
 
-    /** So long after the last change of the nodes and of the service: a host that returns was seen to need up to 77 s. */
+    /**
+     * Wait this long after the last change of the nodes and of the service: a host that returns was seen to need up to
+     * 77 s.
+     */
     static final Duration PERSISTS = Duration.ofSeconds(90);
 
     /** An engine's own port is open within 12 s of its start, or stays closed. */
     static final Duration NETWORK_PERSISTS = Duration.ofSeconds(30);
 
-    /** Between two agents whose engines need a restart. All look every 10 s, and see that one is down. */
+    /**
+     * Delay between the engine restarts of two agents. They check every 10 s, so they notice an engine that is down.
+     */
     static final Duration ENGINE_TURN = Duration.ofSeconds(30);
 
-    /** Between two agents that see the same of a service: longer than the longest pause between two looks at it. */
+    /** Delay between two agents that see the same fault. Longer than the longest check interval. */
     static final Duration SERVICE_TURN = Duration.ofSeconds(75);
 
-    /** What was found longer ago is looked at anew first. */
+    /** An older result must be checked again before acting. */
     static final Duration FRESH = Duration.ofSeconds(5);
 
-    /** So many within an hour; of restarts of the engine, which stop all that runs on it, one. */
+    /** Limit per hour for each kind of fix. For engine restarts the limit is one. */
     static final int MOST = 3;
 
     private Cures() {}
 
     /**
-     * Decides on this node's own view: what another host sees, its own agent cures.
+     * Decides from this node's view; each agent fixes what it sees.
      *
-     * @param seen a look at a Swarm with a leader
+     * @param seen a poll of a Swarm with a leader
      * @param canRestart whether there is a command that restarts the engine
-     * @param begun how many cures of a kind were begun within the last hour
+     * @param begun how many fixes of a kind were begun within the last hour
      * @param risk {@link ServiceGateway#restartRisk} by the id of a service
      */
     public static Plan decide(
@@ -149,7 +155,10 @@ public final class Cures {
                 .count();
     }
 
-    /** {@return whether the managers would be no quorum without this one} Of two managers none can be spared ever, so it is not asked for. */
+    /**
+     * {@return whether the managers would be no quorum without this one} False with two managers or fewer, where a
+     * restart always interrupts the quorum.
+     */
     private static boolean isNeeded(SwarmSnapshot seen) {
         long all = seen.managers().size();
         long others = seen.managers().stream()

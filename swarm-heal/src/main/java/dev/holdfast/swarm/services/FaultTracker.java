@@ -11,8 +11,8 @@ import java.util.function.Predicate;
 import java.util.stream.Collectors;
 
 /**
- * Since when something is not as it should be, and whether it ever was, which is kept in {@value #FILE}: what has never worked is a matter of the
- * set-up, and no cure helps.
+ * Tracks since when each check fails, and saves in {@value #FILE} whether it ever passed. A check that never passed
+ * points to the set-up, and a restart does not help.
  */
 final class FaultTracker {
 
@@ -22,7 +22,7 @@ final class FaultTracker {
     private Map<String, Long> versions = Map.of();
     private Set<String> worked = new HashSet<>();
 
-    /** What is on disk: {@link Check#key} of each check that was ever right. */
+    /** What is on disk: {@link Check#key} of each check that ever passed. */
     private record Worked(Set<String> checks) {}
 
     FaultTracker(StateFolder folder) {
@@ -32,10 +32,10 @@ final class FaultTracker {
     }
 
     /**
-     * Takes in a round of checks.
+     * Records a round of checks.
      *
-     * @param kinds what was asked for; an older fault of these that is in no check now is forgotten
-     * @param services as they are now: after a change of one, whoever made it, its faults begin anew
+     * @param kinds the kinds that were checked; their old faults are replaced
+     * @param services the current services; a change to one restarts its fault timers
      */
     void enter(Set<Check.Kind> kinds, List<Check> checks, List<SwarmService> services, long now) {
         Map<String, Long> current =
@@ -75,7 +75,7 @@ final class FaultTracker {
         return services.stream().filter(wanted).map(SwarmService::id).collect(Collectors.toSet());
     }
 
-    /** A node came or went, and everything may look different for a while. */
+    /** Restarts all fault timers after a node came or went. */
     void beginAnew(long now) {
         faults.replaceAll((_, fault) -> anew(fault, now));
     }
@@ -84,7 +84,7 @@ final class FaultTracker {
         return new ServiceHealth.Fault(fault.check(), now, fault.seenNanos(), fault.worked());
     }
 
-    /** After a cure: its faults are forgotten, and another cure comes only if this one has helped. */
+    /** Forgets the faults after a fix. Another fix is allowed only after the check has passed again. */
     void cured(String target) {
         Set<String> subjects = faults.values().stream()
                 .map(ServiceHealth.Fault::check)

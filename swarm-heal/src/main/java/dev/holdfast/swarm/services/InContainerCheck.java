@@ -16,15 +16,16 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Looks services up by name, and tries their tasks' addresses, from inside of containers on this host: only there names and overlay networks mean
- * anything. One container is asked for each network, with what its own image has: a shell, {@code nslookup} or {@code getent}, and {@code ping}.
+ * Resolves service names and pings tasks from inside local containers, because names and overlay networks exist only
+ * there. One container is used for each network, with the tools of its image: a shell, {@code nslookup} or
+ * {@code getent}, and {@code ping}.
  */
 final class InContainerCheck {
 
     /**
-     * Words with a dot are addresses to try, others are names to look up. It runs within the limits of the container, and under a first process that may reap
-     * nobody: so one thing after the other, and nothing in the background. A ping that can't reach its own host proves nothing. The last line says that
-     * nothing was cut off.
+     * Arguments with a dot are addresses to ping; others are names to resolve. Nothing runs in the background, because
+     * the container has limits and its PID 1 may not reap children. Ping is skipped if it fails on loopback. The last
+     * line marks complete output.
      */
     static final String SCRIPT = """
             answers() { ping -c 1 -W 2 "$1"; } >/dev/null 2>&1
@@ -44,15 +45,15 @@ final class InContainerCheck {
             """;
 
     static final String NOT_TRIED =
-            "names: not tried on every network, for no container there on this host could be asked (it takes a shell with nslookup or getent, and free memory)";
+            "names: not tried on every network, because no container there on this host could be asked (it needs a shell with nslookup or getent, and free memory)";
 
-    /** Whoever has more services or tasks on a network gets the first ones looked at. */
+    /** The most names, and the most addresses, checked from one container. */
     private static final int MOST_WORDS = 40;
 
-    /** What an answer of 512 bytes has for the question and the addresses. Each names the service anew. */
+    /** Bytes for the question and the records in a 512-byte DNS answer. Each record repeats the name. */
     private static final int ROOM_OF_ANSWER = 494;
 
-    /** Images without a shell say so at once; a container that does not answer in time counts as five of them. */
+    /** An image without a shell fails fast and counts as one failure. A time-out counts as five. */
     private static final int MOST_FAILURES = 10;
 
     private static final Pattern ADDRESS = Pattern.compile("(?<![\\d.])(?!127\\.)\\d{1,3}(?:\\.\\d{1,3}){3}(?![\\d.])");
@@ -65,7 +66,7 @@ final class InContainerCheck {
     }
 
     /**
-     * What a container said.
+     * The output of the script in one container.
      *
      * @param names the addresses to which each name leads
      * @param addresses which ones it tried
@@ -118,7 +119,7 @@ final class InContainerCheck {
                     done.add(network);
                 }
             }
-            // One that reaches nobody may be the broken one itself. The next container can tell.
+            // A container that reaches nobody may be broken itself, so try the next one.
             failures += done.containsAll(inside.networks()) ? 0 : 5;
         }
         if (here.stream().anyMatch(inside -> !asked.containsAll(inside.networks()))) {
@@ -153,7 +154,7 @@ final class InContainerCheck {
     }
 
     private static List<String> words(Inside inside, List<SwarmService> services, List<SwarmTask> tasks) {
-        // Its own name first: where not even that is found, no other one is waited for.
+        // Resolve the container's own service first.
         Set<String> names = new TreeSet<>(Comparator.comparing(
                         (String name) -> !name.equals(inside.container().service()))
                 .thenComparing(Comparator.naturalOrder()));
@@ -215,7 +216,7 @@ final class InContainerCheck {
         return new Answer(names, addresses, silent);
     }
 
-    /** {@return how many tasks a look-up may list that does not ask again over TCP} */
+    /** {@return how many tasks fit in a DNS answer over UDP} */
     private static int mostListed(String service) {
         int name = "tasks.".length() + service.length();
         return (ROOM_OF_ANSWER - name) / (name + 16);

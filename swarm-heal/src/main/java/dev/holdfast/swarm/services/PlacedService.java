@@ -10,7 +10,6 @@ import java.util.Map;
  */
 public record PlacedService(SwarmService service, Map<String, Integer> running, Map<String, Long> ended) {
 
-    /** Copies the maps. */
     public PlacedService {
         running = Map.copyOf(running);
         ended = Map.copyOf(ended);

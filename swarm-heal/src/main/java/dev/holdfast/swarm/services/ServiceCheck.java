@@ -18,23 +18,26 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.stream.Collectors;
 
-/** Tries from this host what clients do: every published port on every node that should answer there, and names from inside of containers. */
+/**
+ * Checks the services as a client on this host: every published port on every node that should answer there, and names
+ * from inside of containers.
+ */
 public final class ServiceCheck {
 
     private static final Duration LATELY = Duration.ofMinutes(1);
 
-    /** One may fail and be replaced, but not the next one in its place within that time. */
+    /** This many recent failures in one slot mean that a service keeps failing. */
     private static final int SEVERAL = 2;
 
     private ServiceCheck() {}
 
     /**
-     * Tries everything once; takes a few seconds, up to half a minute where names are not found. Leaves nothing behind.
+     * Runs all checks once; takes a few seconds, up to half a minute if names are not found. Leaves nothing behind.
      *
-     * @param seen the latest look at the Swarm
+     * @param seen the latest poll of the Swarm
      * @param probe connects to a port
-     * @param executor runs one connection each; each blocks
-     * @param now what the nodes' clocks say, more or less
+     * @param executor runs the blocking connects
+     * @param now the wall clock, compared with the nodes' timestamps
      */
     public static List<Check> run(
             ServiceGateway gateway, SwarmSnapshot seen, ManagerProbe probe, Executor executor, Instant now) {
@@ -87,7 +90,7 @@ public final class ServiceCheck {
         asked.forEach((check, answer) -> {
             boolean good = answer.exceptionally(_ -> false).join();
             String text = check.text() + (good ? ": answers" : ": does not answer");
-            // Where it answers nowhere it is not the mesh.
+            // If the port answers nowhere, the mesh is not the cause.
             Check.Kind kind = check.kind() == Check.Kind.MESH && !reached.contains(check.subject())
                     ? Check.Kind.PORT
                     : check.kind();
@@ -97,7 +100,7 @@ public final class ServiceCheck {
         return checks;
     }
 
-    /** The nodes that the leader does not hear. */
+    /** One failed check for each node that is not ready. */
     static List<Check> nodes(SwarmSnapshot seen) {
         return seen.nodes().stream()
                 .filter(node -> !node.isReady())
@@ -119,8 +122,8 @@ public final class ServiceCheck {
     }
 
     /**
-     * A global service has a task for each node that may run it. One whose tasks have ended by themselves has done what it should. One whose
-     * tasks fail again and again runs now and then, which is not enough.
+     * A global service has a task for each node that may run it. A service whose tasks have completed passes. One whose
+     * tasks keep failing does not, even if they run right now.
      */
     private static Check tasks(SwarmService service, List<SwarmTask> tasks, Instant now) {
         List<SwarmTask> own = tasks.stream()

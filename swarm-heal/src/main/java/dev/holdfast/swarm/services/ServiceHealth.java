@@ -4,28 +4,28 @@ import java.util.List;
 import java.util.stream.Collectors;
 
 /**
- * Whether clients find what they look for, as far as this host can tell.
+ * The health of the services, as seen from this host.
  *
- * @param services how many there are that shall have tasks
- * @param faults what is not as it should be
+ * @param services how many should have tasks
+ * @param faults the failed checks
  */
 public record ServiceHealth(int services, List<Fault> faults) {
 
     /**
      * A check that failed.
      *
-     * @param sinceNanos since when each look has found it, while nobody changed the service and no node came or went; on the healer's clock
-     * @param seenNanos when it was found last, on the same clock
-     * @param worked whether the same was ever right, seen from this host
+     * @param sinceNanos since when it has failed, while nobody changed the service and no node came or went; on the
+     *     healer's clock
+     * @param seenNanos when it last failed, on the same clock
+     * @param worked whether it ever passed on this host
      */
     public record Fault(Check check, long sinceNanos, long seenNanos, boolean worked) {}
 
-    /** Copies the list. */
     public ServiceHealth {
         faults = List.copyOf(faults);
     }
 
-    /** {@return whether all is whole} */
+    /** {@return whether all checks passed} */
     public boolean isWhole() {
         return faults.isEmpty();
     }
@@ -48,7 +48,7 @@ public record ServiceHealth(int services, List<Fault> faults) {
                 .toList();
     }
 
-    /** {@return how many things clients of this host do not reach: what the Swarm itself misses is not among them} */
+    /** {@return the number of reachability faults; excludes missing tasks and nodes} */
     public long unreached() {
         return faults.stream()
                 .map(fault -> fault.check().kind())
@@ -56,7 +56,7 @@ public record ServiceHealth(int services, List<Fault> faults) {
                 .count();
     }
 
-    /** {@return what is whole or what is not, in words} */
+    /** {@return a summary for users} */
     public String text() {
         return faults.isEmpty()
                 ? services == 0 ? "there are none" : "all run as wanted: " + services

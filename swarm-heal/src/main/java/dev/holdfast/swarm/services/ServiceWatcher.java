@@ -24,36 +24,36 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Remembers what ran where while there is a leader, in {@value #FILE}, and says what is left of it when there is none. Used by the healer's
- * thread alone.
+ * Remembers what ran where while there is a leader, in {@value #FILE}, and reports what still runs when there is none.
+ * Healer thread only.
  */
 public final class ServiceWatcher {
 
-    /** The port on which the nodes of a Swarm tell each other of networks; every engine in a Swarm listens there. */
+    /** The gossip port of the overlay networks; every engine in a Swarm listens there. */
     public static final int NETWORK_PORT = 7946;
 
     static final String FILE = "services.json";
 
-    /** Between two looks at the services. */
+    /** Poll interval for the services. */
     static final Duration EVERY = Duration.ofSeconds(10);
 
-    /** So long the engines need after an event to tell each other of it. */
+    /** Time for a change to reach all engines. */
     static final Duration SETTLE = Duration.ofSeconds(15);
 
-    /** A service that lacks tasks for longer is worth a line in the log: a start takes some seconds. */
+    /** Missing tasks are logged only after this time, because a start takes some seconds. */
     private static final Duration STAYS = Duration.ofSeconds(30);
 
     private static final Duration LONGEST_PAUSE = Duration.ofMinutes(1);
 
-    /** Who was drained longer ago is no host that is being worked on: many drain their managers for good. */
+    /** An older drain does not indicate maintenance: many users drain their managers permanently. */
     private static final Duration DRAINED_LATELY = Duration.ofHours(1);
 
-    /** While nothing seems to happen: a cut that is short enough goes unnoticed, and can break names and networks all the same. */
+    /** Check interval without events. A short partition can go unnoticed and still break names and networks. */
     private static final Duration ROUTINE = Duration.ofMinutes(10);
 
     private static final String NETWORK_DEAD = "the overlay network of this node is dead: nothing listens on port 7946";
 
-    /** What each look tells. Missing tasks and nodes are the Swarm's own business. */
+    /** Checked at every poll. The Swarm itself handles missing tasks and nodes. */
     private static final Set<Check.Kind> SWARMS_OWN = Set.of(Check.Kind.TASKS, Check.Kind.NODE, Check.Kind.NETWORK);
 
     private static final Logger LOG = LoggerFactory.getLogger(ServiceWatcher.class);
@@ -77,10 +77,10 @@ public final class ServiceWatcher {
     private volatile @Nullable ServiceHealth health;
 
     /**
-     * Makes one that remembers what an earlier run saw.
+     * Loads the state of an earlier run.
      *
      * @param probe tries the network port of other nodes
-     * @param executor runs one task a node at once; each blocks
+     * @param executor runs one blocking task for each node, in parallel
      */
     public ServiceWatcher(
             ServiceGateway gateway, ManagerProbe probe, StateFolder folder, HealClock clock, Executor executor) {
@@ -93,7 +93,7 @@ public final class ServiceWatcher {
         this.map = folder.recall(FILE, TaskMap.class);
     }
 
-    /** Learns from a look: with a leader it asks for the services, now and then, and after an event it tries them as clients do. */
+    /** Handles a poll. With a leader it reads the services periodically, and checks them as a client after an event. */
     public void looked(SwarmSnapshot seen) {
         if (seen.state() != SwarmState.HAS_LEADER) {
             health = null;
@@ -127,7 +127,7 @@ public final class ServiceWatcher {
                 .map(Check::subject)
                 .collect(Collectors.toSet());
         if (!missing.containsAll(before)) {
-            // Nobody has tried yet whether clients reach what has just come back.
+            // Check that clients reach the service that has just returned.
             trying = true;
             nextNanos = Math.max(nextNanos, now + SETTLE.toNanos());
         }
@@ -136,7 +136,10 @@ public final class ServiceWatcher {
                 (int) services.stream().filter(SwarmService::wantsTasks).count(), tracker.faults());
     }
 
-    /** After a leader was found, and after a node came or went: until all is whole again, ever more rarely. Otherwise as a matter of routine. */
+    /**
+     * Runs all checks after a leader appears or the nodes change, at growing intervals until they pass. Otherwise runs
+     * them every {@link #ROUTINE}.
+     */
     private void tryAll(SwarmSnapshot seen, List<SwarmService> services, long now) {
         Set<String> nodes = seen.readyNodes();
         if (!nodes.equals(ready)) {
@@ -160,12 +163,12 @@ public final class ServiceWatcher {
                     "Swarm: {}, {} s after the last change of the nodes",
                     tracker.faults().isEmpty()
                             ? "the services are whole"
-                            : "what runs is reached; " + new ServiceHealth(0, tracker.faults()).text(),
+                            : "running tasks are reachable; " + new ServiceHealth(0, tracker.faults()).text(),
                     since.toSeconds());
         }
     }
 
-    /** Says what stays missing, and when it is there again. */
+    /** Logs services that keep lacking tasks, and their recovery. */
     private void tellMissing(long now) {
         Map<String, String> lasting = tracker.faults().stream()
                 .filter(fault -> fault.check().kind() == Check.Kind.TASKS)
@@ -175,12 +178,12 @@ public final class ServiceWatcher {
                         fault -> fault.check().subject(), fault -> fault.check().text()));
         lasting.forEach((service, text) -> {
             if (!told.containsKey(service)) {
-                LOG.warn("Swarm: a service is not whole: {}", text);
+                LOG.warn("Swarm: a service lacks tasks: {}", text);
             }
         });
         told.forEach((service, text) -> {
             if (!lasting.containsKey(service)) {
-                LOG.info("Swarm: service {} is whole again", text.replaceFirst("[ ,].*", ""));
+                LOG.info("Swarm: service {} no longer lacks tasks", text.replaceFirst("[ ,].*", ""));
             }
         });
         told = lasting;
@@ -206,7 +209,7 @@ public final class ServiceWatcher {
     }
 
     /**
-     * Something was done about a fault: it is looked at anew, and the same is done again only if it has helped.
+     * Schedules a new check after a fix. The fix is repeated only if it helped.
      *
      * @param subject {@link Check#subject}
      */
@@ -221,16 +224,19 @@ public final class ServiceWatcher {
         trying = true;
     }
 
-    /** {@return the state of the services, null without a leader or before the first look; may be called from any thread} */
+    /**
+     * {@return the state of the services, null without a leader or before the first poll; may be called from any
+     * thread}
+     */
     public @Nullable ServiceHealth health() {
         return health;
     }
 
     /**
-     * Says what is left of the services now. Takes as long as the slowest probe, about two seconds.
+     * Reports which services still run. Takes as long as the slowest probe, about two seconds.
      *
      * @param heard nodes whose agents answer, by id: they run even where their network port can't be reached
-     * @param away nodes that are away for a reason that passes, by id, each with the reason
+     * @param away nodes that are temporarily away, by id, each with the reason
      * @param sinceNanos since when there is no leader
      * @param withinNanos a node that answered within that time is alive
      */
@@ -253,7 +259,7 @@ public final class ServiceWatcher {
             }
         });
         List<String> expectedBack = expected.entrySet().stream()
-                // Anybody could say of a host that it is there; its engine's port says so itself.
+                // Trust only the engine's port: an agent's report could be false.
                 .filter(node ->
                         !answering.contains(node.getKey()) && !node.getKey().equals(seen.nodeId()))
                 .filter(node -> seen.managers().stream().anyMatch(m -> m.id().equals(node.getKey())))

@@ -4,10 +4,10 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * A service as people have ordered it.
+ * The specification of a service.
  *
  * @param id the Swarm's id of it
- * @param replicas how many tasks it shall have, 0 or more; {@link #GLOBAL} or {@link #JOB}
+ * @param replicas how many tasks it should have, 0 or more; {@link #GLOBAL} or {@link #JOB}
  * @param labels of the service, not of its containers
  * @param ports published ones
  * @param version grows with each change of the service
@@ -24,13 +24,12 @@ public record SwarmService(
         boolean changing,
         boolean refreshed) {
 
-    /** Its number of replicas where it has one task on every node. */
+    /** The replica count that marks a global service. */
     public static final int GLOBAL = -1;
 
-    /** Its number of replicas where its tasks end by themselves: nobody misses one that has done its work. */
+    /** The replica count that marks a job, whose tasks end by themselves. */
     public static final int JOB = -2;
 
-    /** Copies the collections. */
     public SwarmService {
         labels = Map.copyOf(labels);
         ports = List.copyOf(ports);

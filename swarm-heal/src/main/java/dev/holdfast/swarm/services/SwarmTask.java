@@ -9,13 +9,14 @@ import java.util.stream.Collectors;
 /**
  * A task as the managers know it.
  *
- * @param nodeId where it runs or shall run, empty if it has no place yet
+ * @param nodeId where it runs or should run, empty if it has no place yet
  * @param slot which of a service's tasks it is, from 1 on; 0 for one of a global service, which has one on each node
- * @param desired what it shall be, {@code running} as long as it is wanted
+ * @param desired the desired state, {@code running} as long as it is wanted
  * @param state what its node said last, {@code running} for one that works
- * @param message why it is not, as far as the node said; may be empty
+ * @param message the node's error message; may be empty
  * @param at when its node said so, by that node's clock
- * @param addresses its own one on each overlay network that it is on, by the network's id; without that of the ingress mesh
+ * @param addresses its address on each overlay network that it is on, by the network's id; without that of the ingress
+ *     mesh
  */
 public record SwarmTask(
         String id,
@@ -28,12 +29,11 @@ public record SwarmTask(
         Instant at,
         Map<String, String> addresses) {
 
-    /** Copies the map. */
     public SwarmTask {
         addresses = Map.copyOf(addresses);
     }
 
-    /** {@return the same tasks, without the last word of nodes that the leader does not hear} */
+    /** {@return the tasks; running ones on nodes that are not ready get the state "unknown"} */
     static List<SwarmTask> heard(List<SwarmTask> tasks, List<SwarmNode> nodes) {
         Map<String, String> silent = nodes.stream()
                 .filter(node -> !node.isReady())
@@ -54,17 +54,17 @@ public record SwarmTask(
         return new SwarmTask(id, serviceId, nodeId, slot, desired, "unknown", why, at, addresses);
     }
 
-    /** {@return what is the same for a task and the one that replaces it} */
+    /** {@return a key shared by a task and its replacement} */
     String place() {
         return slot == 0 ? nodeId : Integer.toString(slot);
     }
 
-    /** {@return whether it is one of those that shall run, or shall do its job} */
+    /** {@return whether the Swarm wants it to run or complete} */
     boolean isWanted() {
         return List.of("running", "ready", "complete").contains(desired);
     }
 
-    /** {@return whether it failed by itself not long ago} */
+    /** {@return whether it failed or was rejected after that time} */
     boolean hasFailedSince(Instant then) {
         return (state.equals("failed") || state.equals("rejected")) && at.isAfter(then);
     }

@@ -9,12 +9,13 @@ import java.util.Set;
 import java.util.TreeSet;
 
 /**
- * What ran where while there was a leader: afterwards nobody tells.
+ * The last known task placement. The engine does not report it without a leader.
  *
- * @param nodeId this node's id then; the map is worthless for another Swarm
- * @param services those that shall have tasks, with the nodes on which one ran
- * @param addresses of these nodes, by id; one that the leader did not tell is missing
- * @param drained nodes that somebody has drained, by id, and when that was first seen, seconds since 1970: such a host is about to be worked on
+ * @param nodeId this node's id then; the map is invalid for another Swarm
+ * @param services those that should have tasks, with the nodes on which one ran
+ * @param addresses of these nodes, by id; unknown ones are omitted
+ * @param drained nodes that somebody has drained, by id, and when that was first seen, seconds since 1970: such a host
+ *     is about to be worked on
  */
 public record TaskMap(
         String nodeId, List<Placement> services, Map<String, String> addresses, Map<String, Long> drained) {
@@ -22,13 +23,11 @@ public record TaskMap(
     /** A service and the nodes on which it ran. */
     public record Placement(String serviceId, String name, Set<String> nodes) {
 
-        /** Copies the set. */
         public Placement {
             nodes = Set.copyOf(nodes);
         }
     }
 
-    /** Copies the collections. */
     public TaskMap {
         services = List.copyOf(services);
         addresses = Map.copyOf(addresses);
@@ -36,7 +35,7 @@ public record TaskMap(
     }
 
     /**
-     * Draws the map.
+     * Builds the map.
      *
      * @param addresses of every node
      */
@@ -59,8 +58,8 @@ public record TaskMap(
     }
 
     /**
-     * {@return this map, with the places of before for services whose hosts have just been lost and that have no new one yet} What did not run
-     * although its hosts are there has ended, or does not start: no leader is missed for it.
+     * {@return this map, keeping the old nodes of services that lost their hosts and have no new one yet} A service
+     * that stopped on healthy hosts is not kept, because a leader would not help it.
      *
      * @param ready ids of the nodes that the leader hears
      */
@@ -82,7 +81,7 @@ public record TaskMap(
     }
 
     /**
-     * What is left of it.
+     * Computes which services still run.
      *
      * @param sinceNanos since when there is no leader
      * @param alive the other nodes that answer, by id

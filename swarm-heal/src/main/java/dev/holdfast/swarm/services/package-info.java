@@ -1,4 +1,4 @@
-/** What people live from: the services of the Swarm, their tasks, and whether a client would find them. */
+/** The services of the Swarm, their tasks, and whether clients can reach them. */
 @NullMarked
 package dev.holdfast.swarm.services;
 

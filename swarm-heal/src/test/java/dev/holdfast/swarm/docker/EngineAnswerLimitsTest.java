@@ -50,7 +50,7 @@ class EngineAnswerLimitsTest {
     private void assertTooLong() {
         assertThat(api.get("/tasks", JsonNode::size)).isInstanceOfSatisfying(ApiReply.Failed.class, failed -> {
             assertThat(failed.fault()).isEqualTo(EngineFault.NOT_UNDERSTOOD);
-            assertThat(failed.detail()).contains("longer than");
+            assertThat(failed.detail()).contains("too large");
         });
     }
 
