@@ -14,13 +14,13 @@ import java.util.stream.Stream;
 
 /** Reads the virtual addresses of one instance: each a string, or an object with options. */
 final class AddressReader {
-    static final String FORM = "a list of ADDRESS/PREFIX, ADDRESS or { address = ADDRESS/PREFIX, ... }, each of a host";
+    static final String FORM = "a list of ADDRESS/PREFIX, ADDRESS or { address = ADDRESS/PREFIX, ... }, each a host address";
 
-    private static final String ADDRESS_FORM = "ADDRESS/PREFIX or ADDRESS, of a host";
+    private static final String ADDRESS_FORM = "a host address, as ADDRESS/PREFIX or ADDRESS";
     private static final String SCOPE_FORM = "global, site, link, host, nowhere, or a whole number 0..255";
     private static final String BROADCAST_FORM = "an IPv4 address, or + or - for the last or first of its subnet";
-    private static final String LABEL_FORM = "1..15 characters without blanks";
-    private static final String IPV4_ONLY = "IPv4 addresses alone";
+    private static final String LABEL_FORM = "1..15 characters without spaces";
+    private static final String IPV4_ONLY = "only with an IPv4 address";
     private static final Map<String, Integer> SCOPES =
             Map.of("global", 0, "site", 200, "link", 253, "host", 254, "nowhere", 255);
 

@@ -4,17 +4,17 @@ import dev.holdfast.vrrp.engine.announce.Announcements;
 import dev.holdfast.vrrp.engine.announce.FrameBudget;
 import java.time.Duration;
 
-/** Reads how addresses are announced: for all instances, and for one of them in what it says otherwise. */
+/** Reads how addresses are announced: the defaults for all instances, and the overrides of each instance. */
 final class AnnounceReader {
-    /** What the block {@code vrrp.announce} says. */
+    /** The settings in {@code vrrp.announce}. */
     record General(Announcements announcements, int perSecond) {}
 
     private AnnounceReader() {}
 
-    /** Every key that it names holds for the instances that don't name it. */
+    /** Reads the defaults for all instances. */
     static General general(Section section) {
         Announcements usual = Announcements.DEFAULT;
-        // A rival is contradicted as much as a take-over is announced, unless the block says otherwise.
+        // By default, announcements after a lower-priority advert use the same values as those after a take-over.
         int repeat = repeat(section, "repeat", 1, usual.repeat());
         Duration delay = delay(section, "delay", usual.delay());
         Announcements announcements = read(section, usual, repeat, delay, repeat, delay);
@@ -24,7 +24,7 @@ final class AnnounceReader {
         return new General(announcements, perSecond);
     }
 
-    /** Those of one instance. */
+    /** Reads the settings of one instance. */
     static Announcements ofInstance(Section section, Announcements general) {
         int repeat = repeat(section, "repeat", 1, general.repeat());
         Duration delay = delay(section, "delay", general.delay());

@@ -15,7 +15,7 @@ import java.util.List;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
-/** Reads how an instance's adverts prove where they come from. Nothing here ever shows a value: it may be a secret. */
+/** Reads how an instance authenticates its adverts. Messages never show a password or a key. */
 final class AuthenticationReader {
     private static final String PASSWORD_FORM = "a password of at least one character";
     private static final String ID_FORM = "keys { ID { ... } } with an ID of 1..255";
@@ -23,13 +23,13 @@ final class AuthenticationReader {
     private static final String SOURCE_FORM = "one of file, credential and secret";
 
     private final Report report;
-    /** For a key that the judgement of a configuration can do without; no agent runs with it. */
+    /** Replaces an unreadable key while a configuration is only checked. No agent runs with it. */
     private static final String STAND_IN = "hex:" + "00".repeat(32);
 
     private final KeyStore store;
     private final boolean keysElsewhere;
 
-    /** @param keysElsewhere a key that this process can't have is a warning, for the agent may */
+    /** @param keysElsewhere whether an unreadable secret is only a warning, because the agent may be able to read it */
     AuthenticationReader(Report report, KeyStore store, boolean keysElsewhere) {
         this.report = report;
         this.store = store;
@@ -37,10 +37,10 @@ final class AuthenticationReader {
     }
 
     /**
-     * What it comes to; both are empty for adverts that prove nothing.
+     * The authentication settings. Both are empty if adverts are not authenticated.
      *
-     * @param password of version 2
-     * @param hmac of either version
+     * @param password for version 2
+     * @param hmac for both versions
      */
     record Proof(Authentication password, Optional<HmacSettings> hmac) {}
 
@@ -97,7 +97,7 @@ final class AuthenticationReader {
                     FaultReason.CONFLICT,
                     section.path("type"),
                     "pass",
-                    "none or hmac, for VRRPv3 has no passwords; or version = 2");
+                    "none or hmac, because VRRPv3 has no passwords; or version = 2");
         }
         section.requirePresent("password", PASSWORD_FORM);
         password.filter(text -> text.getBytes(StandardCharsets.UTF_8).length > Authentication.Pass.LENGTH)
@@ -116,7 +116,7 @@ final class AuthenticationReader {
                     FaultReason.CONFLICT,
                     section.path("password"),
                     "",
-                    "no password with type = hmac: whoever listens would learn it for nothing");
+                    "no password with type = hmac: it adds no protection, and anyone on the network could read it");
         }
         if (section.named("keys").isEmpty()) {
             report.fault(FaultReason.MISSING, section.path("keys"), "", KEYS_FORM);
@@ -141,7 +141,7 @@ final class AuthenticationReader {
         for (Section.Named named : section.named("keys")) {
             String id = named.name();
             if (!id.matches("[1-9]\\d{0,2}") || Integer.parseInt(id) > 255) {
-                // A key in the place of its ID, perhaps.
+                // Hide the ID: the user may have written the key there by mistake.
                 report.fault(FaultReason.OUT_OF_RANGE, section.path("keys"), Fault.HIDDEN, ID_FORM);
                 continue;
             }

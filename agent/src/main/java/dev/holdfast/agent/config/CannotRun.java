@@ -14,22 +14,22 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.stream.Stream;
 
-/** Whether this host could run a program at all, judged by its files as keepalived does it before it starts. */
+/** Checks by file permissions whether this host can run a program, as keepalived does at startup. */
 final class CannotRun {
     private CannotRun() {}
 
-    /** Why the user can't run it; empty if that is possible, or can't be known. */
+    /** Returns why the user can't run the program; empty if the user can, or if that is unknown. */
     static Optional<String> why(String program, Optional<String> user) {
         if (program.startsWith("<")) {
-            // A shell reads this line, and no program has the name.
+            // This is a shell redirection, not the name of a program.
             return Optional.empty();
         }
         try {
             UserPrincipal runner =
                     FileSystems.getDefault().getUserPrincipalLookupService().lookupPrincipalByName(user.orElse("root"));
             if (!program.contains("/") && !runner.getName().equals("root")) {
-                // Since 2.2.5 keepalived fails to look on the path for anybody else, and drops the script.
-                return Optional.of(program + " has no path, which only root may leave out");
+                // Since 2.2.5, keepalived's PATH search fails for other users, and it drops the script.
+                return Optional.of(program + " has no path; only scripts that run as root may omit it");
             }
             Stream<String> folders =
                     program.contains("/") ? Stream.of("/") : Stream.of(WritableByOthers.SEARCH_PATH.split(":", -1));
@@ -39,7 +39,7 @@ final class CannotRun {
             if (found.isEmpty()) {
                 return Optional.of(program + " does not exist");
             }
-            // A folder that is closed to the user keeps it from all that is inside.
+            // The user also needs execute permission on every parent directory.
             for (Path at = found.get().toRealPath(); at != null; at = at.getParent()) {
                 if (!mayExecute(at, runner)) {
                     return Optional.of(

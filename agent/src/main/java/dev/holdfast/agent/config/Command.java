@@ -16,17 +16,15 @@ public record Command(List<String> argv) {
         }
     }
 
-    /** A command of these words. */
     public static Command of(String... argv) {
         return new Command(List.of(argv));
     }
 
-    /** The program's path. */
     public Path program() {
         return Path.of(argv.getFirst());
     }
 
-    /** The words, separated by blanks; for people, not for a shell. */
+    /** Joins the words with spaces, for display only: nothing is quoted. */
     @Override
     public String toString() {
         return String.join(" ", argv);

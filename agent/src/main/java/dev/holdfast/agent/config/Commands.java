@@ -5,14 +5,14 @@ import java.util.List;
 
 /** Reads commands. */
 final class Commands {
-    /** What a command may be, for messages. */
+    /** The accepted form of a command, for messages. */
     static final String ACCEPTED = "a list of words or one string, beginning with the absolute path of a program";
 
-    /** What one of several commands may be. */
+    /** The accepted form of a command in a list. */
     static final String ACCEPTED_ITEM =
             "a command: one string with its arguments, or a list of words, beginning with the absolute path of a program";
 
-    /** What hooks may be. */
+    /** The accepted form of a list of hooks. */
     static final String ACCEPTED_HOOKS = "a list of commands, each one string with its arguments or a list of words,"
             + " or { command = COMMAND, user = NAME, timeout = TIME }";
 
@@ -32,12 +32,12 @@ final class Commands {
         if (words.isEmpty()) {
             throw new NoProgramException("\"\"");
         }
-        // A word on the path would depend on the environment that the agent happened to be started in.
+        // A PATH search would depend on the environment in which the agent was started.
         if (!words.getFirst().startsWith("/") || words.getFirst().endsWith("/")) {
             throw new NoProgramException(words.getFirst().isEmpty() ? "\"\"" : words.getFirst());
         }
         if (words.stream().anyMatch(word -> word.indexOf('\0') >= 0)) {
-            throw new IllegalArgumentException("no word may hold a NUL character");
+            throw new IllegalArgumentException("a command must not contain a NUL character");
         }
         return new Command(words);
     }

@@ -31,8 +31,8 @@ import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 
 /**
- * Turns HOCON into records, or into the list of everything that is wrong with it. What is loaded depends on the text, the
- * environment and the host name alone; whether this host has the interfaces and scripts is for {@link HostChecks} to say.
+ * Turns HOCON into records, or into a list of all errors. {@link HostChecks} checks separately whether this host has
+ * the interfaces and scripts.
  */
 public final class ConfigLoader {
     private static final Pattern SECRET_LINE = Pattern.compile("(?i)pass|secret|\\bkey");
@@ -59,8 +59,8 @@ public final class ConfigLoader {
     }
 
     /**
-     * The same to judge a configuration that this process is not to run: a key file or credential that it can't read is a
-     * warning, and another key stands in for it.
+     * Returns a loader for checking a configuration without running it. An unreadable key file or credential is only a
+     * warning, and a placeholder replaces the key.
      */
     public ConfigLoader toJudge() {
         return new ConfigLoader(environment, hostName, true);
@@ -71,7 +71,7 @@ public final class ConfigLoader {
         return new ConfigLoader(System.getenv(), ConfigLoader::kernelHostName);
     }
 
-    /** The kernel's name of this host, without asking a name server. */
+    /** Reads the host name from the kernel, without DNS. */
     public static String kernelHostName() {
         try {
             return Files.readString(Path.of("/proc/sys/kernel/hostname")).strip();
@@ -81,7 +81,7 @@ public final class ConfigLoader {
     }
 
     /**
-     * Loads a file; relative includes are looked for beside it.
+     * Loads a file. Includes are relative to its directory.
      *
      * @throws ConfigException with all faults
      */
@@ -89,15 +89,15 @@ public final class ConfigLoader {
         return load(file, ConfigText.read(file));
     }
 
-    /** As {@link #load(Path)}, of a file that was read. */
+    /** Like {@link #load(Path)}, for a file that was already read. */
     LoadedConfig load(Path file, String text) throws ConfigException {
         return load(file.toString(), text, Optional.of(file.resolveSibling("")));
     }
 
     /**
-     * Loads a text that belongs to no file yet, and can include none.
+     * Loads a text that does not come from a file. It can't include files.
      *
-     * @param name what positions call it
+     * @param name the file name to show in messages
      * @throws ConfigException with all faults
      */
     public LoadedConfig load(String name, String text) throws ConfigException {
@@ -134,7 +134,10 @@ public final class ConfigLoader {
         throw new ConfigException(List.of(new Fault(FaultReason.SYNTAX, position, "", "", accepted)));
     }
 
-    /** The parser quotes what it stumbled over. Around a password it must not, and a broken quote can reach many lines. */
+    /**
+     * Whether the parser's message is safe to show. It quotes the input, which may contain a password, and an unclosed
+     * quote can span many lines.
+     */
     private static boolean mayShow(String text, int line, com.typesafe.config.ConfigException e) {
         boolean atPassword = text.lines()
                 .skip(Math.max(0, line - 3))
@@ -233,7 +236,7 @@ public final class ConfigLoader {
             if (witness == null) {
                 throw new IllegalArgumentException(witnessForm);
             }
-            // While MASTER this host answers for a virtual address itself, however cut off it is.
+            // A MASTER answers for a virtual address itself, even when it is cut off from the network.
             boolean virtual = switch (witness) {
                 case Witness.Gateway() -> false;
                 case Witness.Host(InetAddress address) -> vips.contains(address);
@@ -262,7 +265,7 @@ public final class ConfigLoader {
         Duration cooldown = heal.duration("cooldown", Duration.ofSeconds(1), DAY, defaults.cooldown());
         Duration grace = heal.duration("boot-grace", Duration.ZERO, HOUR, defaults.bootGrace());
         Duration patience = heal.duration("patience", Duration.ZERO, DAY, defaults.patience());
-        // Another engine than the usual one has another unit, or none.
+        // An engine on a non-default socket has a different systemd unit, or none.
         List<String> usual = usualEngine ? HealConfig.RESTART_BY_SYSTEMD : List.of();
         List<String> restart = heal.isEmptyList("restart-engine")
                 ? List.of()

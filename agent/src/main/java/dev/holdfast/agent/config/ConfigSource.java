@@ -3,12 +3,12 @@ package dev.holdfast.agent.config;
 import dev.holdfast.config.report.ConfigException;
 import java.nio.file.Path;
 
-/** Loads a configuration for this host, in either notation. */
+/** Loads a configuration for this host, from HOCON or from a keepalived.conf. */
 public final class ConfigSource {
     private ConfigSource() {}
 
     /**
-     * Loads a file, which may also be a keepalived.conf: its first line tells.
+     * Loads a HOCON file or a keepalived.conf. The first line that is not a comment decides the format.
      *
      * @throws ConfigException with all faults
      */
@@ -17,14 +17,14 @@ public final class ConfigSource {
     }
 
     private static LoadedConfig load(Path file, ConfigLoader loader) throws ConfigException {
-        // Once: a pipe has its text only once.
+        // A pipe can be read only once.
         String text = ConfigText.read(file);
         return Importer.isKeepalived(text)
                 ? Importer.load(Importer.convertText(file, text), loader)
                 : loader.load(file, text);
     }
 
-    /** Whether {@link #load(Path)} takes a file for a keepalived.conf; false if it can't be read. */
+    /** Whether {@link #load(Path)} treats the file as a keepalived.conf; false if it can't be read. */
     public static boolean isKeepalived(Path file) {
         try {
             return Importer.isKeepalived(ConfigText.read(file));
@@ -34,7 +34,7 @@ public final class ConfigSource {
     }
 
     /**
-     * Loads a configuration only to judge it: keys of signed adverts may be where this process can't read them.
+     * Loads a configuration only to check it. Keys that this process can't read cause only a warning.
      *
      * @throws ConfigException with all faults
      */
@@ -42,15 +42,15 @@ public final class ConfigSource {
         return load(file, ConfigLoader.ofThisHost().toJudge());
     }
 
-    /** As {@link #judge(Path)}, of a keepalived.conf. */
+    /** Like {@link #judge(Path)}, for a keepalived.conf. */
     public static LoadedConfig judgeKeepalived(Path keepalivedConf) throws ConfigException {
         return judgeKeepalived(keepalivedConf, Importer.defaultConfigId());
     }
 
     /**
-     * As {@link #judgeKeepalived(Path)}, for a host that goes by another name.
+     * Like {@link #judgeKeepalived(Path)}, for a host with a different name.
      *
-     * @param configId what the {@code @id} lines of the file are held against
+     * @param configId the name that {@code @id} lines are compared with
      */
     public static LoadedConfig judgeKeepalived(Path keepalivedConf, String configId) throws ConfigException {
         return Importer.load(
@@ -68,9 +68,9 @@ public final class ConfigSource {
     }
 
     /**
-     * As {@link #loadKeepalived(Path)}, for a host that goes by another name.
+     * Like {@link #loadKeepalived(Path)}, for a host with a different name.
      *
-     * @param configId what the {@code @id} lines of the file are held against
+     * @param configId the name that {@code @id} lines are compared with
      */
     public static LoadedConfig loadKeepalived(Path keepalivedConf, String configId) throws ConfigException {
         return Importer.load(Importer.convert(keepalivedConf, configId), ConfigLoader.ofThisHost());

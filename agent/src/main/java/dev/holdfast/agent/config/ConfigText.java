@@ -22,12 +22,12 @@ final class ConfigText {
 
     private ConfigText() {}
 
-    /** The file's text: UTF-8, or Latin-1 when it can't be that, as old comments are. A byte order mark is dropped. */
+    /** Reads the file as UTF-8, or as Latin-1 if that fails (old comments often are). Drops a byte order mark. */
     static String read(Path file) throws ConfigException {
         if (Files.isDirectory(file)) {
             throw unreadable(file, "a file, not a directory");
         }
-        // A FIFO has its reader wait for a writer, perhaps for ever. What a shell makes of <(COMMAND) has one.
+        // Reading a FIFO without a writer blocks forever. The pipe of a shell's <(COMMAND) has a writer.
         if (Files.exists(file) && !Files.isRegularFile(file) && !file.startsWith("/dev") && !file.startsWith("/proc")) {
             throw unreadable(file, "a regular file");
         }

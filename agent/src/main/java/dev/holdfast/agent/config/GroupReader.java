@@ -10,7 +10,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.function.Function;
 
-/** Reads the sync groups, and holds them against the instances and each other. */
+/** Reads the sync groups and checks them against the instances and each other. */
 final class GroupReader {
     private static final String MEMBERS_FORM = "a list of the names of instances, at least one";
 
@@ -87,8 +87,8 @@ final class GroupReader {
             report.warn(
                     WarningReason.GROUP_PRIORITIES,
                     section.path("members"),
-                    "the members have different priorities; where each of two hosts outranks the other in one member,"
-                            + " the one that is MASTER stays it");
+                    "the members have different priorities; if each of two hosts has the higher priority"
+                            + " in one member, the current MASTER stays MASTER");
         }
     }
 }

@@ -9,8 +9,8 @@ import dev.holdfast.swarm.managers.ManagersConfig;
  * @param node this host's name among the agents; default: the host name
  * @param http the read-only HTTP interface
  * @param vrrp the virtual routers and the scripts they track
- * @param swarm the watch over Docker Swarm
- * @param managers what is done for its managers
+ * @param swarm how the agent monitors and heals Docker Swarm
+ * @param managers how the agent maintains the Swarm's managers
  * @param peers the channel between the agents
  */
 public record HoldfastConfig(

@@ -12,7 +12,7 @@ import java.util.Optional;
  * @param writers who else may be able to change it if it runs as root
  */
 public record Hook(Command command, Optional<String> user, Optional<Duration> timeout, ScriptWriters writers) {
-    /** A hook of these words, run as the agent, without a limit. */
+    /** Creates a hook that runs as the agent's user, without a timeout. */
     public static Hook of(String... argv) {
         return of(Command.of(argv));
     }

@@ -17,7 +17,7 @@ final class HookReader {
         this.writers = writers;
     }
 
-    /** Reads {@code notify}; user and time limit hold for each hook that has none of its own. */
+    /** Reads {@code notify}. Its user and timeout are the defaults for each hook. */
     NotifyConfig read(Section section) {
         Optional<String> user = section.scalar("user", Names.USER_FORM, Names::user);
         Optional<Duration> timeout = timeout(section, Optional.empty());

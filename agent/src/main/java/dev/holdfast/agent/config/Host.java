@@ -11,12 +11,12 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Optional;
 
-/** What {@link HostChecks} asks of a host. */
+/** The facts about a host that {@link HostChecks} needs. */
 public interface Host {
     /** Whether there is a network interface of this name. */
     boolean hasInterface(String name);
 
-    /** The bridge or bond that an interface is a port of; empty if it stands for itself. */
+    /** The bridge or bond that an interface is a port of; empty if there is none. */
     Optional<String> masterOf(String interfaceName);
 
     /** Whether an interface of this host is a Wi-Fi card. */
@@ -39,7 +39,7 @@ public interface Host {
     /** Whether this process may execute the file. */
     boolean canExecute(Path path);
 
-    /** What others than root can change of all that a command runs; empty if there is nothing. */
+    /** A path through which a non-root user can change what the command runs; empty if there is none. */
     Optional<WritableByOthers> writable(Command command);
 
     /** The beginning of the file; empty if it can't be read or is not there. */
@@ -50,7 +50,7 @@ public interface Host {
         return new ThisHost();
     }
 
-    /** By the JDK's own means and /etc/passwd. */
+    /** Uses the JDK, /sys and /etc/passwd. */
     final class ThisHost implements Host {
         private static final int BEGINNING = 64 * 1024;
         private static final Path NETWORK = Path.of("/sys/class/net");
@@ -59,7 +59,7 @@ public interface Host {
 
         @Override
         public boolean hasInterface(String name) {
-            // Under /sys since the JDK's list leaves out interfaces that are down in some containers.
+            // Check /sys first: in some containers the JDK omits interfaces that are down.
             return Files.exists(NETWORK.resolve(name)) || javaKnows(name);
         }
 
@@ -74,7 +74,7 @@ public interface Host {
         @Override
         public Optional<String> masterOf(String interfaceName) {
             Path link = NETWORK.resolve(interfaceName);
-            // Others that are called master, as a VRF, let their interfaces have addresses.
+            // Other kinds of master, such as a VRF, let their interfaces have addresses.
             if (!Files.exists(link.resolve("brport")) && !Files.exists(link.resolve("bonding_slave"))) {
                 return Optional.empty();
             }
@@ -102,7 +102,7 @@ public interface Host {
                 return Files.readAllLines(Path.of("/etc/passwd"), StandardCharsets.ISO_8859_1).stream()
                         .anyMatch(line -> line.startsWith(name + ":"));
             } catch (IOException e) {
-                // Nothing is known then, and a warning would be a guess.
+                // The users are unknown, so do not warn.
                 return true;
             }
         }

@@ -14,8 +14,8 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * Holds a configuration against the host it is to run on. All of it are warnings: an interface may appear later, and a file
- * may be checked on another host than the one it is for.
+ * Checks a configuration against a host. All findings are warnings: an interface may appear later, and the file may be
+ * meant for a different host.
  */
 public final class HostChecks {
     private final Host host;
@@ -27,7 +27,7 @@ public final class HostChecks {
         this.positions = positions;
     }
 
-    /** What the host lacks, in the order of the file. */
+    /** Returns the warnings in file order. */
     public static List<ConfigWarning> of(LoadedConfig loaded, Host host) {
         HostChecks checks = new HostChecks(host, loaded.positions());
         for (InstanceConfig instance : loaded.config().vrrp().instances()) {
@@ -50,7 +50,7 @@ public final class HostChecks {
                 .toList();
     }
 
-    /** What the host lacks and won't get by itself, as an interface or an address may. */
+    /** Returns the warnings except those about missing interfaces and addresses, which may appear later. */
     public static List<ConfigWarning> lasting(LoadedConfig loaded, Host host) {
         return of(loaded, host).stream()
                 .filter(warning -> warning.reason() != WarningReason.INTERFACE_MISSING
@@ -107,7 +107,7 @@ public final class HostChecks {
         for (int i = 0; i < hooks.size(); i++) {
             Hook hook = hooks.get(i);
             String item = key + "[" + i + "]";
-            // What is in a directory of hooks may change at any time.
+            // The contents of a hook directory may change at any time.
             if (!host.hasDirectory(hook.command().program())) {
                 command(item, hook.command());
             }
@@ -138,7 +138,7 @@ public final class HostChecks {
             warn(
                     WarningReason.INTERFACE_MISSING,
                     key,
-                    "this host has no interface " + name + " at the moment; it is waited for");
+                    "this host has no interface " + name + " at the moment; the agent waits for it");
         }
     }
 
@@ -147,7 +147,7 @@ public final class HostChecks {
                 .ifPresent(master -> warn(
                         WarningReason.INTERFACE_IS_PORT,
                         key,
-                        name + " is a port of " + master + ", which takes in all that arrives there; write " + master));
+                        name + " is a port of " + master + ", which receives all its packets; write " + master));
     }
 
     private void address(String key, InetAddress address) {
@@ -164,9 +164,9 @@ public final class HostChecks {
         if (!host.hasFile(program)) {
             warn(WarningReason.SCRIPT_MISSING, key, "this host has no file " + program);
         } else if (!host.canExecute(program)) {
-            warn(WarningReason.SCRIPT_NOT_EXECUTABLE, key, program + " may not be executed; chmod +x " + program);
+            warn(WarningReason.SCRIPT_NOT_EXECUTABLE, key, program + " is not executable; chmod +x " + program);
         }
-        // A shell's script is among its arguments.
+        // If the program is a shell, the script is one of its arguments.
         boolean forces = command.argv().stream()
                 .anyMatch(word -> word.contains("force-new-cluster")
                         || (word.startsWith("/")

@@ -20,7 +20,7 @@ import java.util.function.BiFunction;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 
-/** Turns a keepalived.conf into HOCON that {@link ConfigLoader} takes, or says what keeps it from that. */
+/** Converts a keepalived.conf into HOCON for {@link ConfigLoader}, or reports why it can't. */
 public final class Importer {
     private static final Pattern KEEPALIVED = Pattern.compile(
             "[!@~]|\\$\\w+=|include[rmwba]?\\s++(?!\"|\\w+\\()"
@@ -39,7 +39,7 @@ public final class Importer {
             warnings = List.copyOf(warnings);
         }
 
-        /** Leaves the text out, for it holds passwords. */
+        /** Omits the text, because it contains passwords. */
         @Override
         public String toString() {
             return "Imported[" + warnings.size() + " warnings]";
@@ -47,7 +47,7 @@ public final class Importer {
     }
 
     /**
-     * Converts a keepalived.conf. What is returned loads.
+     * Converts a keepalived.conf and checks that the result loads.
      *
      * @throws ConfigException with all faults, at their lines of the keepalived.conf
      */
@@ -56,7 +56,7 @@ public final class Importer {
     }
 
     /**
-     * As {@link #importFile(Path)}, for a host that is named.
+     * Like {@link #importFile(Path)}, for the given host name.
      *
      * @param configId the name that {@code @id} lines are compared with
      */
@@ -69,13 +69,13 @@ public final class Importer {
         return imported(convert(file, defaultConfigId()));
     }
 
-    /** As {@link #importFile(Path)}, for a text that belongs to no file and can include none. */
+    /** Like {@link #importFile(Path)}, for a text that does not come from a file. It can't include files. */
     public static Imported importText(String name, String text) throws ConfigException {
         return imported(
                 Conversion.of(name, text, new ImportContext(Optional.empty(), defaultConfigId(), Optional.empty())));
     }
 
-    /** Converts a file with what it includes, for this host: as in keepalived, scripts that it can't run don't count. */
+    /** Converts a file and its includes for this host. Like keepalived, ignores scripts that the host can't run. */
     static Conversion convert(Path file, String configId) throws ConfigException {
         return convert(file, configId, CannotRun::why);
     }
@@ -101,7 +101,7 @@ public final class Importer {
         return convert(file, text, defaultConfigId(), CannotRun::why);
     }
 
-    /** Whether a text is a keepalived.conf and no HOCON, by its first line that is no comment. */
+    /** Whether a text is a keepalived.conf rather than HOCON. The first line that is not a comment decides. */
     static boolean isKeepalived(String text) {
         return text.lines()
                 .map(String::strip)
@@ -171,7 +171,7 @@ public final class Importer {
         Set<String> named = conversion.faults().stream().map(Fault::key).collect(Collectors.toSet());
         for (Fault fault : ofLoader) {
             String label = conversion.label(fault.key());
-            // What could not be converted is missing for the loader, too; once is enough.
+            // The loader also reports a value that failed to convert. Report it only once.
             if (!named.contains(label)) {
                 faults.add(new Fault(
                         fault.reason(), conversion.position(fault.key()), label, fault.value(), fault.accepted()));

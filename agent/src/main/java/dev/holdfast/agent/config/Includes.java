@@ -25,8 +25,8 @@ import java.util.Map;
 import java.util.Optional;
 
 /**
- * Reads what a HOCON file includes: files alone, each as the main file is read, and relative to the one that includes it. Bounded
- * in depth and number, so that no file can make it run for ever.
+ * Reads the includes of a HOCON file. Only files are allowed, and paths are relative to the including file. Depth and
+ * number are limited, so loading always ends.
  */
 final class Includes implements ConfigIncluder, ConfigIncluderFile, ConfigIncluderURL, ConfigIncluderClasspath {
     private static final int MAX_DEPTH = 16;
@@ -34,7 +34,7 @@ final class Includes implements ConfigIncluder, ConfigIncluderFile, ConfigInclud
     private static final Map<String, ConfigSyntax> SUFFIXES = new LinkedHashMap<>();
 
     static {
-        // Where a name has no suffix, the former go before the latter.
+        // For a name without a suffix, earlier entries take precedence.
         SUFFIXES.put(".conf", ConfigSyntax.CONF);
         SUFFIXES.put(".json", ConfigSyntax.JSON);
         SUFFIXES.put(".properties", ConfigSyntax.PROPERTIES);
@@ -54,7 +54,7 @@ final class Includes implements ConfigIncluder, ConfigIncluderFile, ConfigInclud
         this.files = files;
     }
 
-    /** What the parser tells of a file that can't be included; it lets no checked exception through. */
+    /** Carries an include error through the parser, which allows no checked exceptions. */
     static final class RefusedException extends RuntimeException {
         private static final long serialVersionUID = 1L;
 
@@ -71,10 +71,10 @@ final class Includes implements ConfigIncluder, ConfigIncluderFile, ConfigInclud
     }
 
     /**
-     * For one main text.
+     * Creates the includer for one main text.
      *
-     * @param name what positions call it
-     * @param folder what it includes is relative to; empty: it belongs to no file and can include none
+     * @param name the file name to show in messages
+     * @param folder the base directory of includes; empty if the text does not come from a file and can't include any
      */
     static Includes of(String name, Optional<Path> folder) {
         return new Includes(name, folder, 0, new HashMap<>(), new int[1]);
@@ -92,7 +92,7 @@ final class Includes implements ConfigIncluder, ConfigIncluderFile, ConfigInclud
                 .root();
     }
 
-    /** The text of a file that was read, by the name that positions call it. */
+    /** Returns the text of a file that was read, by the name used in positions. */
     Optional<String> text(String name) {
         return Optional.ofNullable(texts.get(name));
     }
@@ -105,7 +105,7 @@ final class Includes implements ConfigIncluder, ConfigIncluderFile, ConfigInclud
     @Override
     public ConfigObject include(ConfigIncludeContext context, String what) {
         if (folder.isEmpty()) {
-            throw refused("no include, for this text belongs to no file");
+            throw refused("no include, because this text does not come from a file");
         }
         Path named;
         try {
@@ -131,8 +131,8 @@ final class Includes implements ConfigIncluder, ConfigIncluderFile, ConfigInclud
 
     private ConfigObject read(Path file) {
         if (depth == MAX_DEPTH || ++files[0] > MAX_FILES) {
-            throw refused("at most " + MAX_DEPTH + " files inside each other and " + MAX_FILES
-                    + " in all; does one include itself?");
+            throw refused("at most " + MAX_DEPTH + " nested files and " + MAX_FILES
+                    + " in total; does one include itself?");
         }
         String name = file.toString();
         ConfigSyntax syntax = SUFFIXES.entrySet().stream()
@@ -155,12 +155,12 @@ final class Includes implements ConfigIncluder, ConfigIncluderFile, ConfigInclud
 
     @Override
     public ConfigObject includeURL(ConfigIncludeContext context, URL what) {
-        throw refused("include of files alone, not of url(...)");
+        throw refused("include of files only, not of url(...)");
     }
 
     @Override
     public ConfigObject includeResources(ConfigIncludeContext context, String what) {
-        throw refused("include of files alone, not of classpath(...)");
+        throw refused("include of files only, not of classpath(...)");
     }
 
     private RefusedException refused(String accepted) {

@@ -3,7 +3,7 @@ package dev.holdfast.agent.config;
 import dev.holdfast.vrrp.engine.InstanceSpec;
 
 /**
- * One virtual router with what the agent does around it.
+ * One virtual router with its trackers and hooks.
  *
  * @param spec what the engine runs
  * @param track what raises or lowers its priority, or faults it
@@ -11,7 +11,6 @@ import dev.holdfast.vrrp.engine.InstanceSpec;
  */
 public record InstanceConfig(InstanceSpec spec, TrackConfig track, NotifyConfig hooks) {
 
-    /** The instance's name. */
     public String name() {
         return spec.name();
     }

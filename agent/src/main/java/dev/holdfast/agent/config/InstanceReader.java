@@ -28,10 +28,9 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 
-/** Reads the virtual routers, and holds them against each other. */
+/** Reads the virtual routers and checks them against each other. */
 final class InstanceReader {
-    // What fits one datagram of 1500 bytes behind its headers: the count is one byte, and IPv6 addresses fill it
-    // sooner.
+    // The address count of an advert is one byte. For IPv6, the 1500 bytes of a packet are the tighter limit.
     private static final int MAX_IPV4_ADDRESSES = 255;
     private static final int MAX_IPV6_ADDRESSES = 90;
     private static final Duration LONGEST_STARTUP_DELAY = Duration.ofHours(1);
@@ -53,13 +52,13 @@ final class InstanceReader {
     private final VirtualMacReader virtualMacs;
     private Announcements announcements = Announcements.DEFAULT;
 
-    /** What no two instances may share (RFC 9568 section 5.2.3). */
+    /** The identity of a virtual router (RFC 9568 section 5.2.3). */
     private record Router(String interfaceName, int virtualRouterId, IpFamily family) {}
 
-    /** One of the instances that have it; they may talk to different peers. */
+    /** An instance that uses a router identity. Several may share one if their unicast peers differ. */
     private record Sharer(String name, Transport transport) {}
 
-    /** @param node what this node is called, for {@code priorities} */
+    /** @param node this node's name, for {@code priorities} */
     InstanceReader(
             Report report,
             String node,
@@ -76,7 +75,7 @@ final class InstanceReader {
         this.virtualMacs = new VirtualMacReader(report);
     }
 
-    /** Reads everything of {@code vrrp} but the trackers. */
+    /** Reads everything in {@code vrrp} except the trackers. */
     VrrpConfig instances(Section vrrp) {
         int general = vrrp.integer("version", 2, 3, 2);
         boolean realTime = vrrp.bool("real-time", true);
@@ -101,7 +100,7 @@ final class InstanceReader {
                                 : WarningReason.UNUSED_TRACKER,
                         vrrp.path(tracker.kind().key()) + "." + Section.keyOf(tracker.name()),
                         "no instance tracks this " + kind + ", so it is never "
-                                + (tracker.kind() == TrackerKind.SCRIPT ? "run" : "looked at"));
+                                + (tracker.kind() == TrackerKind.SCRIPT ? "run" : "checked"));
             }
         }
         Section notify = vrrp.section("notify");
@@ -137,11 +136,11 @@ final class InstanceReader {
             if (once.add(vip.value())) {
                 claim(vip, interfaceName, section);
             } else {
-                // Older ones count the addresses of an advert.
+                // Keep the duplicate: older keepalived versions compare the address count of an advert.
                 report.warn(
                         WarningReason.REPEATED,
                         vip.path(),
-                        "is there twice, and is advertised twice, as by keepalived");
+                        "is listed twice, so it is advertised twice, as in keepalived");
             }
         }
         excluded.forEach(vip -> claim(vip, interfaceName, section));
@@ -154,7 +153,7 @@ final class InstanceReader {
             report.warn(
                     WarningReason.MASTER_WITHOUT_PREEMPT,
                     section.path("initial-state"),
-                    "with preempt = false an instance can't start as master, for that would be preempting; it starts as backup");
+                    "with preempt = false an instance can't start as master, because that would preempt; it starts as backup");
             initialState = VrrpState.BACKUP;
         }
         Duration preemptDelay =
@@ -227,7 +226,7 @@ final class InstanceReader {
         int fallback = family == IpFamily.IPV6 ? 3 : general;
         int version = section.integer("version", 2, 3, fallback);
         if (version == 2 && family == IpFamily.IPV6) {
-            report.fault(FaultReason.CONFLICT, section.path("version"), "2", "3, for IPv6 addresses need VRRPv3");
+            report.fault(FaultReason.CONFLICT, section.path("version"), "2", "3, because IPv6 addresses need VRRPv3");
             return VrrpVersion.V3;
         }
         return version == 2 ? VrrpVersion.V2 : VrrpVersion.V3;

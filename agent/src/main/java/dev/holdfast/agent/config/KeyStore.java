@@ -10,9 +10,9 @@ import java.nio.file.attribute.PosixFilePermission;
 import java.util.Map;
 import java.util.Set;
 
-/** Where secrets are kept outside the configuration: files, and the credentials that systemd hands to a service. */
+/** Reads secrets from outside the configuration: from files and from systemd credentials. */
 final class KeyStore {
-    static final String FILE_FORM = "the absolute path of a file that its owner alone may read (chmod 600)";
+    static final String FILE_FORM = "the absolute path of a file that only its owner can read (chmod 600)";
     static final String CREDENTIAL_FORM = "the name of a credential that the unit loads (LoadCredential=NAME:PATH)";
 
     /** Where systemd puts a service's credentials, systemd.exec(5). */
@@ -31,7 +31,7 @@ final class KeyStore {
         this.environment = environment;
     }
 
-    /** A secret can't be had; {@code what} names where it was looked for, never what is in it. */
+    /** A secret can't be read. {@code what} names its location, never its content. */
     static final class UnreadableException extends Exception {
         private static final long serialVersionUID = 1L;
 
@@ -58,7 +58,9 @@ final class KeyStore {
             return accepted;
         }
 
-        /** Whether the agent may find it all the same: on another host, as another user, or started by its unit. */
+        /**
+         * Whether the agent may still be able to read it: on another host, as another user, or when systemd starts it.
+         */
         boolean elsewhere() {
             return elsewhere;
         }
@@ -72,10 +74,10 @@ final class KeyStore {
         }
         try {
             if (Files.getPosixFilePermissions(file).stream().anyMatch(OF_OTHERS::contains)) {
-                throw new UnreadableException(path, "a file that its owner alone may read: chmod 600 " + path);
+                throw new UnreadableException(path, "a file that only its owner can read: chmod 600 " + path);
             }
         } catch (NoSuchFileException e) {
-            throw new UnreadableException(path, "a file that is there", true);
+            throw new UnreadableException(path, "a file that exists", true);
         } catch (AccessDeniedException e) {
             throw new UnreadableException(path, FILE_FORM, true);
         } catch (IOException e) {
@@ -93,7 +95,7 @@ final class KeyStore {
         if (folder == null) {
             throw new UnreadableException(name, CREDENTIAL_FORM, true);
         }
-        // Its permissions are systemd's affair: it may be readable to the service's group.
+        // Do not check permissions: systemd sets them, and may let the service's group read the file.
         return read(Path.of(folder).resolve(name), name, CREDENTIAL_FORM);
     }
 

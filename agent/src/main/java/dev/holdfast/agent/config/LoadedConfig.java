@@ -6,7 +6,7 @@ import java.util.List;
 /**
  * A configuration that can be used.
  *
- * @param config what it says
+ * @param config the settings
  * @param warnings what the user should know about it, in the order of the file
  * @param positions where its keys were written
  */

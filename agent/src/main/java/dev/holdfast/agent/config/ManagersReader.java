@@ -12,7 +12,7 @@ import java.util.Optional;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
-/** Reads what {@code swarm} says about the managers, the services, the first Swarm, and the key that opens a locked one. */
+/** Reads the {@code swarm} settings for managers, services, bootstrap and the unlock key. */
 final class ManagersReader {
     private static final String TARGET = "1, 3, 5 or 7";
     private static final String SOURCE_FORM = "one of file and credential";
@@ -24,7 +24,7 @@ final class ManagersReader {
     private final KeyStore store;
     private final boolean keysElsewhere;
 
-    /** @param keysElsewhere a key that this process can't have is a warning, for the agent may */
+    /** @param keysElsewhere whether an unreadable secret is only a warning, because the agent may be able to read it */
     ManagersReader(Report report, KeyStore store, boolean keysElsewhere) {
         this.report = report;
         this.store = store;

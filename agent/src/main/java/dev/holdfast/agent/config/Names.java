@@ -5,16 +5,16 @@ import dev.holdfast.vrrp.wire.IpAddress;
 import dev.holdfast.vrrp.wire.IpFamily;
 import java.util.regex.Pattern;
 
-/** What may be the name of something, and what may be the address of a host. */
+/** Validates names and host addresses. */
 final class Names {
-    /** What an interface's name is, for messages. */
-    static final String INTERFACE_FORM = "the name of a network interface, 1..15 characters without blanks and /";
+    /** The accepted form of an interface name, for messages. */
+    static final String INTERFACE_FORM = "the name of a network interface, 1..15 characters without spaces and /";
 
-    /** What a user's name is, for messages. */
+    /** The accepted form of a user name, for messages. */
     static final String USER_FORM = "the name of a user";
 
-    private static final String NAME_FORM = "a name of 1..64 characters without blanks, quotes, \\, { and }";
-    // Names stand between blanks in the state file and in log lines, and between quotes in metrics.
+    private static final String NAME_FORM = "a name of 1..64 characters without spaces, quotes, \\, { and }";
+    // Spaces delimit names in the state file and the log, and quotes delimit them in metrics.
     private static final Pattern NAME = Pattern.compile("[^\\s\\p{Cc}\"'\\\\{}]{1,64}");
     private static final Pattern INTERFACE = Pattern.compile("[^\\s\\p{Cc}/\"'\\\\{}]{1,15}");
     private static final Pattern USER = Pattern.compile("[A-Za-z0-9_][A-Za-z0-9_.-]{0,31}\\$?");
@@ -22,7 +22,7 @@ final class Names {
 
     private Names() {}
 
-    /** Reports the name of an instance or script that can't be one. */
+    /** Reports an invalid name of an instance, group or tracker. */
     static void check(Report report, String path, String name) {
         if (!NAME.matcher(name).matches()) {
             report.fault(FaultReason.MALFORMED, path, "", NAME_FORM);

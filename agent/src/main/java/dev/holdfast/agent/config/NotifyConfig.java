@@ -12,8 +12,8 @@ import java.util.stream.Stream;
  * @param backup started on becoming BACKUP
  * @param fault started on entering FAULT
  * @param stop started when the instance is stopped
- * @param longestWait how long after its transition a hook may be kept waiting for the one before it, 0..1 h; then both run
- * @param priorityChanges whether the event streams tell of changes of the effective priority too
+ * @param longestWait how long after its transition a hook waits for the previous hook, 0..1 h; then both run
+ * @param priorityChanges whether the event streams also report changes of the effective priority
  */
 public record NotifyConfig(
         List<Hook> any,
@@ -23,7 +23,7 @@ public record NotifyConfig(
         List<Hook> stop,
         Duration longestWait,
         boolean priorityChanges) {
-    /** Enough for what merely starts or stops something, and not much for what can't wait. */
+    /** Long enough for a hook that starts or stops a service, and short enough for an urgent next hook. */
     public static final Duration USUAL_WAIT = Duration.ofSeconds(2);
 
     /** Starts nothing. */
@@ -37,17 +37,16 @@ public record NotifyConfig(
         stop = List.copyOf(stop);
     }
 
-    /** Of transitions alone, with the usual wait. */
+    /** Uses the default wait and does not report priority changes. */
     public NotifyConfig(List<Hook> any, List<Hook> master, List<Hook> backup, List<Hook> fault, List<Hook> stop) {
         this(any, master, backup, fault, stop, USUAL_WAIT, false);
     }
 
-    /** The same hooks, and whether changes of the priority are told. */
+    /** Returns a copy that does or does not report priority changes. */
     public NotifyConfig withPriorityChanges(boolean told) {
         return new NotifyConfig(any, master, backup, fault, stop, longestWait, told);
     }
 
-    /** All of them. */
     public Stream<Hook> all() {
         return Stream.of(any, master, backup, fault, stop).flatMap(List::stream);
     }

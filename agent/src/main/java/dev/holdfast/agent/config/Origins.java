@@ -5,7 +5,7 @@ import dev.holdfast.config.report.Position;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
-/** Where the HOCON parser says that something stands, as a place of ours. */
+/** Converts an origin from the HOCON parser into a {@link Position}. */
 final class Origins {
     private static final Pattern LINES = Pattern.compile(": \\d+(-\\d+)?$");
     private static final String OF_SEVERAL_FILES = "merge of ";
@@ -15,7 +15,7 @@ final class Origins {
     /**
      * The file and line.
      *
-     * @param main what the main file is called, which stands for whatever has no file or several
+     * @param main the name of the main file, used if the origin has no file or several
      */
     static Position position(String main, @Nullable ConfigOrigin origin) {
         if (origin == null || origin.lineNumber() < 1 || origin.description().startsWith(OF_SEVERAL_FILES)) {

@@ -8,14 +8,13 @@ import java.util.List;
  * The channel between the agents.
  *
  * @param listen a literal address and a port 1..65535; default {@code 0.0.0.0:9652}
- * @param secrets the first is shown to the others, each is accepted from them; empty: there is no channel
+ * @param secrets this agent authenticates with the first and accepts all of them; empty: there is no channel
  * @param agents where all agents listen, this one included; empty if they are not named
  */
 public record PeersConfig(InetSocketAddress listen, List<ClusterSecret> secrets, List<InetSocketAddress> agents) {
-    /** The port that agents listen at unless told otherwise. */
+    /** The default port. */
     public static final int PORT = 9652;
 
-    /** Copies the lists. */
     public PeersConfig {
         secrets = List.copyOf(secrets);
         agents = List.copyOf(agents);

@@ -13,7 +13,7 @@ import java.util.Optional;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
-/** Reads {@code peers}. Nothing of a secret is ever shown. */
+/** Reads {@code peers}. Messages never show a secret. */
 final class PeersReader {
     private static final String AGENT_FORM =
             "a list of all agents' own addresses, each ADDRESS or ADDRESS:PORT with a literal"
@@ -26,7 +26,7 @@ final class PeersReader {
     private final KeyStore store;
     private final boolean keysElsewhere;
 
-    /** @param keysElsewhere a secret that this process can't have is a warning, for the agent may */
+    /** @param keysElsewhere whether an unreadable secret is only a warning, because the agent may be able to read it */
     PeersReader(Report report, KeyStore store, boolean keysElsewhere) {
         this.report = report;
         this.store = store;
@@ -48,7 +48,7 @@ final class PeersReader {
                     FaultReason.MISSING,
                     peers.path("secret"),
                     "",
-                    "secret { file = PATH }, the one shown to the others");
+                    "secret { file = PATH }, which this agent uses to authenticate itself");
         }
         if (others.size() > MOST_OTHERS) {
             report.fault(
@@ -100,7 +100,7 @@ final class PeersReader {
         }
         String key = section.path(file.isPresent() ? "file" : "credential");
         if (file.isPresent() && !file.get().startsWith("/")) {
-            // Perhaps the secret itself.
+            // Hide the value: it may be the secret itself.
             report.fault(FaultReason.UNREADABLE, key, Fault.HIDDEN, KeyStore.FILE_FORM);
             return Optional.empty();
         }
@@ -118,7 +118,7 @@ final class PeersReader {
                         key,
                         e.what() + " can't be read here, and without it the agent does not start; accepted: "
                                 + e.accepted());
-                // No agent runs with it.
+                // A placeholder for checking the configuration. No agent runs with it.
                 return ClusterSecret.parse("hex:" + "00".repeat(ClusterSecret.MIN_LENGTH));
             }
             report.fault(FaultReason.UNREADABLE, key, e.what(), e.accepted());

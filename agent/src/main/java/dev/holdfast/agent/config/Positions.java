@@ -16,12 +16,12 @@ public record Positions(String file, Map<String, Position> byKey, UnaryOperator<
         byKey = Map.copyOf(byKey);
     }
 
-    /** Of a file that has the keys under their own names. */
+    /** For a file that uses Holdfast's own key names. */
     public Positions(String file, Map<String, Position> byKey) {
         this(file, byKey, UnaryOperator.identity());
     }
 
-    /** The place of the key, or of the closest written one around it, or the file as a whole. */
+    /** Returns the position of the key, or else of its closest parent in the file, or else of the whole file. */
     public Position of(String key) {
         return of(file, byKey, key);
     }

@@ -21,7 +21,7 @@ final class PriorityReader {
 
     private final Map<String, Map<String, Integer>> byInstance = new HashMap<>();
 
-    /** @param node what this node is called */
+    /** @param node this node's name */
     PriorityReader(Report report, String node) {
         this.report = report;
         this.node = node;
@@ -49,7 +49,7 @@ final class PriorityReader {
             report.warn(
                     WarningReason.NODE_WITHOUT_PRIORITY,
                     instance.path("priorities"),
-                    "this node, " + node + ", is none of " + String.join(", ", byNode.keySet()) + "; its priority is "
+                    "this node, " + node + ", is not one of " + String.join(", ", byNode.keySet()) + "; its priority is "
                             + general);
         }
         return byNode.getOrDefault(node, general);

@@ -9,16 +9,16 @@ import java.util.Optional;
  *
  * @param name unique among the processes
  * @param process the process's name, or with {@code fullCommand} its first word, then parameters; at least one word
- * @param fullCommand whether the first word of the command line is compared instead of the kernel's name of the process (15
- *     bytes); default: if the name begins with {@code /}
+ * @param fullCommand whether the first word of the command line is compared instead of the kernel's name of the process
+ *     (15 bytes); default: if the name begins with {@code /}
  * @param paramMatch which parameters match; default EXACT if any are given, or else ANY
  * @param quorum how many must run, 0..65535; default 1
  * @param quorumMax how many may run, 0..65535; empty: any number
- * @param interval from one look to the next, 10 ms..1 d; default 1 s
- * @param forkDelay how long it must have been well until it counts as up, 0..1 h; default 0
- * @param terminateDelay how long it must not have been well until it counts as down, 0..1 h; default 0
+ * @param interval time between checks, 10 ms..1 d; default 1 s
+ * @param forkDelay how long the check must pass before it counts as up, 0..1 h; default 0
+ * @param terminateDelay how long the check must fail before it counts as down, 0..1 h; default 0
  * @param weight -254..254, unless the tracking instance says otherwise; default 0
- * @param reverse whether it counts the other way round, unless the tracking instance says otherwise; default false
+ * @param reverse whether up and down are swapped, unless the tracking instance overrides it; default false
  */
 public record ProcessConfig(
         String name,
@@ -36,13 +36,13 @@ public record ProcessConfig(
 
     /** How a process's parameters are compared. */
     public enum ParamMatch {
-        /** Not at all. */
+        /** Parameters are ignored. */
         ANY,
-        /** All of them, word by word, and no others. */
+        /** The parameters must equal the configured ones. */
         EXACT,
-        /** Those that are given; others may follow. */
+        /** The parameters must start with the configured ones. */
         PARTIAL,
-        /** Those that are given; the last one may be longer and others may follow. */
+        /** Like PARTIAL, but the last configured parameter only has to be a prefix. */
         INITIAL
     }
 

@@ -12,7 +12,7 @@ import java.util.List;
 
 /** Reads the protocol options: which adverts an instance answers, what it checks, and strict mode. */
 final class ProtocolOptionsReader {
-    private static final String STRICT = ", for strict is on";
+    private static final String STRICT = ", because strict is on";
 
     private static final String V3_CHECKSUM_AS_V2 = "v3-checksum-as-v2";
 
@@ -29,9 +29,9 @@ final class ProtocolOptionsReader {
      * The protocol options of an instance.
      *
      * @param rivals how it answers other MASTERs
-     * @param checks what it checks of adverts
-     * @param downTimerAdverts how many of them it may miss
-     * @param v3ChecksumAsV2 whether its own leave the pseudo-header out of the checksum
+     * @param checks how it checks received adverts
+     * @param downTimerAdverts how many adverts it may miss
+     * @param v3ChecksumAsV2 whether the checksum of its adverts omits the pseudo-header
      */
     record ProtocolOptions(RivalPolicy rivals, ReceiveChecks checks, int downTimerAdverts, boolean v3ChecksumAsV2) {}
 
@@ -72,7 +72,7 @@ final class ProtocolOptionsReader {
                 section.bool(V3_CHECKSUM_AS_V2, v3ChecksumAsV2));
     }
 
-    /** Names what strict forbids of an instance's other keys, as keepalived's {@code vrrp_strict} does. */
+    /** Reports the settings of an instance that strict mode forbids, like keepalived's {@code vrrp_strict}. */
     void checkStrict(
             Section section,
             List<VipAddress> addresses,

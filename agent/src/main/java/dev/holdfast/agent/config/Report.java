@@ -12,7 +12,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 
-/** Collects what is found while one file is read, so that all faults come at once. */
+/** Collects the errors and warnings of one file, so that the user sees all of them at once. */
 final class Report {
     private static final int SHOWN = 80;
 
@@ -63,7 +63,7 @@ final class Report {
         }
     }
 
-    /** A value on one line of bounded length, whatever the file holds. */
+    /** Shortens a value and replaces its control characters. */
     private static String shown(String value) {
         String plain = value.replaceAll("\\p{Cc}", "?");
         return plain.length() <= SHOWN ? plain : plain.substring(0, SHOWN) + "...";

@@ -20,13 +20,13 @@ final class RoutingReader {
         return new Routing(Placed.values(routes), Placed.values(rules));
     }
 
-    /** With the reason of the refusal, for the form is long. */
+    /** Adds the parser's reason to the error, because the full syntax is too long to show. */
     private static <T> Function<String, T> saying(String what, Function<String, T> parse) {
         return text -> {
             try {
                 return parse.apply(text);
             } catch (IllegalArgumentException e) {
-                throw new Section.OutOfRangeException(what + " as docs/configuration.md has them: " + e.getMessage());
+                throw new Section.OutOfRangeException(what + " as described in docs/configuration.md: " + e.getMessage());
             }
         };
     }

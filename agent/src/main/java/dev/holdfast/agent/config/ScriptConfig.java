@@ -4,7 +4,7 @@ import java.time.Duration;
 import java.util.Optional;
 
 /**
- * A program that is run again and again; exit status 0 means that what it checks is up.
+ * A program that runs periodically. Exit status 0 means up.
  *
  * @param name unique among the scripts
  * @param command what is run
@@ -13,8 +13,8 @@ import java.util.Optional;
  * @param rise successes in a row until it counts as up, 1..1000; default 1
  * @param fall failures in a row until it counts as down, 1..1000; default 1
  * @param weight -253..253, unless the tracking instance says otherwise; default 0, which means FAULT while down
- * @param reverse whether it counts the other way round, unless the tracking instance says otherwise; default false
- * @param init what it counts as before its first result; default unknown
+ * @param reverse whether up and down are swapped, unless the tracking instance overrides it; default false
+ * @param init its state before the first result; default unknown
  * @param user who runs it; empty: the agent's own user
  * @param writers who else may be able to change it if it runs as root
  */
@@ -32,15 +32,18 @@ public record ScriptConfig(
         ScriptWriters writers)
         implements TrackerConfig {
 
-    /** What a script counts as when the agent starts; {@code rise} and {@code fall} results change it as later. */
+    /**
+     * The state of a script when the agent starts. Leaving UP or DOWN takes {@code fall} or {@code rise} results, as
+     * usual.
+     */
     public enum Init {
         UP,
         DOWN,
-        /** It changes nothing, and the first result counts at once. */
+        /** The script has no effect until its first result, which counts at once. */
         UNKNOWN
     }
 
-    /** With the usual {@code writers}. */
+    /** Uses the default {@code writers}. */
     public ScriptConfig(
             String name,
             Command command,

@@ -1,15 +1,15 @@
 package dev.holdfast.agent.config;
 
-/** Who besides root may be able to change a program that runs as root. Whoever can is as good as root. */
+/** Who besides root may have write access to a program that runs as root. Such a user can become root. */
 public enum ScriptWriters {
     /** Nobody, as with keepalived's {@code enable_script_security}. */
     ROOT,
-    /** The owners and groups of the file and of the folders on its way. */
+    /** The owners and groups of the file and of the directories in its path. */
     GROUP,
-    /** Any user of the host, as in keepalived without that line. */
+    /** Any user, as in keepalived without {@code enable_script_security}. */
     EVERYBODY;
 
-    /** Whether a program may run as root that these can change. */
+    /** Whether a program that these users can change may run as root. */
     public boolean accept(ScriptWriters who) {
         return who.compareTo(this) <= 0;
     }

@@ -27,8 +27,8 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One object of the HOCON tree while it is read. Each method takes one key, reports what is wrong with it and goes on with the
- * default, so that one run finds all faults; {@link #finish} reports the keys that nobody took.
+ * Reads one object of the HOCON tree. Each method reads one key, reports any error and continues with the default, so
+ * one run finds all errors. {@link #finish} reports the keys that were not read.
  */
 final class Section {
     private static final Set<String> TRUE = Set.of("true", "yes", "on");
@@ -57,7 +57,7 @@ final class Section {
         return path.isEmpty() ? keyOf(key) : path + "." + keyOf(key);
     }
 
-    /** A name as one step of a full key. */
+    /** Quotes a name if needed, for use in a full key. */
     static String keyOf(String name) {
         return name.matches("[A-Za-z0-9_-]+") ? name : ConfigUtil.quoteString(name);
     }
@@ -82,7 +82,7 @@ final class Section {
         return object != null && object.get(key) instanceof ConfigList list && list.isEmpty();
     }
 
-    /** The keys of this section where the user chooses them, in their order; each must be read then. */
+    /** Returns the sorted keys of a section whose keys the user chooses. The caller must read each one. */
     SortedSet<String> keys() {
         return object == null ? Collections.emptySortedSet() : new TreeSet<>(object.keySet());
     }
@@ -123,7 +123,7 @@ final class Section {
         return new Section(report, path(key), null, secret);
     }
 
-    /** The sections under a key that the user named, in the order of their names. */
+    /** Returns the user-named sections under a key, sorted by name. */
     List<Named> named(String key) {
         Section all = section(key);
         List<Named> named = new ArrayList<>();
@@ -190,7 +190,7 @@ final class Section {
         return duration(key, min, max, Duration.ofNanos(1), fallback, "");
     }
 
-    /** A time of {@code min..max} in whole steps; {@code condition} says when these limits hold. */
+    /** A time of {@code min..max} in whole steps; {@code condition} tells the user when these limits apply. */
     Duration duration(String key, Duration min, Duration max, Duration step, Duration fallback, String condition) {
         String range = Durations.format(min) + ".." + Durations.format(max)
                 + (step.toNanos() > 1 ? " in steps of " + Durations.format(step) : "") + condition;
@@ -263,7 +263,7 @@ final class Section {
         return items;
     }
 
-    /** The items of a list, each a value that {@code parse} reads or an object that {@code object} reads to its end. */
+    /** The items of a list: {@code parse} reads plain values, and {@code object} reads and finishes objects. */
     <T> List<Placed<T>> list(
             String key, String accepted, Function<String, T> parse, Function<Section, Optional<T>> object) {
         List<Placed<T>> items = new ArrayList<>();
@@ -276,7 +276,7 @@ final class Section {
         return items;
     }
 
-    /** The items of a list, each an object that {@code object} reads to its end; what is none is never shown. */
+    /** The items of a list of objects, which {@code object} reads and finishes. Errors never show a value. */
     <T> List<Placed<T>> secretList(String key, String accepted, Function<Section, Optional<T>> object) {
         List<Placed<T>> items = new ArrayList<>();
         for (Item item : items(key, accepted, true)) {
@@ -300,7 +300,7 @@ final class Section {
     /**
      * The commands of a list: each one string, split as a shell splits it, or a list of words.
      *
-     * @param object reads one that is an object, to its end
+     * @param object reads and finishes an item that is an object
      */
     <T> List<T> commands(
             String key, String accepted, Function<Command, T> plain, Function<Section, Optional<T>> object) {
@@ -340,7 +340,7 @@ final class Section {
                             ? Commands.ofWords(list.stream().map(Section::text).toList())
                             : Commands.parse(text(value)));
         } catch (Commands.NoProgramException e) {
-            // The arguments may hold a password: the program is all that is shown.
+            // Show only the program: the arguments may contain a password.
             report.fault(FaultReason.MALFORMED, key, e.program(), accepted);
         } catch (IllegalArgumentException e) {
             report.fault(FaultReason.MALFORMED, key, "", accepted + "; " + e.getMessage());
@@ -376,7 +376,7 @@ final class Section {
      * @param path its place in the list
      * @param name what it refers to
      * @param weight the entry's own weight, if it has one
-     * @param reverse whether it counts the other way round, if the entry says so
+     * @param reverse whether up and down are swapped, if the entry sets it
      */
     record Reference(String path, String name, Optional<Integer> weight, Optional<Boolean> reverse) {}
 
@@ -386,7 +386,7 @@ final class Section {
         return scalar(key, accepted, parse);
     }
 
-    /** Reports a key that must be there and is not. */
+    /** Reports a required key that is missing. */
     void requirePresent(String key, String accepted) {
         if (!has(key)) {
             report.fault(FaultReason.MISSING, path(key), "", accepted);
@@ -415,7 +415,7 @@ final class Section {
         return items;
     }
 
-    /** Reports every key that is there and was not asked for; its value is not shown, for it may be a mistyped password. */
+    /** Reports every key that was not read. Hides its value, which may be a password under a mistyped key. */
     void finish() {
         if (object == null) {
             return;
@@ -437,7 +437,7 @@ final class Section {
         }
     }
 
-    /** What a keyword of keepalived is called here; the note on it begins with that. */
+    /** Returns Holdfast's key for a keepalived keyword. The keyword's note starts with that key. */
     private Optional<String> ofKeepalived(String keyword) {
         return Keywords.all().stream()
                 .filter(theirs -> theirs.name().equals(keyword))
@@ -464,7 +464,7 @@ final class Section {
                 : value.atKey("value").getString("value");
     }
 
-    /** What kind of thing stands there; the contents of lists and objects may be secret. */
+    /** Formats a value for a message. Hides the contents of lists and objects, which may be secret. */
     private static String render(ConfigValue value) {
         return switch (value.valueType()) {
             case OBJECT -> "{...}";
@@ -474,7 +474,7 @@ final class Section {
         };
     }
 
-    /** Thrown for a value in the right form and not among the accepted ones. */
+    /** Thrown for a value that is well-formed but not accepted. */
     static final class OutOfRangeException extends IllegalArgumentException {
         private static final long serialVersionUID = 1L;
 

@@ -7,24 +7,24 @@ import java.util.Locale;
 import java.util.Set;
 
 /**
- * How an instance follows the health of this host's part of the Swarm: {@code track.swarm}.
+ * How an instance tracks the health of this Swarm node: {@code track.swarm}.
  *
- * @param require what must be so for the Swarm to count as well here
+ * @param require the conditions that a healthy node must meet
  * @param ports TCP ports of this host that must accept a connection, 1..65535
- * @param rise looks in a row that end down, 1..1000
- * @param fall looks in a row that end up, 1..1000
- * @param weight -253..0; 0 is a fault while down, and then {@code require} does not hold {@link Condition#MANAGER}
- * @param leaderWeight 0..253, added while this host leads the Swarm; 0 does not care
+ * @param rise successes in a row until it counts as up, 1..1000
+ * @param fall failures in a row until it counts as down, 1..1000
+ * @param weight -253..0; 0 means FAULT while down, and then {@code require} must not contain {@link Condition#MANAGER}
+ * @param leaderWeight 0..253, added while this host leads the Swarm; 0 turns this off
  */
 public record SwarmTracking(
         Set<Condition> require, List<Integer> ports, int rise, int fall, int weight, int leaderWeight) {
-    /** The tracker that says whether the Swarm is well here. */
+    /** The name of the tracker for this node's health. */
     public static final String HEALTH = "health";
 
-    /** The tracker that says whether this host leads it. */
+    /** The name of the tracker that is up while this node is the leader. */
     public static final String LEADER = "leader";
 
-    /** {@code on}. */
+    /** The settings for {@code swarm = on}. */
     public static final SwarmTracking ON = new SwarmTracking(
             EnumSet.of(Condition.DOCKER, Condition.READY, Condition.NOT_DRAINED), List.of(), 2, 3, 0, 0);
 
@@ -32,11 +32,14 @@ public record SwarmTracking(
     public enum Condition {
         /** The engine answers. */
         DOCKER,
-        /** The node is in a Swarm, and the leader hears it. */
+        /** The node is in a Swarm, and the leader does not list it as down. */
         READY,
         /** The node's availability is not {@code drain}. */
         NOT_DRAINED,
-        /** The node is a manager of a Swarm that has a leader. Never a fault: with no leader anywhere nobody could heal. */
+        /**
+         * The node is a manager of a Swarm that has a leader. This never causes FAULT, because healing a lost quorum
+         * needs a MASTER.
+         */
         MANAGER;
 
         /** As it is written in a configuration. */
@@ -50,7 +53,7 @@ public record SwarmTracking(
         ports = List.copyOf(ports);
     }
 
-    /** The one or two trackers it takes. */
+    /** Returns the health tracker, and the leader tracker if it has a weight. */
     List<Tracked> tracked() {
         List<Tracked> tracked = new ArrayList<>(List.of(new Tracked(HEALTH, weight, false)));
         if (leaderWeight > 0) {
@@ -59,7 +62,7 @@ public record SwarmTracking(
         return tracked;
     }
 
-    /** The same without what only instances care about. */
+    /** Returns a copy without the weights, which matter only to instances. */
     public SwarmTracking withoutWeights() {
         return new SwarmTracking(require, ports, rise, fall, 0, 0);
     }

@@ -53,9 +53,8 @@ final class SwarmTrackingReader {
                     FaultReason.CONFLICT,
                     section.path("require"),
                     Condition.MANAGER.label(),
-                    "manager with a weight of -" + MAX_WEIGHT
-                            + "..-1 alone: as a fault, a Swarm that lost its quorum would"
-                            + " have no MASTER to heal it");
+                    "manager only with a weight of -" + MAX_WEIGHT
+                            + "..-1: with weight 0, a Swarm that lost its quorum would have no MASTER to heal it");
         }
         return Optional.of(new SwarmTracking(require, ports, rise, fall, weight, leaderWeight));
     }

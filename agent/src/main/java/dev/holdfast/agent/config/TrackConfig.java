@@ -7,15 +7,15 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * What an instance's effective priority depends on. All but interfaces refer to {@link VrrpConfig#trackers()}, at most once to
- * each.
+ * The trackers that decide an instance's effective priority. Scripts, checks, files and processes refer to
+ * {@link VrrpConfig#trackers()}, at most once to each.
  *
  * @param scripts programs that are run
  * @param interfaces network interfaces whose link must be up, besides the instance's own
  * @param checks services that the agent connects to
  * @param files files that hold a number
  * @param processes processes that must run
- * @param swarm how it follows the Swarm; empty if it does not
+ * @param swarm how it tracks the Swarm; empty if it does not
  */
 public record TrackConfig(
         List<Tracked> scripts,
@@ -35,12 +35,12 @@ public record TrackConfig(
         processes = List.copyOf(processes);
     }
 
-    /** Tracks scripts and interfaces alone. */
+    /** Tracks only scripts and interfaces. */
     public TrackConfig(List<Tracked> scripts, List<Tracked> interfaces) {
         this(scripts, interfaces, List.of(), List.of(), List.of());
     }
 
-    /** Does not follow the Swarm. */
+    /** Does not track the Swarm. */
     public TrackConfig(
             List<Tracked> scripts,
             List<Tracked> interfaces,
@@ -50,7 +50,7 @@ public record TrackConfig(
         this(scripts, interfaces, checks, files, processes, Optional.empty());
     }
 
-    /** These and the others; what both name counts as it is here. */
+    /** Merges two configurations. If both name a tracker, this configuration wins. */
     TrackConfig and(TrackConfig others) {
         return new TrackConfig(
                 both(scripts, others.scripts),
@@ -67,7 +67,7 @@ public record TrackConfig(
                 .toList();
     }
 
-    /** Those of one kind, in the order of the configuration. */
+    /** Returns the trackers of one kind, in configuration order. */
     public List<Tracked> of(TrackerKind kind) {
         return switch (kind) {
             case SCRIPT -> scripts;

@@ -2,12 +2,12 @@ package dev.holdfast.agent.config;
 
 import java.time.Duration;
 
-/** Something with a name of its own under {@code holdfast.vrrp} that instances can track. */
+/** A named tracker under {@code holdfast.vrrp}. */
 public sealed interface TrackerConfig permits ScriptConfig, CheckConfig, FileConfig, ProcessConfig {
     /** Unique among those of its kind. */
     String name();
 
-    /** From one look's start to the next. */
+    /** The time from the start of one check to the start of the next. */
     Duration interval();
 
     /** Successes in a row until it counts as up. */
@@ -20,16 +20,17 @@ public sealed interface TrackerConfig permits ScriptConfig, CheckConfig, FileCon
         return 1;
     }
 
-    /** What it weighs for an instance that does not say otherwise, -254..254. */
+    /** The default weight, -254..254. An instance can override it. */
     int weight();
 
-    /** Whether it counts the other way round for an instance that does not say otherwise. */
+    /** Whether up and down are swapped by default. An instance can override it. */
     boolean reverse();
 
-    /** The same without what only instances care about: where that is equal, the same thing is looked at in the same way. */
+    /**
+     * Returns a copy without weight and reverse, which matter only to instances. Equal copies describe the same check.
+     */
     TrackerConfig withoutWeight();
 
-    /** Which kind it is. */
     default TrackerKind kind() {
         return switch (this) {
             case ScriptConfig _ -> TrackerKind.SCRIPT;

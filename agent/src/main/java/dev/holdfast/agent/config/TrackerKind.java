@@ -17,12 +17,12 @@ public enum TrackerKind {
         this.key = key;
     }
 
-    /** The configuration's key for several of them, under {@code vrrp} and under an instance's {@code track}. */
+    /** The configuration key for this kind, under {@code vrrp} and under an instance's {@code track}. */
     public String key() {
         return key;
     }
 
-    /** The word for one of them, in lower case, for status, metrics and logs. */
+    /** The singular name in lower case, for status, metrics and logs. */
     public String label() {
         return name().toLowerCase(Locale.ROOT);
     }

@@ -78,7 +78,7 @@ final class TrackerReader {
 
     private ScriptConfig script(String name, Section section) {
         section.requirePresent("command", Commands.ACCEPTED);
-        // A wrong command is a fault already; the placeholder lets the other keys be looked at.
+        // An invalid command is already reported. The placeholder lets us check the other keys.
         Command command = section.command("command").orElseGet(() -> Command.of("/bin/false"));
         Duration interval = section.duration("interval", LEAST, DAY, SECOND);
         return new ScriptConfig(
@@ -174,7 +174,7 @@ final class TrackerReader {
         Optional<Integer> initValue = section.optionalInteger("init-value", Integer.MIN_VALUE, Integer.MAX_VALUE);
         boolean overwrite = section.bool("overwrite", false);
         if (overwrite && !section.has("init-value")) {
-            report.fault(FaultReason.CONFLICT, section.path("overwrite"), "true", "true with an init-value alone");
+            report.fault(FaultReason.CONFLICT, section.path("overwrite"), "true", "true only with an init-value");
         }
         return new FileConfig(
                 name,

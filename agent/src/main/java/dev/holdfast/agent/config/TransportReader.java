@@ -17,11 +17,11 @@ import java.util.Set;
 /** Reads how adverts travel: {@code multicast} and {@code unicast}. */
 final class TransportReader {
     private static final String SOURCE_FORM =
-            "an address of this host, of the family of the virtual ones and none of them";
-    private static final String PEER_FORM = "a list of the other routers' addresses, of the family of the virtual ones,"
-            + " or of { address = ADDRESS, min-ttl = 0..255, max-ttl = 0..255 }";
+            "an address of this host that is not virtual, in the same family as the virtual addresses";
+    private static final String PEER_FORM = "a list of the other routers' addresses, in the same family as the virtual"
+            + " addresses, or of { address = ADDRESS, min-ttl = 0..255, max-ttl = 0..255 }";
     private static final String GROUP_FORM =
-            "a multicast group: 224.0.0.0/4, or ff02::/16 and other groups of the link (ffX2::/16)";
+            "a multicast group: 224.0.0.0/4, or ff02::/16 and other link-local groups (ffX2::/16)";
     private static final int MAX_HOP_LIMIT = 255;
 
     private final Report report;
@@ -31,7 +31,7 @@ final class TransportReader {
         this.report = report;
     }
 
-    /** Reads the groups that instances use which name none: {@code multicast} of {@code vrrp}. */
+    /** Reads the default multicast groups from {@code vrrp.multicast}. */
     void general(Section vrrp) {
         Section section = vrrp.section("multicast");
         section.scalar("ipv4", GROUP_FORM, text -> group(text, IpFamily.IPV4))
@@ -42,7 +42,7 @@ final class TransportReader {
     }
 
     /**
-     * Reads an instance's.
+     * Reads the transport of one instance.
      *
      * @param virtual all its virtual addresses
      */
@@ -90,7 +90,7 @@ final class TransportReader {
             report.warn(
                     WarningReason.NO_PEERS,
                     keys.path("peers"),
-                    "unicast without peers: the instance stays unicast, hears nobody and becomes MASTER");
+                    "unicast without peers: the instance stays unicast, receives no adverts and becomes MASTER");
         }
         return new Transport.Unicast(source, Placed.values(peers), hopLimit, peersOnly, oldChecksum);
     }
@@ -122,10 +122,10 @@ final class TransportReader {
 
     private static IpAddress group(String text, IpFamily family) {
         IpAddress group = IpAddress.parse(text);
-        // Only a group of the link has the hop limit 255 mean anything (RFC 9568 section 5.1.2.2).
+        // The hop limit of 255 is meaningful only for a link-local group (RFC 9568 section 5.1.2.2).
         boolean ofLink = family == IpFamily.IPV4 || (group.high() >>> 48 & 0xF) == 2;
         if (group.family() != family || !group.isMulticast() || !ofLink) {
-            throw new Section.OutOfRangeException(GROUP_FORM + ", of the family of the virtual addresses");
+            throw new Section.OutOfRangeException(GROUP_FORM + ", in the same family as the virtual addresses");
         }
         return group;
     }

@@ -10,11 +10,14 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 
-/** Reads {@code virtual-mac}, which is {@code true}, {@code false} or a block, and gives each one a name of its own. */
+/**
+ * Reads {@code virtual-mac} ({@code true}, {@code false} or a block) and gives each virtual MAC interface a unique
+ * name.
+ */
 final class VirtualMacReader {
     private static final String KEY = "virtual-mac";
     private static final String ADDRESS_FORM =
-            "the MAC address of a station, six bytes as 02:00:00:00:00:33, the same on all hosts";
+            "a unicast MAC address such as 02:00:00:00:00:33, the same on all hosts";
 
     private final Report report;
     private final Map<String, String> instances = new HashMap<>();
@@ -58,12 +61,14 @@ final class VirtualMacReader {
                 transmit));
     }
 
-    /** Unicast adverts go to the MAC of a peer, which is asked for from an address that is on the interface. */
+    /**
+     * Unicast uses the base interface, because resolving a peer's MAC needs a source address on the sending interface.
+     */
     private static Transmit usual(Transport transport) {
         return transport instanceof Transport.Unicast ? Transmit.BASE : Transmit.VIRTUAL;
     }
 
-    /** The same virtual router id may be in use on several interfaces: then with a number, as in keepalived. */
+    /** Adds a number to the name if several interfaces use the same virtual router id, as keepalived does. */
     private String freeName(String instance, IpFamily family, int virtualRouterId) {
         String name = VirtualMac.nameOf(family, virtualRouterId);
         for (int i = 1; instances.putIfAbsent(name, instance) != null; i++) {

@@ -13,13 +13,13 @@ import java.util.Set;
 /**
  * The virtual routers of this host.
  *
- * @param instances in the order of their names; unique by name, and by interface, virtual router id and family
- * @param trackers by kind, in the order of their names; everything that an instance tracks, interfaces apart, is among them
+ * @param instances sorted by their unique names
+ * @param trackers all scripts, checks, files and processes, sorted by kind and name
  * @param groups in the order of their names; each instance is a member of one at most
  * @param startupDelay how long after the agent's start all instances only listen
  * @param fifo where each transition is written as a line
  * @param realTime whether the event loop is scheduled in real time where that is permitted
- * @param announcementsPerSecond how many frames all instances together announce their addresses with, at most
+ * @param announcementsPerSecond the limit on announcement frames for all instances together
  * @param nodes the hosts that {@code priorities} names in any instance
  */
 public record VrrpConfig(
@@ -32,8 +32,8 @@ public record VrrpConfig(
         int announcementsPerSecond,
         Set<String> nodes) {
     /**
-     * With more adverts a second, code that has never run is too slow: while hundreds of instances take over, the first of them
-     * are silent for longer than Master_Down_Interval.
+     * Above this many adverts per second, the code is too slow without a warm-up: while hundreds of instances take
+     * over, the first ones send nothing for longer than Master_Down_Interval.
      */
     private static final long ADVERTS_OF_BUSY_HOST = 5000;
 
@@ -59,7 +59,7 @@ public record VrrpConfig(
                 Set.of());
     }
 
-    /** What the engine is to run. */
+    /** The configuration for the VRRP engine. */
     public EngineSpec engineSpec() {
         return new EngineSpec(
                 specs(),
@@ -69,7 +69,7 @@ public record VrrpConfig(
                 isBusy() ? startupDelay.plus(skew()) : startupDelay);
     }
 
-    /** Whether its instances together say so many adverts a second that they must not start with code that has never run. */
+    /** Whether the instances send so many adverts per second that the code needs a warm-up. */
     public boolean isBusy() {
         return instances.stream()
                         .mapToLong(instance ->
@@ -79,8 +79,9 @@ public record VrrpConfig(
     }
 
     /**
-     * Hosts that are started together are ready at times that differ by more than the Master_Down_Interval of fast adverts. So
-     * the lower its priorities, the later a host begins, for else it would take over all and give it back at once.
+     * An extra startup delay that is longer for lower priorities. Hosts that start together can become ready more than
+     * one short Master_Down_Interval apart. Without the delay, a low-priority host could take all addresses and lose
+     * them again at once.
      */
     private Duration skew() {
         int highest = instances.stream()
@@ -90,18 +91,18 @@ public record VrrpConfig(
         return HEAD_START.multipliedBy(HIGHEST_PRIORITY - highest);
     }
 
-    /** The instances with what their sync groups add: what these track, and whether changed priorities are told. */
+    /** Returns the instances, with the trackers and the priority change setting of their sync groups added. */
     public List<InstanceConfig> groupedInstances() {
         return instances.stream().map(this::grouped).toList();
     }
 
-    /** Whether any instance follows the Swarm. */
+    /** Whether any instance tracks the Swarm. */
     public boolean tracksSwarm() {
         return groupedInstances().stream()
                 .anyMatch(instance -> instance.track().swarm().isPresent());
     }
 
-    /** One of {@link #groupedInstances}; empty if there is none of the name. */
+    /** Finds one of {@link #groupedInstances} by name. */
     public Optional<InstanceConfig> instance(String name) {
         return instances.stream()
                 .filter(instance -> instance.name().equals(name))
@@ -122,7 +123,7 @@ public record VrrpConfig(
                 .orElse(instance);
     }
 
-    /** What the engine runs of it. */
+    /** The engine's settings for each instance. */
     public List<InstanceSpec> specs() {
         return instances.stream().map(InstanceConfig::spec).toList();
     }

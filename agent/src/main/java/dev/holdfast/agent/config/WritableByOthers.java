@@ -18,28 +18,28 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Something by which others than root can change what a command runs: the program itself, or a folder or link on its way.
+ * A path through which a non-root user can change what a command runs: the program, or a directory or link in its path.
  *
- * @param path what they can change
- * @param who who they are
- * @param text the same as a sentence without an end
- * @param remedy the command that ends it
+ * @param path the writable path
+ * @param who who can change it
+ * @param text a sentence that describes the problem, without a period
+ * @param remedy how to fix it
  */
 public record WritableByOthers(Path path, ScriptWriters who, String text, String remedy) {
-    /** Where programs are looked for that are named without a folder. */
+    /** The PATH for programs that are named without a directory. */
     public static final String SEARCH_PATH = "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin";
 
-    /** What may stand around a path in a line for a shell. */
+    /** The characters that can delimit a path in a shell command. */
     private static final Pattern BETWEEN = Pattern.compile("[\\s'\"`;|&()<>{}=$]+");
 
-    /** Programs that run what is in a file, and a shell's own words for it. */
+    /** Interpreters and shell built-ins that run the contents of a file. */
     private static final Pattern INTERPRETER =
             Pattern.compile("^(?:.*/)?(?:(?:ba|da|k|z|a|fi)?sh|(?:python|perl|ruby|node|php|lua)[\\d.]*|source|\\.)$");
 
-    /** As many as the kernel follows. */
+    /** The kernel's limit on symbolic links in a path. */
     private static final int MOST_LINKS = 40;
 
-    // File types and permissions as stat(2) has them.
+    // File types and permissions from stat(2).
     private static final int TYPE = 0170000;
     private static final int LINK = 0120000;
     private static final int FOLDER = 0040000;
@@ -47,17 +47,20 @@ public record WritableByOthers(Path path, ScriptWriters who, String text, String
     private static final int BY_GROUP = 0020;
     private static final int BY_OTHERS = 0002;
 
-    /** Who can change what, and what follows where {@code accepted} may. */
+    /** Describes the problem, and whether the program still runs as root under this setting. */
     public String consequence(ScriptWriters accepted) {
         return text + (accepted.accept(who) ? ", which runs as root" : ", so it does not run as root");
     }
 
-    /** What most users can change of all that a command runs; empty if root alone can. */
+    /** Returns the finding that affects the most users; empty if only root can change what the command runs. */
     public static Optional<WritableByOthers> of(Command command) {
         return programs(command).flatMap(WritableByOthers::onTheWay).max(Comparator.comparing(WritableByOthers::who));
     }
 
-    /** The program, and those among its words: {@code sh}, {@code env}, {@code timeout} and the like run others. */
+    /**
+     * Returns the program and any programs in its arguments: {@code sh}, {@code env} and {@code timeout}, for example,
+     * run other programs.
+     */
     private static Stream<Path> programs(Command command) {
         boolean searches = command.program().endsWith("env");
         List<Path> programs = new ArrayList<>(List.of(command.program()));
@@ -65,23 +68,23 @@ public record WritableByOthers(Path path, ScriptWriters who, String text, String
         boolean reads = INTERPRETER.matcher(command.program().toString()).find();
         for (String word : command.argv().stream()
                 .skip(1)
-                // What is written to is not run.
+                // The target of a redirection is not run.
                 .map(text -> text.replaceAll(">+\\s*[\\w./-]+", " "))
                 .flatMap(BETWEEN::splitAsStream)
                 .toList()) {
             Path path = word.startsWith("/") ? Path.of(word) : searches ? search(word) : null;
-            // What an interpreter reads is a program whatever it looks like, or else whoever can write it decides what
-            // it looks like.
+            // An interpreter's input always counts as a program. Otherwise an attacker could avoid this check by
+            // removing the "#!" line.
             if (path != null && ((reads && !Files.isDirectory(path)) || isProgram(path))) {
                 programs.add(path);
             }
-            // After "-c", "-e" and "-m" comes a text or a name.
+            // The options "-c", "-e" and "-m" take code or a module name, not a file.
             reads = INTERPRETER.matcher(word).find() || (reads && word.startsWith("-") && !word.matches("-\\w*[cem]"));
         }
         return programs.stream();
     }
 
-    /** What a directory of hooks runs; nothing if it is no directory. */
+    /** Returns the programs in a hook directory; empty if the path is not a directory. */
     private static List<Path> inFolder(Path folder) {
         if (!Files.isDirectory(folder)) {
             return List.of();
@@ -108,7 +111,7 @@ public record WritableByOthers(Path path, ScriptWriters who, String text, String
         if (Files.isExecutable(path)) {
             return true;
         }
-        // What a shell is to read need not be executable.
+        // A script that is passed to a shell does not have to be executable.
         try (var in = Files.newInputStream(path)) {
             return in.read() == '#' && in.read() == '!';
         } catch (IOException e) {
@@ -116,7 +119,7 @@ public record WritableByOthers(Path path, ScriptWriters who, String text, String
         }
     }
 
-    /** Goes the way that the kernel goes, link by link. */
+    /** Resolves the path step by step like the kernel, and checks each directory and link. */
     private static Stream<WritableByOthers> onTheWay(Path program) {
         Stream.Builder<WritableByOthers> found = Stream.builder();
         Path root = Path.of("/");
@@ -150,20 +153,20 @@ public record WritableByOthers(Path path, ScriptWriters who, String text, String
                 }
             }
         } catch (IOException e) {
-            // It can't be reached: then it does not run.
+            // A program that can't be reached does not run.
         }
         return found.build();
     }
 
-    /** Where something is missing, others may make it, the very moment before it is run. */
+    /** Checks whether other users could create a missing file just before it is run. */
     private static Optional<WritableByOthers> mayMake(Path folder, Path missing) throws IOException {
         boolean byOthers = (number(Files.readAttributes(folder, "unix:mode"), "mode") & BY_OTHERS) != 0;
         return byOthers
                 ? Optional.of(new WritableByOthers(
                         missing,
                         ScriptWriters.EVERYBODY,
-                        missing + " does not exist, and any user can make it",
-                        "keep programs where root alone can write"))
+                        missing + " does not exist, and any user can create it",
+                        "keep programs where only root can write"))
                 : Optional.empty();
     }
 
@@ -171,8 +174,7 @@ public record WritableByOthers(Path path, ScriptWriters who, String text, String
         Map<String, Object> attributes = Files.readAttributes(path, "unix:mode,uid,gid", LinkOption.NOFOLLOW_LINKS);
         int mode = number(attributes, "mode");
         int type = mode & TYPE;
-        // Everybody may put files into a sticky folder, and nobody can replace those of others. A link has no
-        // permissions.
+        // In a sticky directory, users can't replace each other's files. A link has no permissions.
         boolean permissionsCount = type != LINK && !(type == FOLDER && (mode & STICKY) != 0);
         if (permissionsCount && (mode & BY_OTHERS) != 0) {
             return found(path, ScriptWriters.EVERYBODY, "any user", "chmod o-w ");

@@ -1,6 +1,4 @@
-/**
- * What the agent is told to do: HOCON or keepalived.conf in, immutable records or a list of all faults out.
- */
+/** Reads HOCON or a keepalived.conf, and returns immutable records or a list of all errors. */
 @NullMarked
 package dev.holdfast.agent.config;
 

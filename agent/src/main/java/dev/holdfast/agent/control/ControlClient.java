@@ -21,7 +21,7 @@ import java.util.Map;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.stream.Stream;
 
-/** Asks the agent that runs with a run-dir. */
+/** Sends commands to the agent that uses a given run-dir. */
 public final class ControlClient {
     private static final int MAX_ANSWER = 16 << 20;
     private static final Path CONFIGURATION = Path.of("/etc/holdfast/holdfast.conf");
@@ -37,7 +37,7 @@ public final class ControlClient {
     }
 
     /**
-     * A client for what takes longer.
+     * A client for commands that take longer.
      *
      * @param limit how long to wait for an answer
      */
@@ -69,7 +69,7 @@ public final class ControlClient {
         try {
             answer = json.readTree(exchange(socket, request));
         } catch (JsonProcessingException e) {
-            throw new ControlException("what answers at " + socket + " is no agent");
+            throw new ControlException("the program at " + socket + " is not a Holdfast agent");
         }
         if (!answer.path("ok").asBoolean()) {
             throw new ControlException(answer.path("error").asText("the agent gave no answer"));
@@ -77,7 +77,7 @@ public final class ControlClient {
         return answer.path("result");
     }
 
-    /** Whoever may use the one of the agent's user does: nobody else can keep it busy. */
+    /** Prefers the control socket if this user may use it, because other users can't overload that one. */
     private Path socketFor(String command) {
         Path owners = RunDir.socket(runDir);
         return ControlServer.FOR_EVERYBODY.contains(command) && !Files.isWritable(owners)
@@ -127,7 +127,7 @@ public final class ControlClient {
             all.write(buffer.array(), 0, buffer.position());
             buffer.clear();
             if (all.size() > MAX_ANSWER) {
-                throw new IOException("the answer does not end");
+                throw new IOException("the answer is too long");
             }
         }
         return all.toString(StandardCharsets.UTF_8);
@@ -143,10 +143,10 @@ public final class ControlClient {
         if (e instanceof AccessDeniedException || !Files.isWritable(socket)) {
             return "only the agent's user may do this. Try it with sudo";
         }
-        return "the agent has ended without a word (" + socket + ": " + e.getMessage() + "). " + START;
+        return "the agent has stopped unexpectedly (" + socket + ": " + e.getMessage() + "). " + START;
     }
 
-    /** What a command says that needs a running agent, and what helps. */
+    /** The message for a command that finds no running agent, with the next step. */
     static String notRunning(Path runDir, Path configuration) {
         if (!runDir.equals(RunDir.DEFAULT)) {
             return "no agent runs with --run-dir " + runDir;
@@ -156,7 +156,7 @@ public final class ControlClient {
                 : "Holdfast is not running on this host. " + START;
     }
 
-    /** Whether it holds nothing but comments; one that this user can't read holds something. */
+    /** Whether the file is missing or has only comments. An unreadable file does not count as empty. */
     private static boolean isEmpty(Path configuration) {
         try (Stream<String> lines = Files.lines(configuration)) {
             return lines.allMatch(line -> line.isBlank() || line.strip().startsWith("#"));

@@ -4,11 +4,6 @@ package dev.holdfast.agent.control;
 public final class ControlException extends Exception {
     private static final long serialVersionUID = 1L;
 
-    /**
-     * Why.
-     *
-     * @param message one line for the operator
-     */
     public ControlException(String message) {
         super(message);
     }

@@ -29,18 +29,19 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Answers on two sockets: one for the agent's user alone, with all commands, and one for every user of this host, with {@link #FOR_EVERYBODY}.
- * A client sends one line of JSON, {@code {"command":"status"}}, and gets one line back: {@code {"ok":true,"result":…}} or
- * {@code {"ok":false,"error":"…"}}. A client that sends too much, too slowly, or comes in too great a number is cut off; nobody else notices.
+ * Serves two sockets. One accepts all commands, only from the agent's user. The other accepts {@link #FOR_EVERYBODY}
+ * from all local users. A client sends one line of JSON, {@code {"command":"status"}}, and gets one line back:
+ * {@code {"ok":true,"result":…}} or {@code {"ok":false,"error":"…"}}. The server disconnects a client that sends too
+ * much, is too slow, or exceeds the connection limit. Other clients are not affected.
  */
 public final class ControlServer implements AutoCloseable {
     /** Longest request, in bytes. */
     public static final int MAX_REQUEST = 4096;
 
-    /** What HTTP tells whoever asks. */
+    /** The commands whose results are also public over HTTP. */
     static final Set<String> FOR_EVERYBODY = Set.of("status", "status-all");
 
-    /** Of each socket. */
+    /** The limit per socket. */
     private static final int MAX_CLIENTS = 16;
 
     private static final Logger LOG = LoggerFactory.getLogger(ControlServer.class);
@@ -57,7 +58,7 @@ public final class ControlServer implements AutoCloseable {
         JsonNode handle(JsonNode request) throws ControlException, InterruptedException;
     }
 
-    /** A socket and what may be answerer there. */
+    /** A socket and the commands that it accepts. */
     private record Endpoint(
             Path socket, ServerSocketChannel server, Map<String, Answerer> commands, Semaphore clients) {
         Endpoint(Path socket, ServerSocketChannel server, Map<String, Answerer> commands) {
@@ -65,7 +66,7 @@ public final class ControlServer implements AutoCloseable {
         }
     }
 
-    /** Makes the answer to a request, as it is sent. */
+    /** Builds the encoded answer to a request. */
     @FunctionalInterface
     private interface Answerer {
         byte[] answer(JsonNode request) throws ControlException, InterruptedException;
@@ -74,7 +75,7 @@ public final class ControlServer implements AutoCloseable {
     private final List<Endpoint> endpoints = new ArrayList<>();
     private final Duration clientLimit;
 
-    /** By default it would keep thousands of the field names that clients make up. */
+    /** By default, Jackson would cache thousands of field names that clients invent. */
     private final ObjectMapper json = new ObjectMapper(JsonFactory.builder()
             .disable(JsonFactory.Feature.CANONICALIZE_FIELD_NAMES)
             .build());
@@ -88,7 +89,7 @@ public final class ControlServer implements AutoCloseable {
     }
 
     /**
-     * Opens the sockets in a run-dir that is ours, replacing those that a killed agent left.
+     * Opens the sockets in the locked run-dir, replacing any that a killed agent left.
      *
      * @param handlers by command
      * @throws IOException with a message for the operator
@@ -121,9 +122,7 @@ public final class ControlServer implements AutoCloseable {
         return control;
     }
 
-    /**
-     * One answer for all who ask within a second: whatever the users of this host do, it is made and kept once, and costs the agent no more.
-     */
+    /** Caches an answer for one second, so that local users can't overload the agent with requests. */
     private static final class Shared implements Answerer {
         private static final long FRESH_NANOS = Duration.ofSeconds(1).toNanos();
 
@@ -173,7 +172,7 @@ public final class ControlServer implements AutoCloseable {
             } catch (ClosedChannelException e) {
                 return;
             } catch (IOException e) {
-                LOG.warn("the control socket can't accept: {}", e.getMessage());
+                LOG.warn("the control socket can't accept a connection: {}", e.getMessage());
                 try {
                     // Out of descriptors, most likely: without a pause this loop would take a whole core.
                     Thread.sleep(Duration.ofMillis(200));
@@ -186,7 +185,7 @@ public final class ControlServer implements AutoCloseable {
 
     private void serve(Endpoint endpoint, SocketChannel client) {
         try (client) {
-            // The limit is for the client: how long the work in between takes is not its fault.
+            // The time limit applies to reading and writing, not to running the command.
             String request;
             ScheduledFuture<?> deadline = closeAfterLimit(client);
             try {
@@ -204,7 +203,7 @@ public final class ControlServer implements AutoCloseable {
                 deadline.cancel(false);
             }
         } catch (IOException e) {
-            LOG.debug("a client of the control socket went away: {}", e.toString());
+            LOG.debug("a client of the control socket disconnected: {}", e.toString());
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
         } catch (RejectedExecutionException e) {
@@ -222,7 +221,7 @@ public final class ControlServer implements AutoCloseable {
         try {
             client.close();
         } catch (IOException e) {
-            LOG.debug("a late client can't be closed: {}", e.toString());
+            LOG.debug("the connection of a slow client can't be closed: {}", e.toString());
         }
     }
 
@@ -249,7 +248,7 @@ public final class ControlServer implements AutoCloseable {
             String command = request.path("command").asText();
             Answerer answerer = endpoint.commands().get(command);
             if (answerer == null) {
-                throw new ControlException("this socket knows no command \"" + command + "\", but "
+                throw new ControlException("unknown command \"" + command + "\"; this socket accepts: "
                         + String.join(
                                 ", ",
                                 endpoint.commands().keySet().stream().sorted().toList()));

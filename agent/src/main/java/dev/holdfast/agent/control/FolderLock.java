@@ -13,7 +13,9 @@ import java.nio.file.attribute.PosixFilePermissions;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
-/** Keeps a folder for one running agent, by a lock that the kernel drops with the process: no stale pid file. */
+/**
+ * Locks a directory for one agent. The kernel releases the lock when the process ends, so there is no stale pid file.
+ */
 public final class FolderLock implements Closeable {
     private static final Set<PosixFilePermission> OWNER =
             Set.of(PosixFilePermission.OWNER_READ, PosixFilePermission.OWNER_WRITE);
@@ -24,7 +26,7 @@ public final class FolderLock implements Closeable {
         this.channel = channel;
     }
 
-    /** Another agent has the folder. */
+    /** Another agent holds the lock. */
     public static final class HeldException extends IOException {
         private static final long serialVersionUID = 1L;
 
@@ -34,7 +36,7 @@ public final class FolderLock implements Closeable {
     }
 
     /**
-     * Makes the folder if need be and takes it.
+     * Creates the directory if needed and locks it.
      *
      * @param name what the operator calls it, such as {@code run-dir}
      * @param file the name of the file that is locked
@@ -45,9 +47,8 @@ public final class FolderLock implements Closeable {
         FileChannel channel;
         try {
             Files.createDirectories(folder);
-            // To read as well, since a FIFO in its place would have a mere writer wait for a reader. Whoever can open
-            // it could
-            // lock it, and keep the agent from starting.
+            // Also open for reading: a write-only open would block if the file were a FIFO. Only the owner gets access,
+            // because anyone who can open the file could lock it and keep the agent from starting.
             channel = FileChannel.open(
                     folder.resolve(file),
                     Set.of(StandardOpenOption.CREATE, StandardOpenOption.READ, StandardOpenOption.WRITE),
@@ -60,7 +61,7 @@ public final class FolderLock implements Closeable {
         try {
             lock = channel.tryLock();
         } catch (OverlappingFileLockException e) {
-            // The holder is this very process.
+            // This process already holds the lock.
         } catch (IOException e) {
             channel.close();
             throw new IOException("the " + name + " " + folder + " can't be locked: " + RunDir.reason(e), e);
@@ -72,7 +73,7 @@ public final class FolderLock implements Closeable {
         return new FolderLock(channel);
     }
 
-    /** Gives the folder back. */
+    /** Releases the lock. */
     @Override
     public void close() throws IOException {
         channel.close();

@@ -14,7 +14,7 @@ import java.nio.file.attribute.PosixFilePermissions;
 
 /** The folder of one running agent. */
 public final class RunDir implements Closeable {
-    /** Where a running agent keeps its files unless told otherwise. */
+    /** The default run-dir. */
     public static final Path DEFAULT = Path.of("/run/holdfast");
 
     private final Path folder;
@@ -26,7 +26,7 @@ public final class RunDir implements Closeable {
     }
 
     /**
-     * Makes the folder if need be and takes it.
+     * Creates the directory if needed and locks it.
      *
      * @throws IOException with a message for the operator: it can't be written, or another agent has it
      */
@@ -39,7 +39,7 @@ public final class RunDir implements Closeable {
         return folder.resolve("control.sock");
     }
 
-    /** The path within a run-dir of the socket that only tells, and tells everybody. */
+    /** The path of the read-only socket for all users, within a run-dir. */
     public static Path statusSocket(Path folder) {
         return folder.resolve("status.sock");
     }
@@ -50,8 +50,8 @@ public final class RunDir implements Closeable {
     }
 
     /**
-     * Opens a socket in this folder that only this user may connect to, in place of one that a killed agent left. It is made in
-     * a folder nobody else may enter and then moved, so that it is never open to others, not even for a moment.
+     * Opens a socket that only this user may connect to, replacing one that a killed agent left. Creates it in a
+     * private directory and then moves it, so other users never have access.
      */
     public ServerSocketChannel listen(Path socket) throws IOException {
         return listen(socket, "rw-------");
@@ -82,12 +82,11 @@ public final class RunDir implements Closeable {
         }
     }
 
-    /** The folder itself. */
     public Path path() {
         return folder;
     }
 
-    /** The system's words without the path that the message names anyway. */
+    /** Returns the reason of an error, without the path if possible: the caller's message already names it. */
     public static String reason(IOException e) {
         return switch (e) {
             case AccessDeniedException _ -> "permission denied";
@@ -97,7 +96,7 @@ public final class RunDir implements Closeable {
         };
     }
 
-    /** Gives the folder back. */
+    /** Releases the lock. */
     @Override
     public void close() throws IOException {
         lock.close();

@@ -14,8 +14,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Keeps the file {@code state} of the run-dir at what is: written anew on each change, replaced atomically, and tried again
- * while the disk refuses. {@link #changed} never blocks.
+ * Keeps the file {@code state} in the run-dir up to date. Replaces it atomically on each change, and retries if the
+ * write fails. {@link #changed} never blocks.
  */
 public final class StateFile implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(StateFile.class);
@@ -27,7 +27,7 @@ public final class StateFile implements AutoCloseable {
     private final Thread writer;
     private volatile boolean closed;
 
-    /** @param content what the file is to say, asked for at each write */
+    /** @param content supplies the file's text for each write */
     public StateFile(Path runDir, Supplier<String> content) {
         this(runDir, content, Duration.ofSeconds(5));
     }
@@ -39,7 +39,7 @@ public final class StateFile implements AutoCloseable {
         this.writer = Thread.ofVirtual().name("state-file").start(this::work);
     }
 
-    /** The content may be another one now. */
+    /** Signals that the content may have changed. */
     public void changed() {
         changes.release();
     }
@@ -92,7 +92,7 @@ public final class StateFile implements AutoCloseable {
             }
             return true;
         } catch (IOException e) {
-            // Said once, not at every try.
+            // Warn once, not on every retry.
             if (wellBefore) {
                 LOG.warn("{} can't be written and is out of date: {}", file, RunDir.reason(e));
             }

@@ -10,9 +10,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Tells a {@link Feed} by server-sent events (WHATWG HTML, 9.2). A stream ends by itself before the server's time limit for
- * responses, and its reader comes back; one that reads too slowly is cut off by that limit. So nobody holds a stream for ever. There may be as
- * many as {@link HttpServer} lets in: a limit of their own would let one client take them all.
+ * Serves a {@link Feed} as server-sent events (WHATWG HTML, 9.2). A stream ends before the server's response timeout,
+ * and the client reconnects. That timeout disconnects slow clients, so no stream stays open forever. Only
+ * {@link HttpServer} limits the number of streams: with a separate limit, one client could take all of them.
  */
 public final class EventStreams {
     private static final Logger LOG = LoggerFactory.getLogger(EventStreams.class);
@@ -20,7 +20,7 @@ public final class EventStreams {
     /** Below {@link HttpServer}'s limit of 30 s, with room for a last write. */
     static final Duration LIFE = Duration.ofSeconds(25);
 
-    /** How often a reader hears at least that all is as before. The page takes 1.5 s of silence for a host that is cut off. */
+    /** The longest time between two events. After 1.5 s without one, the page treats the host as unreachable. */
     private static final Duration BEAT = Duration.ofSeconds(1);
 
     private static final HttpExchange.Part BEGIN = new HttpExchange.Part("retry: 500\n\n");
@@ -31,7 +31,6 @@ public final class EventStreams {
     private HttpExchange.@Nullable Part latestPart;
     private long latestNumber;
 
-    /** Streams of that feed. */
     public EventStreams(Feed feed) {
         this.feed = feed;
     }
@@ -43,7 +42,7 @@ public final class EventStreams {
         }
     }
 
-    /** Answers a client until its stream's time is over or it goes away. */
+    /** Streams events until the stream's lifetime ends or the client disconnects. */
     void serve(HttpExchange exchange) throws IOException {
         long end = System.nanoTime() + LIFE.toNanos();
         try {
@@ -76,7 +75,7 @@ public final class EventStreams {
         return part;
     }
 
-    /** Counts a client that does not get what it asks for. */
+    /** Counts a refused client. */
     void refused(HttpRefusal reason) {
         LOG.debug("HTTP refuses a client: {}: {}", reason.label(), reason.text());
         synchronized (refusals) {

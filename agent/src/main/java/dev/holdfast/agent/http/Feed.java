@@ -3,10 +3,13 @@ package dev.holdfast.agent.http;
 import java.time.Duration;
 import java.util.Optional;
 
-/** Something that changes, and of which only the latest version matters: who is slow misses versions, not memory. */
+/**
+ * A changing value of which only the latest version matters. A slow reader skips versions, so nothing queues up in
+ * memory.
+ */
 public interface Feed {
     /**
-     * What it was at some time.
+     * One version of the value.
      *
      * @param number greater than that of every earlier version
      * @param json on one line
@@ -14,9 +17,9 @@ public interface Feed {
     record Version(long number, String json) {}
 
     /**
-     * Waits for a version later than that one. Called on virtual threads, from several at once.
+     * Waits for a version newer than the given one. Several virtual threads may call this at once.
      *
-     * @param than a version's number; 0 takes the first there is
+     * @param than a version number; 0 accepts any version
      * @param limit how long to wait
      * @return empty if there was none in time
      */

@@ -9,10 +9,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Serves {@link Pages} by HTTP, to read alone. While the address can't
- * be had, for example because another program has it, the agent goes on without and tries again. When the process is about
- * to run out of descriptors, HTTP is what gives way: its clients may hold many, and the server would take a whole core for
- * trying to accept those who wait.
+ * Serves {@link Pages} over HTTP, read-only. If the address can't be bound, the agent runs without HTTP and retries.
+ * HTTP also closes when the process is almost out of file descriptors, because its clients may hold many and new ones
+ * could not be accepted.
  */
 public final class HttpApi implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(HttpApi.class);
@@ -33,7 +32,7 @@ private final SharedPage cluster;
     private @Nullable HttpServer server;
     private boolean closed;
 
-    /** Starts serving, at once if the address can be had. */
+    /** Starts serving as soon as the address can be bound. */
     public HttpApi(InetSocketAddress listen, Pages pages, EventStreams streams) {
         this(listen, pages, streams, Duration.ofSeconds(5), SpareDescriptors::exist);
     }
@@ -116,7 +115,7 @@ this.cluster = new SharedPage(pages::cluster);
             return false;
         }
         if (!spareDescriptors.getAsBoolean()) {
-            // A server that gets some of what it needs keeps that for ever.
+            // A server that starts only partly would leak its descriptors.
             throw new IOException(TOO_MANY_FILES);
         }
         server = new HttpServer(listen, this::handle, streams::refused);
@@ -132,7 +131,7 @@ this.cluster = new SharedPage(pages::cluster);
                     new Pages.Page(
                             exchange.fault(),
                             TEXT,
-                            "not understood: a request is one of HTTP/1.1 with at most " + HttpServer.MAX_REQUEST
+                            "bad request: expected HTTP/1.1 and at most " + HttpServer.MAX_REQUEST
                                     + " bytes\n"));
         } else if (!method.equals("GET") && !method.equals("HEAD")) {
             exchange.header("Allow", "GET, HEAD");
@@ -165,11 +164,12 @@ this.cluster = new SharedPage(pages::cluster);
                         new Pages.Page(
                                 404,
                                 TEXT,
-                                "there is /, /api/v1/status, /api/v1/cluster, /api/v1/hosts, /api/v1/events, /metrics, /healthz and /readyz\n"));
+                                "not found; the paths are /, /api/v1/status, /api/v1/cluster, /api/v1/hosts,"
+                                        + " /api/v1/events, /metrics, /healthz and /readyz\n"));
         }
     }
 
-    /** What a browser is to do with anything from here: believe its type, run nothing in it, show it in no other page. */
+    /** Tells browsers not to cache the response, guess its type, run scripts in it or embed it. */
     private static void headers(HttpExchange exchange) {
         exchange.header("Cache-Control", "no-store");
         exchange.header("X-Content-Type-Options", "nosniff");

@@ -34,7 +34,7 @@ final class HttpExchange {
             503,
             "Service Unavailable");
 
-    /** So much of what a client still sends is passed over, for so long. */
+    /** Limits for discarding the rest of a refused request. */
     private static final int REST_BYTES = 64 * 1024;
 
     private static final int REST_MILLIS = 500;
@@ -73,7 +73,7 @@ final class HttpExchange {
         }
     }
 
-    /** The status that says what is wrong with the request; 0 if it can be read. */
+    /** The HTTP error status for an invalid request; 0 if it is valid. */
     int fault() {
         return fault;
     }
@@ -88,7 +88,7 @@ final class HttpExchange {
         return path;
     }
 
-    /** Who asks. */
+    /** The client's address. */
     InetAddress from() {
         return client.getInetAddress();
     }
@@ -109,7 +109,7 @@ final class HttpExchange {
     }
 
     /**
-     * Answers.
+     * Sends a complete response.
      *
      * @param body may be shared with other answers
      */
@@ -121,7 +121,7 @@ final class HttpExchange {
         }
     }
 
-    /** Begins an answer whose parts follow. */
+    /** Sends the status line and the headers. */
     void begin(int code) throws IOException {
         status = code;
         StringBuilder head = new StringBuilder(512)
@@ -147,7 +147,9 @@ final class HttpExchange {
         outgoing.write(client, part.chunk, start, end - start);
     }
 
-    /** Waits a moment for the rest of a request that was refused: closed before, the answer would be lost at the client. */
+    /**
+     * Briefly reads the rest of a refused request. Closing with unread data could make the client lose the response.
+     */
     void finish() throws IOException {
         if (status < 400) {
             return;
@@ -162,9 +164,9 @@ final class HttpExchange {
         }
     }
 
-    /** A part of an answer, in the form in which all readers share it: as a chunk (RFC 9112 section 7.1). */
+    /** A part of a response, encoded once as a chunk (RFC 9112 section 7.1) and shared by all clients. */
     static final class Part {
-        /** The one that ends an answer. */
+        /** The empty chunk that ends a response. */
         static final Part LAST = new Part("");
 
         private final byte[] chunk;

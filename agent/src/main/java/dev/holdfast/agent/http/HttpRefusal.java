@@ -2,11 +2,11 @@ package dev.holdfast.agent.http;
 
 import java.util.Locale;
 
-/** Why an HTTP client does not get what it asks for; shared by answer, log, metric and tests. */
+/** Why the server refused an HTTP client. */
 public enum HttpRefusal {
-    /** All places are taken, and its network has the most of them. */
-    TOO_MANY_CONNECTIONS("as many connections are open as there may be"),
-    /** Who reads an answer took so long that the connection was closed. */
+    /** The connection limit is reached, and the client's network has the most connections. */
+    TOO_MANY_CONNECTIONS("too many connections are open"),
+    /** The client read the response too slowly, so the server closed the connection. */
     SLOW_READER("the answer was read too slowly");
 
     private final String text;

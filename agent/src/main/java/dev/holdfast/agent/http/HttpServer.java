@@ -27,13 +27,14 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The least of HTTP/1.1 that it takes to be read: one request a connection, without a body. All that a client may use up is limited here:
- * connections, the length of a request, and the time for it and for the answer.
+ * A minimal HTTP/1.1 server: one request per connection, without a body. It limits the number of connections, the
+ * request size, and the time for request and response.
  *
- * <p>When all places are taken, the network that has the most of them loses its oldest connection. So nobody who asks and reads at once is ever shut out.
+ * <p>At the connection limit, it closes the oldest connection of the network that has the most. So a client that sends
+ * and reads promptly is never locked out.
  */
 final class HttpServer implements AutoCloseable {
-    /** How many connections there may be. */
+    /** The maximum number of connections. */
     static final int MAX_CLIENTS = 128;
 
     /** The longest request with its headers, in bytes. */
@@ -48,7 +49,7 @@ final class HttpServer implements AutoCloseable {
     /** Answers one request. */
     @FunctionalInterface
     interface Handler {
-        /** Throws if the client goes away. */
+        /** Throws if the client disconnects. */
         void answer(HttpExchange exchange) throws IOException;
     }
 
@@ -56,7 +57,7 @@ final class HttpServer implements AutoCloseable {
     private final Handler handler;
     private final Consumer<HttpRefusal> refusals;
     private final Outgoing outgoing;
-    /** In the order in which they came, each with its network. */
+    /** Each client and its network, oldest first. */
     private final Map<Socket, InetAddress> clients = new LinkedHashMap<>();
 
     private final ExecutorService requests = Executors.newVirtualThreadPerTaskExecutor();
@@ -64,11 +65,11 @@ final class HttpServer implements AutoCloseable {
             1, Thread.ofPlatform().daemon().name("http-deadlines").factory());
 
     /**
-     * Listens.
+     * Starts listening.
      *
      * @param handler answers a request; called on virtual threads, from several at once
-     * @param refusals hears of those who get no answer
-     * @throws IOException if the address can't be had; nothing stays open then
+     * @param refusals called for each refused client
+     * @throws IOException if the address can't be bound; nothing stays open then
      */
     HttpServer(InetSocketAddress listen, Handler handler, Consumer<HttpRefusal> refusals) throws IOException {
         this.server = new ServerSocket(listen.getPort(), BACKLOG, listen.getAddress());
@@ -84,7 +85,7 @@ final class HttpServer implements AutoCloseable {
         return (InetSocketAddress) server.getLocalSocketAddress();
     }
 
-    /** Stops listening, and cuts off whoever is connected. */
+    /** Stops listening and disconnects all clients. */
     @Override
     public void close() {
         end(server);
@@ -118,7 +119,7 @@ final class HttpServer implements AutoCloseable {
         }
     }
 
-    /** Takes in a client; {@return the one that has to go for it, if any} */
+    /** Adds a client. Returns the client to disconnect if the limit is exceeded, otherwise null. */
     private @Nullable Socket admit(Socket client) {
         synchronized (clients) {
             clients.put(client, network(client.getInetAddress()));
@@ -138,12 +139,12 @@ final class HttpServer implements AutoCloseable {
         }
     }
 
-    /** Without a farewell, so that nothing of it stays in the kernel either. */
+    /** Closes with a TCP reset, so that the kernel keeps no state for the connection. */
     private static void cutOff(Socket client) {
         try {
             client.setSoLinger(true, 0);
         } catch (IOException e) {
-            // It has gone by itself.
+            // The socket is already closed.
         }
         end(client);
     }
@@ -181,7 +182,7 @@ final class HttpServer implements AutoCloseable {
                 deadline.cancel(false);
             }
         } catch (IOException e) {
-            LOG.debug("an HTTP client went away: {}", e.toString());
+            LOG.debug("an HTTP client disconnected: {}", e.toString());
         } catch (RejectedExecutionException e) {
             LOG.debug("HTTP was closed before an answer");
         } catch (RuntimeException e) {
@@ -204,7 +205,7 @@ final class HttpServer implements AutoCloseable {
         while (length < head.length) {
             int read = in.read(head, length, head.length - length);
             if (read < 0) {
-                throw new IOException("it ended within its request");
+                throw new IOException("the request is incomplete");
             }
             int from = Math.max(0, length - 3);
             length += read;

@@ -11,27 +11,27 @@ import java.util.Set;
 import java.util.function.Consumer;
 
 /**
- * The answers that clients have not read yet. A page that many are sent lies in memory once, but whoever reads slowly keeps an old one
- * there. When all of them together are too much, those who have been reading for the longest are cut off.
+ * Limits the memory for responses that clients have not read yet. Clients share one copy of a page, but a slow client
+ * keeps an old copy in memory. Above the limit, it disconnects the clients that have been reading longest.
  */
 final class Outgoing {
-    /** How much may be on its way, in bytes. */
+    /** The limit for all unread responses, in bytes. */
     static final long MOST_BYTES = 8 << 20;
 
-    /** A write that is held up for as long is not the reader going away. */
+    /** A write that fails after this long counts as a slow reader, not as a normal disconnect. */
     private static final long SLOW_NANOS = 2_000_000_000L;
 
     private final Consumer<HttpRefusal> refusals;
 
-    /** Who waits the longest comes first. */
+    /** Pending writes, oldest first. */
     private final Map<Socket, byte[]> unread = new LinkedHashMap<>();
 
-    /** @param refusals hears of those who are cut off */
+    /** @param refusals called for each client that is disconnected for reading too slowly */
     Outgoing(Consumer<HttpRefusal> refusals) {
         this.refusals = refusals;
     }
 
-    /** Sends a part of an array that others may be sent at the same time. */
+    /** Sends a part of an array that may be shared with other clients. */
     void write(Socket client, byte[] bytes, int offset, int length) throws IOException {
         long start = System.nanoTime();
         boolean well = false;

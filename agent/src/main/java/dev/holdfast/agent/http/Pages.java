@@ -2,7 +2,7 @@ package dev.holdfast.agent.http;
 
 import java.net.InetAddress;
 
-/** What there is to read. Called on virtual threads, from several at once. */
+/** The pages that the server offers. Several virtual threads may call these methods at once. */
 public interface Pages {
     /**
      * An answer.
@@ -31,8 +31,8 @@ default Page minimalStatus() { return status(); }
     /**
      * {@code /api/v1/hosts}: JSON, the hosts that this agent knows.
      *
-     * @param from who asks
-     * @param node the name by which an agent asks; empty for others
+     * @param from the client's address
+     * @param node the client's node name if it is an agent; otherwise empty
      */
     Page hosts(InetAddress from, String node);
 

@@ -6,8 +6,8 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A page that is made once for all who ask for it at about the same time. It is made anew after ten times as long as that took: so all clients
- * together cost a tenth of a processor at most, and who asks alone gets what is.
+ * Caches a page for ten times as long as it took to build, but for 500 ms at most. Many clients together then cost
+ * about a tenth of a core if a build takes up to 50 ms, and a single client gets current data.
  */
 final class SharedPage {
     private static final int REST = 10;

@@ -5,7 +5,7 @@ import java.io.InputStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
 
-/** Whether this process may open some more files: {@code ulimit -n} is not near. */
+/** Checks whether this process can open a few more files before it reaches {@code ulimit -n}. */
 final class SpareDescriptors {
     /** For a script's pipes, a file of the run-dir and a socket of the protocol at the same moment. */
     private static final int WANTED = 8;
@@ -14,13 +14,13 @@ final class SpareDescriptors {
 
     private SpareDescriptors() {}
 
-    /** Tries it, for no number tells: limits can be changed while a process runs. */
+    /** Tests by opening files, because the limit can change while the process runs. */
     static boolean exist() {
         try {
             openTogether(WANTED);
             return true;
         } catch (IOException e) {
-            // Looking at a file takes no descriptor.
+            // The open may have failed because the file is missing. Checking that needs no descriptor.
             return !Files.exists(ALWAYS_THERE);
         }
     }

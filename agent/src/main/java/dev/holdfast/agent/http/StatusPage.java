@@ -9,17 +9,16 @@ import java.security.NoSuchAlgorithmException;
 import java.util.Base64;
 
 /**
- * The page for people, and the policy under which a browser shows it: its own style and script alone, known by their hashes, and
- * connections to this agent alone. A name that somebody made look like HTML can't become more than text.
+ * The HTML status page and its Content Security Policy. The policy allows only the page's own style and script,
+ * identified by hash, and only connections to this agent. So HTML injected through a name can't run code.
  *
  * @param html the whole page
  * @param contentSecurityPolicy the header's value
- * @param answer the page as all readers share it
+ * @param answer the encoded page, shared by all clients
  */
 record StatusPage(String html, String contentSecurityPolicy, SharedPage.Answer answer) {
     private static final StatusPage PAGE = load();
 
-    /** The page. */
     static StatusPage get() {
         return PAGE;
     }

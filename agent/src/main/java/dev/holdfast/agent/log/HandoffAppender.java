@@ -15,13 +15,13 @@ import org.slf4j.Marker;
 import org.slf4j.MarkerFactory;
 
 /**
- * Hands lines to a thread that writes them. Who logs is never held up: when the reader of the output stalls and the queue is
- * full, lines are dropped and counted, and the next line that gets through says how many.
+ * Passes log lines to a writer thread, so logging never blocks. If the output stalls and the queue is full, it drops
+ * lines and reports their number before the next line.
  */
 public final class HandoffAppender extends AppenderBase<ILoggingEvent> {
     private static final AtomicLong DROPPED = new AtomicLong();
 
-    /** Marks lines that are never left out, however many there are. */
+    /** Marks lines that the rate limit does not apply to. */
     public static final Marker ALWAYS = MarkerFactory.getMarker("ALWAYS");
 
     private static final long LONGEST_WAIT_NANOS = TimeUnit.MINUTES.toNanos(1);
@@ -37,7 +37,7 @@ public final class HandoffAppender extends AppenderBase<ILoggingEvent> {
     /**
      * @param out where the lines go
      * @param capacity how many lines may wait
-     * @param limit what may be left out; null for nothing
+     * @param limit the rate limit; null for none
      * @param form how a line is written
      */
     HandoffAppender(PrintStream out, int capacity, @Nullable LogLimit limit, Function<LogLine, String> form) {
@@ -69,7 +69,7 @@ public final class HandoffAppender extends AppenderBase<ILoggingEvent> {
         }
     }
 
-    /** Writes what waits, for at most a second. */
+    /** Writes the queued lines, for at most a second. */
     @Override
     public void stop() {
         if (!isStarted()) {

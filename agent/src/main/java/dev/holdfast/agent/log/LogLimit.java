@@ -9,17 +9,18 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Leaves out lines of which there are too many of one kind, so that nobody can fill the log from outside. A kind is what has the same text but
- * for its arguments. When a period is over, one line says how many were left out; the next period of that kind is twice as long.
+ * Limits the rate of log lines, so that nobody can flood the log from outside. Lines with the same format string are
+ * one kind. After a period with too many, one line reports how many were left out, and the next period for that kind is
+ * twice as long.
  */
 final class LogLimit {
-    /** How many lines of a kind a period may have. */
+    /** The maximum number of lines per kind and period. */
     static final int MOST = 100;
 
     static final long FIRST_PERIOD_NANOS = Duration.ofSeconds(10).toNanos();
     static final long LONGEST_PERIOD_NANOS = Duration.ofMinutes(10).toNanos();
 
-    /** Libraries may put their texts together from anything. */
+    /** Libraries may build an unlimited number of different format strings. */
     private static final int MOST_KINDS = 500;
 
     private static final String OTHERS = "";
@@ -65,9 +66,9 @@ final class LogLimit {
     }
 
     /**
-     * A line for each kind whose period is over and of which some were left out.
+     * Returns a summary for each kind that had lines left out and whose period is over.
      *
-     * @param all also of periods that are not over
+     * @param all whether to include periods that are not over
      */
     synchronized List<LogLine> leftOut(long now, boolean all) {
         List<LogLine> reports = new ArrayList<>();
@@ -84,7 +85,7 @@ final class LogLimit {
         return reports;
     }
 
-    /** How long until {@link #leftOut} has something to say; very long if nothing was left out. */
+    /** Nanoseconds until {@link #leftOut} has a summary; {@code Long.MAX_VALUE} if nothing was left out. */
     synchronized long untilNextReport(long now) {
         return kinds.values().stream()
                 .filter(kind -> kind.last != null)

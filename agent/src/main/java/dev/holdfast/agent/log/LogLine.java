@@ -16,7 +16,7 @@ record LogLine(long millis, Level level, String text) {
     private static final DateTimeFormatter TIME =
             new DateTimeFormatterBuilder().appendInstant(3).toFormatter();
 
-    /** What is longer is cut: an answer from outside can be of any length. */
+    /** Longer text is truncated, because external input can have any length. */
     private static final int MOST_CHARACTERS = 2_000;
 
     static LogLine of(ILoggingEvent event) {
@@ -28,7 +28,7 @@ record LogLine(long millis, Level level, String text) {
                 cause == null ? message : message + ": " + printable(describe(cause)));
     }
 
-    /** A line of the log about itself. */
+    /** Creates a message from the logging system itself. */
     static LogLine now(Level level, String message) {
         return new LogLine(System.currentTimeMillis(), level, printable(message));
     }
@@ -45,7 +45,7 @@ record LogLine(long millis, Level level, String text) {
                 .toString();
     }
 
-    /** For systemd's journal, which has a time for each line, and reads the level from the number in front: sd-daemon(3). */
+    /** For systemd's journal, which adds the time itself and reads the level from the prefix: sd-daemon(3). */
     String forJournal() {
         int priority = switch (level.toInt()) {
             case Level.ERROR_INT -> 3;
@@ -58,13 +58,13 @@ record LogLine(long millis, Level level, String text) {
 
     private static String describe(IThrowableProxy cause) {
         String text = cause.getClassName() + (cause.getMessage() == null ? "" : ": " + cause.getMessage());
-        // Where it happened, for whoever reports it; the rest of the stack would be many lines.
+        // Add only the top frame, for bug reports. The full stack would take many lines.
         return cause.getStackTraceElementProxyArray().length == 0
                 ? text
                 : text + " " + cause.getStackTraceElementProxyArray()[0].getSTEAsString();
     }
 
-    /** Control characters could forge a line of their own, or speak to the terminal. */
+    /** Replaces control characters, which could forge a log line or control the terminal. */
     private static String printable(String text) {
         int length = Math.min(text.length(), MOST_CHARACTERS);
         StringBuilder line = new StringBuilder(length + 3);

@@ -12,9 +12,9 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.LoggerFactory;
 
 /**
- * Sets logback up without a file: lines of Holdfast from the level that the environment variable {@code HOLDFAST_LOG} names
- * (trace, debug, info, warn, error; info by default), those of libraries from WARN, all to stderr. Where that is systemd's journal, lines
- * have the form that it wants.
+ * Configures logback in code. The environment variable {@code HOLDFAST_LOG} sets Holdfast's level (trace, debug, info,
+ * warn, error; default info). Libraries log at WARN and above. All lines go to stderr, in the journal's format if
+ * stderr is systemd's journal.
  */
 public final class LogSetup extends ContextAwareBase implements Configurator {
     private static final int WAITING_LINES = 4096;
@@ -38,8 +38,8 @@ public final class LogSetup extends ContextAwareBase implements Configurator {
     /**
      * Whether stderr leads to systemd's journal.
      *
-     * @param stream the environment variable {@code JOURNAL_STREAM}: device and inode of what the service was given. It is inherited by
-     *     processes whose stderr is another one
+     * @param stream the environment variable {@code JOURNAL_STREAM}: device and inode of the journal stream. Processes
+     *     with a different stderr also inherit it
      */
     public static boolean journalReads(@Nullable String stream) {
         Path stderr = Path.of("/proc/self/fd/2");
@@ -52,7 +52,7 @@ public final class LogSetup extends ContextAwareBase implements Configurator {
         }
     }
 
-    /** Writes what still waits; nothing is logged after it. */
+    /** Writes the queued lines and stops logging. */
     public static void flush() {
         if (LoggerFactory.getILoggerFactory() instanceof LoggerContext context) {
             context.stop();

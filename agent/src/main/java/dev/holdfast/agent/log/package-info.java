@@ -1,6 +1,4 @@
-/**
- * Where log lines go: one line each, handed over so that a slow reader never holds up the one who logs.
- */
+/** Logging: one line per message, written by a separate thread so that a slow reader never blocks the caller. */
 @NullMarked
 package dev.holdfast.agent.log;
 

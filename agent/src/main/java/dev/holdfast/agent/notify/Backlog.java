@@ -7,8 +7,8 @@ import java.util.concurrent.locks.Condition;
 import java.util.concurrent.locks.ReentrantLock;
 
 /**
- * Events that wait for one reader. When it is full the oldest goes, so that the last state always arrives, and the next event
- * says how many are missing before it.
+ * The event queue of one reader. A full queue drops its oldest event, so the latest state always arrives. The next
+ * entry carries the number of dropped events.
  */
 final class Backlog {
     /**
@@ -27,7 +27,7 @@ final class Backlog {
     private boolean closed;
 
     /**
-     * An empty one.
+     * Creates an empty queue.
      *
      * @param lost called once for each event that is dropped
      */
@@ -73,7 +73,7 @@ final class Backlog {
         }
     }
 
-    /** No more events are taken in. */
+    /** Stops accepting events. */
     void close() {
         lock.lock();
         try {

@@ -16,8 +16,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Writes each event as a line into a FIFO, in keepalived's form, {@code INSTANCE "VI_1" MASTER 100}. Nobody need read: the
- * kernel's pipe (64 KiB) and a {@link Backlog} hold what waits, and {@code LOST 3} stands where three lines are missing.
+ * Writes each event as a line to a FIFO, in keepalived's format: {@code INSTANCE "VI_1" MASTER 100}. No reader is
+ * required: the kernel's pipe (64 KiB) and a {@link Backlog} buffer the lines. {@code LOST 3} marks three dropped
+ * lines.
  */
 final class EventFifo implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(EventFifo.class);
@@ -27,11 +28,11 @@ final class EventFifo implements AutoCloseable {
     private final Backlog backlog;
     private final Thread writer;
 
-    /** Writes from now on; a FIFO that can't be used is logged, and its events count as lost. */
+    /** Starts writing. If the FIFO can't be used, logs an error and counts the events as lost. */
     EventFifo(Path path, Backlog backlog, Runnable lost) {
         this.path = path;
         this.backlog = backlog;
-        // A platform thread: a write into a full pipe would hold up a carrier that virtual threads share.
+        // Use a platform thread: a write to a full pipe would block a carrier that virtual threads share.
         this.writer = Thread.ofPlatform().daemon().name("notify-fifo").start(() -> work(lost));
     }
 
@@ -43,7 +44,7 @@ final class EventFifo implements AutoCloseable {
         return backlog;
     }
 
-    /** Gives a reader a moment for what waits, and ends. */
+    /** Waits briefly for pending events to be written, then stops. */
     @Override
     public void close() {
         backlog.close();
@@ -100,13 +101,13 @@ final class EventFifo implements AutoCloseable {
                     .redirectError(ProcessBuilder.Redirect.DISCARD)
                     .start();
             if (!mkfifo.waitFor(5, TimeUnit.SECONDS) || mkfifo.exitValue() != 0) {
-                throw new IOException("it can't be made");
+                throw new IOException("mkfifo failed");
             }
         }
         if (!Files.readAttributes(path, BasicFileAttributes.class).isOther()) {
-            throw new IOException("there is something else of that name");
+            throw new IOException("the path exists and is not a FIFO");
         }
-        // For reading too: the kernel opens it at once then, and a reader that leaves is no broken pipe.
+        // Also open for reading: then open does not block, and a reader that leaves causes no broken pipe.
         return FileChannel.open(path, StandardOpenOption.READ, StandardOpenOption.WRITE);
     }
 }

@@ -17,9 +17,10 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Streams events to whoever connects: first each instance's last one, then every new one, a line of JSON each, for example
- * {@code {"time":"2026-01-02T03:04:05Z","type":"INSTANCE","name":"VI_1","state":"MASTER","priority":100}}. A reader that is too
- * slow finds {@code {"type":"LOST","count":3}} where three are missing; it holds up nobody.
+ * Streams events to each client: first the last transition of each instance, then every new event. Each is one line of
+ * JSON, for example
+ * {@code {"time":"2026-01-02T03:04:05Z","type":"INSTANCE","name":"VI_1","state":"MASTER","priority":100}}. A slow
+ * client blocks nobody. It gets {@code {"type":"LOST","count":3}} in place of three dropped events.
  */
 final class EventSocket implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(EventSocket.class);
@@ -34,10 +35,10 @@ final class EventSocket implements AutoCloseable {
     private record Client(SocketChannel channel, Backlog backlog, Thread writer) {}
 
     /**
-     * Accepts from now on.
+     * Starts accepting clients.
      *
-     * @param subscribe makes a backlog that events go to
-     * @param unsubscribe ends that
+     * @param subscribe creates a backlog that receives events
+     * @param unsubscribe removes that backlog
      */
     EventSocket(ServerSocketChannel server, Supplier<Backlog> subscribe, Consumer<Backlog> unsubscribe) {
         this.server = server;
@@ -46,7 +47,7 @@ final class EventSocket implements AutoCloseable {
         Thread.ofVirtual().name("events").start(this::accept);
     }
 
-    /** Gives readers a moment for what waits, and ends. */
+    /** Waits briefly for pending events to be written, then stops. */
     @Override
     public void close() {
         closeQuietly(server);
@@ -74,7 +75,7 @@ final class EventSocket implements AutoCloseable {
             } catch (ClosedChannelException e) {
                 return;
             } catch (IOException e) {
-                LOG.warn("the event socket can't accept: {}", e.getMessage());
+                LOG.warn("the event socket can't accept a connection: {}", e.getMessage());
                 try {
                     // Out of descriptors, most likely: without a pause this loop would take a whole core.
                     Thread.sleep(LAST_LINES);
@@ -91,7 +92,7 @@ final class EventSocket implements AutoCloseable {
         Client client = new Client(channel, backlog, writer);
         clients.add(client);
         writer.start();
-        // A client has nothing to say; its end of the stream is how an idle writer learns that it went away.
+        // Clients send nothing. Read only to detect a disconnect while the writer is idle.
         Thread.ofVirtual().name("event-client-end").start(() -> {
             try {
                 ByteBuffer ignored = ByteBuffer.allocate(512);
@@ -99,7 +100,7 @@ final class EventSocket implements AutoCloseable {
                     ignored.clear();
                 }
             } catch (IOException e) {
-                LOG.debug("a reader of events went away: {}", e.toString());
+                LOG.debug("an event reader disconnected: {}", e.toString());
             } finally {
                 unsubscribe.accept(backlog);
                 backlog.close();
@@ -123,7 +124,7 @@ final class EventSocket implements AutoCloseable {
                 }
             }
         } catch (IOException e) {
-            LOG.debug("a reader of events went away: {}", e.toString());
+            LOG.debug("an event reader disconnected: {}", e.toString());
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
         } finally {
@@ -151,7 +152,7 @@ final class EventSocket implements AutoCloseable {
         try {
             closeable.close();
         } catch (Exception e) {
-            LOG.debug("can't be closed: {}", e.toString());
+            LOG.debug("an event socket can't be closed: {}", e.toString());
         }
     }
 }

@@ -11,7 +11,7 @@ import java.util.Optional;
 import java.util.concurrent.atomic.LongAdder;
 import org.jspecify.annotations.Nullable;
 
-/** Tells programs that wait for it of each transition and, where that is wanted, of changed priorities: through a FIFO, and through a Unix socket. */
+/** Publishes transitions, and priority changes if configured, to a FIFO and a Unix socket. */
 public final class EventStream implements AutoCloseable {
     /** How many events may wait for one reader. */
     public static final int WAITING_EVENTS = 1024;
@@ -49,7 +49,7 @@ public final class EventStream implements AutoCloseable {
         }
     }
 
-    /** From now on events go into this FIFO, which is made if need be, or into none. One that stays is not touched. */
+    /** Sets the FIFO, or none, and creates it if needed. Does nothing if the path is unchanged. */
     public void writeTo(Optional<Path> path) {
         @Nullable EventFifo old;
         synchronized (this) {
@@ -70,7 +70,7 @@ public final class EventStream implements AutoCloseable {
         socket = new EventSocket(server, this::subscribe, this::unsubscribe);
     }
 
-    /** Events that no reader of the FIFO can get any more. */
+    /** The number of events that were dropped instead of written to the FIFO. */
     public long fifoLost() {
         return fifoLost.sum();
     }
@@ -80,7 +80,7 @@ public final class EventStream implements AutoCloseable {
         return socketLost.sum();
     }
 
-    /** Gives readers a moment for what waits, and ends. */
+    /** Waits briefly for pending events to be written, then stops. */
     @Override
     public void close() {
         @Nullable EventSocket serving;

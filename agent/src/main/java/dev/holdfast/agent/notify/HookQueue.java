@@ -21,19 +21,19 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Runs the hooks of one instance or sync group, each on a virtual thread of its own. They start in the order of the transitions.
- * Each waits for the end of the one before it, so that short ones never meet, but not for long: a hook that takes its time must
- * not hold back the news. At most {@code capacity} wait or run; beyond that the oldest is ended and counted.
+ * Runs the hooks of one instance or sync group, each on its own virtual thread, in the order of the transitions. Each
+ * hook waits a limited time for the previous one. So short hooks never overlap, and a slow hook does not block later
+ * ones. If more than {@code capacity} hooks are waiting or running, the queue stops the oldest and counts it.
  */
 final class HookQueue {
     private static final Logger LOG = LoggerFactory.getLogger(HookQueue.class);
 
     private static final Pattern LEFTOVER = Pattern.compile("^\\.|~$|\\.(?:bak|dpkg-\\w+|rpm(?:new|orig|save)|swp)$");
 
-    /** Beyond the life of any host. */
+    /** In effect, no timeout. */
     private static final Duration FOR_EVER = Duration.ofDays(36_500);
 
-    /** How far a hook is. */
+    /** The progress of one hook. */
     private record Turn(CountDownLatch begun, CountDownLatch ended) {
         Turn() {
             this(new CountDownLatch(1), new CountDownLatch(1));
@@ -43,7 +43,7 @@ final class HookQueue {
     private final String subject;
     private final int capacity;
     private final NotifyCounters counters;
-    /** Of hooks that wait or run, the oldest first. */
+    /** The threads of waiting and running hooks, oldest first. */
     private final Set<Thread> threads = new LinkedHashSet<>();
 
     private Turn last = new Turn();
@@ -58,10 +58,10 @@ final class HookQueue {
     }
 
     /**
-     * Returns at once.
+     * Queues the hooks and returns at once.
      *
-     * @param arguments appended to each hook's own
-     * @param wait how long from now on a hook may be kept waiting by the one before it
+     * @param arguments appended to each hook's own arguments
+     * @param wait how long from now a hook waits for the previous one at most
      */
     synchronized void add(NotifyEvent event, List<Hook> hooks, List<String> arguments, Duration wait) {
         if (closed) {
@@ -74,7 +74,7 @@ final class HookQueue {
                 threads.remove(oldest);
                 oldest.interrupt();
                 counters.dropped(subject);
-                LOG.warn("({}) more than {} hooks wait or run: the oldest is ended", subject, capacity);
+                LOG.warn("({}) more than {} hooks are waiting or running: stopping the oldest", subject, capacity);
             }
             Turn before = last;
             Turn turn = new Turn();
@@ -92,7 +92,7 @@ final class HookQueue {
             before.begun().await();
             if (!before.ended().await(latest - System.nanoTime(), TimeUnit.NANOSECONDS)) {
                 LOG.info(
-                        "({}) hook {} for {} does not wait any longer for the one before it",
+                        "({}) hook {} for {} starts although the previous hook is still running",
                         subject,
                         hook.command().program(),
                         event.state());
@@ -100,7 +100,7 @@ final class HookQueue {
             turn.begun().countDown();
             run(event, hook, arguments);
         } catch (InterruptedException e) {
-            // The end: of the agent, or of the oldest of too many.
+            // The agent is stopping, or the queue is full and this hook is the oldest.
         } catch (RuntimeException | Error e) {
             counters.failed(subject, hook.command().program(), event.state() + " failed: " + e);
             LOG.error("({}) hook {} for {} failed", subject, hook.command().program(), event.state(), e);
@@ -113,13 +113,13 @@ final class HookQueue {
         }
     }
 
-    /** No more transitions are taken; those that wait still run. */
+    /** Stops accepting transitions. Queued hooks still run. */
     synchronized void close() {
         closed = true;
     }
 
     /**
-     * Waits until everything ran; what has not by then is killed, and what waits is dropped.
+     * Waits for all hooks. After the time limit, kills running hooks and drops waiting ones.
      *
      * @param nanos how long to wait; 0 or less: not at all
      */
@@ -130,13 +130,13 @@ final class HookQueue {
         }
         late = join(late, nanos);
         if (!late.isEmpty()) {
-            LOG.warn("({}) hooks still run at the end: {}; they are killed", subject, late.size());
+            LOG.warn("({}) hooks still running at shutdown: {}; killing them", subject, late.size());
             late.forEach(Thread::interrupt);
             join(late, TimeUnit.SECONDS.toNanos(1));
         }
     }
 
-    /** Waits for all of them together, and returns those that still run then. */
+    /** Waits for all threads with one deadline, and returns those that are still running. */
     private static List<Thread> join(List<Thread> threads, long nanos) throws InterruptedException {
         long deadline = System.nanoTime() + nanos;
         for (Thread thread : threads) {
@@ -162,7 +162,10 @@ final class HookQueue {
         }
     }
 
-    /** The programs of a directory, in the order of their names; hidden files and an editor's or packager's leftovers apart. */
+    /**
+     * Returns the programs of a directory sorted by name, without hidden files and backups of editors or package
+     * managers.
+     */
     private List<Path> programs(Path directory) {
         try (Stream<Path> files = Files.list(directory)) {
             return files.filter(Files::isRegularFile)
@@ -172,7 +175,7 @@ final class HookQueue {
                     .sorted(Comparator.comparing(file -> file.getFileName().toString()))
                     .toList();
         } catch (IOException | UncheckedIOException e) {
-            counters.failed(subject, directory, "each state can't be listed: " + e);
+            counters.failed(subject, directory, "each state failed: the directory can't be listed: " + e);
             LOG.warn("({}) the hooks in {} can't be listed: {}", subject, directory, e.toString());
             return List.of();
         }

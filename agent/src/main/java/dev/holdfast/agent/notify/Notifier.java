@@ -19,7 +19,7 @@ public final class Notifier {
     private final Map<String, HookQueue> queues = new ConcurrentHashMap<>();
     private volatile Map<String, NotifyConfig> hooks = Map.of();
 
-    /** A notifier with the usual limit. */
+    /** Uses the default limit. */
     public Notifier() {
         this(MOST_HOOKS);
     }
@@ -29,7 +29,7 @@ public final class Notifier {
     }
 
     /**
-     * From now on these hooks are run, and no others. Those that run or wait are not touched.
+     * Replaces all hooks. Does not affect hooks that are already running or waiting.
      *
      * @param bySubject by {@link NotifyEvent#subject}
      */
@@ -38,8 +38,8 @@ public final class Notifier {
     }
 
     /**
-     * From now on these hooks are run; who is not named keeps theirs. For the time in which a reload stops old
-     * instances and starts new ones.
+     * Sets the hooks of the given subjects and keeps all others. Used while a reload stops old instances and starts new
+     * ones.
      */
     public void addHooks(Map<String, NotifyConfig> bySubject) {
         Map<String, NotifyConfig> all = new HashMap<>(hooks);
@@ -47,11 +47,10 @@ public final class Notifier {
         hooks = Map.copyOf(all);
     }
 
-    /** Has run what the configuration wants run for this transition. */
+    /** Queues the configured hooks for this transition. */
     public void transition(NotifyEvent event) {
         NotifyConfig config = hooks.getOrDefault(event.subject(), NotifyConfig.NONE);
-        // A state's own hooks know the state, and may be any program with arguments of its own: keepalived adds none to
-        // them either.
+        // As in keepalived, hooks for a specific state get no extra arguments, so they can be any program.
         add(event, own(config, event.state()), List.of(), config.longestWait());
         add(event, config.any(), event.arguments(), config.longestWait());
     }
@@ -69,19 +68,19 @@ public final class Notifier {
             case BACKUP -> config.backup();
             case FAULT -> config.fault();
             case STOP -> config.stop();
-            case MASTER_PRIORITY, BACKUP_PRIORITY -> throw new IllegalArgumentException(state + " is no transition");
+            case MASTER_PRIORITY, BACKUP_PRIORITY -> throw new IllegalArgumentException(state + " is not a transition");
         };
     }
 
-    /** What became of the hooks so far. */
+    /** The hook results so far. */
     public NotifyTotals totals() {
         return counters.totals();
     }
 
     /**
-     * Runs what waits, takes nothing more, and kills what has not ended in time.
+     * Stops accepting hooks, runs the queued ones, and kills those that do not end in time.
      *
-     * @param patience for all hooks of all instances together
+     * @param patience the total time limit for all hooks
      */
     public void close(Duration patience) throws InterruptedException {
         long deadline = System.nanoTime() + patience.toNanos();

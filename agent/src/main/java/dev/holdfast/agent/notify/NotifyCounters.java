@@ -7,7 +7,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.LongAdder;
 import java.util.stream.Collectors;
 
-/** What became of the hooks, by instance. */
+/** Counts hook results by instance. */
 final class NotifyCounters {
     private final Map<String, LongAdder> succeeded = new ConcurrentHashMap<>();
     private final Map<String, LongAdder> failed = new ConcurrentHashMap<>();

@@ -4,40 +4,40 @@ import dev.holdfast.vrrp.fsm.VrrpState;
 import java.util.List;
 
 /**
- * What hooks and event streams are told.
+ * An event for hooks and event streams.
  *
- * @param kind whose event it is
+ * @param kind instance or group
  * @param name the instance's name, or the sync group's
  * @param state the state it entered
  * @param priority its effective priority then; 0 for a group, as in keepalived
  */
 public record NotifyEvent(Kind kind, String name, State state, int priority) {
-    /** Whose events there are, in keepalived's words. */
+    /** The source of an event, named as in keepalived. */
     public enum Kind {
         INSTANCE,
         GROUP
     }
 
     /**
-     * The states as hooks know them: an instance that goes back to INIT has stopped. The last two are no transitions; only
-     * the streams tell of them.
+     * The states that hooks see. STOP means that an instance went back to INIT. The last two are not transitions and
+     * appear only in the streams.
      */
     public enum State {
         MASTER,
         BACKUP,
         FAULT,
         STOP,
-        /** A MASTER has another effective priority now. */
+        /** The effective priority of a MASTER changed. */
         MASTER_PRIORITY,
-        /** A BACKUP has another effective priority now. */
+        /** The effective priority of a BACKUP changed. */
         BACKUP_PRIORITY;
 
-        /** Whether the state is another one than before. */
+        /** Whether the event is a state change. */
         public boolean isTransition() {
             return this != MASTER_PRIORITY && this != BACKUP_PRIORITY;
         }
 
-        /** The hooks' word for a state of the protocol. */
+        /** Converts a protocol state. */
         public static State of(VrrpState state) {
             return switch (state) {
                 case MASTER -> MASTER;
@@ -48,7 +48,7 @@ public record NotifyEvent(Kind kind, String name, State state, int priority) {
         }
     }
 
-    /** Of an instance. */
+    /** Creates an event of an instance. */
     public NotifyEvent(String instance, State state, int priority) {
         this(Kind.INSTANCE, instance, state, priority);
     }
@@ -58,12 +58,14 @@ public record NotifyEvent(Kind kind, String name, State state, int priority) {
         return new NotifyEvent(Kind.GROUP, group, State.of(state), 0);
     }
 
-    /** Whose event it is, in one word for an instance; a group may have the same name as an instance. */
+    /**
+     * A unique name for the event's source. Groups get a prefix, because a group may have the same name as an instance.
+     */
     public String subject() {
         return kind == Kind.INSTANCE ? name : groupSubject(name);
     }
 
-    /** The {@link #subject} of a group's events; no instance has a blank in its name. */
+    /** The {@link #subject} of a group's events. It is unique because instance names contain no spaces. */
     public static String groupSubject(String group) {
         return "group " + group;
     }

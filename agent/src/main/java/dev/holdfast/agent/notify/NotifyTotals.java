@@ -8,8 +8,8 @@ import java.util.Map;
  *
  * @param succeeded ended with status 0
  * @param failed ended otherwise, were killed at their time limit, or could not be started
- * @param dropped ended, or never begun, because too many waited or ran
- * @param failing those that failed when they ran last
+ * @param dropped stopped or never started because the queue was full
+ * @param failing the hooks whose last run failed
  */
 public record NotifyTotals(
         Map<String, Long> succeeded, Map<String, Long> failed, Map<String, Long> dropped, List<Failing> failing) {

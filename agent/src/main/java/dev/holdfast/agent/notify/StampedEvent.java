@@ -2,5 +2,5 @@ package dev.holdfast.agent.notify;
 
 import java.time.Instant;
 
-/** A transition and when it was. */
+/** An event and its time. */
 record StampedEvent(Instant time, NotifyEvent event) {}

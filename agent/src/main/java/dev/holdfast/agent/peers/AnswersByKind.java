@@ -7,15 +7,14 @@ import dev.holdfast.swarm.peer.PeerRequest;
 import java.util.Map;
 
 /**
- * Gives each kind of request to the part that answers it, and refuses the others.
+ * Routes each request to the handler for its type, and refuses other types.
  *
- * @param parts by the kind
+ * @param parts the handlers by request type
  */
 public record AnswersByKind(Map<Class<? extends PeerRequest>, PeerAnswers> parts) implements PeerAnswers {
     private static final PeerAnswers NOBODY =
             (_, _) -> new PeerReply.Refused(PeerRefusal.UNKNOWN_REQUEST.label(), PeerRefusal.UNKNOWN_REQUEST.text());
 
-    /** Copies the map. */
     public AnswersByKind {
         parts = Map.copyOf(parts);
     }

@@ -13,17 +13,17 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
-/** The latest report of each agent, and which of them are away for a reason that passes. */
+/** Keeps the latest report of each agent, and which agents are temporarily away. */
 final class HeardReports {
-    /** More agents than any cluster has: whoever has the secret could make up names without end. */
+    /** More agents than any cluster has. Anyone with the secret could invent unlimited names. */
     private static final int MOST = 256;
 
     private static final Duration ON_ITS_WAY = Duration.ofSeconds(1);
 
-    /** A host takes up to some minutes to stop, its engine first of all. */
+    /** A host can take several minutes to shut down, mainly because of its Docker engine. */
     private static final Duration GOODBYE_LASTS = Duration.ofMinutes(5);
 
-    /** An engine that is upgraded or restarted is back within that time, as a rule. */
+    /** An engine is usually back within this time after an upgrade or restart. */
     private static final Duration ENGINE_RETURNS = Duration.ofMinutes(3);
 
     private final SortedMap<String, Heard> reports = new TreeMap<>();
@@ -32,14 +32,14 @@ final class HeardReports {
 
     synchronized void hear(AgentReport report) {
         String agent = report.agent();
-        // A report that was on its way when the agent said that it ends does not bring it back.
+        // A report that was in transit when the agent announced its shutdown does not mean that it is back.
         left.computeIfPresent(agent, (_, at) -> System.nanoTime() - at < ON_ITS_WAY.toNanos() ? at : null);
         if (reports.containsKey(agent) || reports.size() < MOST) {
             reports.put(agent, new Heard(report, System.nanoTime()));
         }
     }
 
-    /** Whoever makes up names must not keep out those that answer where an agent is expected. */
+    /** Drops unexpected agents when the table is full, so that invented names can't keep out real agents. */
     synchronized void makeRoom(Set<String> expected) {
         if (reports.size() >= MOST) {
             reports.keySet().retainAll(expected);
@@ -48,14 +48,14 @@ final class HeardReports {
         }
     }
 
-    /** An agent says that it ends, or else that it has handed its address over on an operator's order. */
+    /** Records that an agent is shutting down, or that it has handed over its address at an operator's request. */
     synchronized void leave(String agent, boolean ends) {
         if (reports.containsKey(agent)) {
             (ends ? left : handedOver).put(agent, System.nanoTime());
         }
     }
 
-    /** When each agent said that it ends. */
+    /** When each agent announced its shutdown. */
     synchronized Map<String, Long> left() {
         return Map.copyOf(left);
     }

@@ -10,17 +10,17 @@ import java.util.Set;
 import java.util.function.Supplier;
 
 /**
- * Answers what every agent can: how it is, and whether it reaches a manager. Everything else is for others to answer.
+ * Answers report requests and manager reachability requests, and delegates all others.
  *
  * @param own this agent's report
- * @param managers where managers are; nothing else is tried, so that nobody scans ports through us
- * @param probe tries a manager
+ * @param managers the known managers; only these are probed, so that nobody can scan ports through this agent
+ * @param probe checks whether a manager answers
  * @param others answers the other requests
  */
 public record OwnAnswers(
         Supplier<AgentReport> own, Supplier<Set<Endpoint>> managers, ManagerProbe probe, PeerAnswers others)
         implements PeerAnswers {
-    /** The reason for an address that is no manager's. */
+    /** The refusal reason for an address that is not a known manager. */
     public static final String NOT_A_MANAGER = "not-a-manager";
 
     @Override
@@ -30,7 +30,7 @@ public record OwnAnswers(
             case PeerRequest.Reach(Endpoint manager) ->
                 managers.get().contains(manager)
                         ? new PeerReply.Reached(probe.answers(manager))
-                        : new PeerReply.Refused(NOT_A_MANAGER, manager + " is no manager that is known here");
+                        : new PeerReply.Refused(NOT_A_MANAGER, manager + " is not a known manager");
             default -> others.answer(from, request);
         };
     }

@@ -12,16 +12,16 @@ import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
-/** What this agent tells the others of itself. */
+/** Builds the report that this agent sends to the others. */
 public final class OwnReport {
     private OwnReport() {}
 
     /**
-     * Puts the report together.
+     * Builds the report.
      *
      * @param node this agent's name
      * @param status empty if it does not watch a Swarm
-     * @param look empty before the first
+     * @param look the latest poll of the engine; empty before the first
      * @param nowNanos on the healer's clock
      */
     public static AgentReport of(
@@ -36,7 +36,7 @@ public final class OwnReport {
         }
         SwarmSnapshot seen = look.get().snapshot();
         long watched = seen.observedNanos() - look.get().stateSinceNanos();
-        // An engine that hangs has no state that the others may reckon with.
+        // Do not report a stale state: the engine may be hanging.
         boolean fresh = nowNanos - seen.observedNanos() <= SwarmSnapshot.MAX_AGE.toNanos();
         @Nullable SwarmState state = fresh ? seen.state() : null;
         return new AgentReport(

@@ -35,19 +35,20 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Messages as JSON: {@code {"type": "Reach", "body": {...}}}, the type being the record's simple name. Every record that the
- * sealed interfaces permit can travel, if its components are text, numbers, booleans, enums, lists of these, or records. What
- * is missing, out of range, or of another type is malformed; what is not known is passed over, for it may be of a newer version.
+ * Encodes messages as JSON: {@code {"type": "Reach", "body": {...}}}. The type is the record's simple name. It supports
+ * every record of the sealed interfaces whose components are strings, numbers, booleans, enums, lists or records. A
+ * missing, out-of-range or wrongly typed field makes a message malformed. Unknown fields are ignored, because they may
+ * come from a newer version.
  */
 public final class PeerCodec {
     private static final String TYPE = "type";
     private static final String BODY = "body";
     private static final int MOST_DEPTH = 16;
 
-    /** More than people read. */
+    /** Longer strings are truncated. */
     private static final int MOST_CHARACTERS = 1_000;
 
-    /** More than a message of the greatest length has, unless it is made of brackets, which take 25 times their length in memory. */
+    /** Enough for the longest normal message. A message made of brackets would take 25 times its length in memory. */
     private static final int MOST_TOKENS = 16_000;
 
     private static final Pattern UNPRINTABLE = Pattern.compile("[\\p{C}\\p{Zl}\\p{Zp}]");
@@ -61,7 +62,7 @@ public final class PeerCodec {
                             .maxTokenCount(MOST_TOKENS)
                             .build())
                     .enable(StreamReadFeature.STRICT_DUPLICATE_DETECTION)
-                    // Or it keeps thousands of the field names that a peer makes up.
+                    // Otherwise Jackson caches thousands of field names that a peer invents.
                     .disable(JsonFactory.Feature.CANONICALIZE_FIELD_NAMES)
                     .build())
             .enable(
@@ -82,7 +83,7 @@ public final class PeerCodec {
             .addModule(new SimpleModule().addDeserializer(String.class, new PlainText()))
             .build();
 
-    /** What others say is shown to people, in logs and on terminals. */
+    /** Sanitizes strings from peers, because they appear in logs and on terminals. */
     private static final class PlainText extends StringDeserializer {
         private static final long serialVersionUID = 1L;
 
@@ -94,13 +95,13 @@ public final class PeerCodec {
 
     private PeerCodec() {}
 
-    /** {@return the text on one line, without what a terminal takes for a command, and of a length that people read} */
+    /** {@return the text on one line, without control characters, and truncated if it is long} */
     public static String plain(String text) {
         String cut = text.length() <= MOST_CHARACTERS ? text : text.substring(0, MOST_CHARACTERS) + "...";
         return UNPRINTABLE.matcher(cut).replaceAll("?");
     }
 
-    /** A text that is no message. */
+    /** The text is not a valid message. */
     public static final class UnreadableException extends Exception {
         private static final long serialVersionUID = 1L;
 
@@ -125,17 +126,17 @@ public final class PeerCodec {
     /** {@return the reply as JSON} */
     public static String encode(PeerReply reply) {
         if (reply instanceof PeerReply.NoAnswer) {
-            throw new IllegalArgumentException("no answer is never sent");
+            throw new IllegalArgumentException("NoAnswer must not be sent");
         }
         return write(reply);
     }
 
-    /** {@return the request that the text is} */
+    /** {@return the parsed request} */
     public static PeerRequest request(String text) throws UnreadableException {
         return read(text, REQUESTS);
     }
 
-    /** {@return the reply that the text is; never {@link PeerReply.NoAnswer}} */
+    /** {@return the parsed reply; never {@link PeerReply.NoAnswer}} */
     public static PeerReply reply(String text) throws UnreadableException {
         return read(text, REPLIES);
     }
@@ -167,11 +168,11 @@ public final class PeerCodec {
         try {
             JsonNode root = JSON.readTree(text);
             if (root == null || !root.path(TYPE).isTextual() || !root.path(BODY).isObject()) {
-                throw malformed("a message is an object of type and body");
+                throw malformed("a message must be an object with type and body");
             }
             kind = kinds.get(root.path(TYPE).textValue());
             if (kind == null) {
-                throw new UnreadableException(PeerRefusal.UNKNOWN_REQUEST, "a message of a kind that is not known");
+                throw new UnreadableException(PeerRefusal.UNKNOWN_REQUEST, "unknown message type");
             }
             ObjectReader reader = JSON.readerFor(kind);
             T message = reader.readValue(root.path(BODY));
@@ -184,12 +185,12 @@ public final class PeerCodec {
         }
     }
 
-    /** Jackson quotes what it could not read, and that may be a token. */
+    /** Jackson's message quotes the input, which may contain a join token. */
     private static String quotable(@Nullable Class<?> kind, String message) {
         return kind == PeerReply.Tokens.class ? "Tokens that can't be read" : firstLine(message);
     }
 
-    /** Jackson leaves out of account what may be null; JSpecify's annotations say it. */
+    /** Rejects null where the JSpecify annotations forbid it. Jackson ignores them. */
     private static void requireComplete(@Nullable Object value, String where) throws UnreadableException {
         if (value instanceof Collection<?> items) {
             for (Object item : items) {
@@ -228,7 +229,7 @@ public final class PeerCodec {
         return new UnreadableException(PeerRefusal.MALFORMED, detail);
     }
 
-    /** What the other sent is quoted in part at most, on one line. */
+    /** Shortens a message that may quote a peer's input to one line. */
     private static String firstLine(String text) {
         String line = plain(text.lines().findFirst().orElse(""));
         return line.length() <= 160 ? line : line.substring(0, 160) + "...";

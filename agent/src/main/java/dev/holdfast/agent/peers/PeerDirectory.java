@@ -12,13 +12,13 @@ import java.util.Set;
 import java.util.function.Predicate;
 
 /**
- * Which addresses lead to other agents, and how many agents there are. All agents must come to the same number, so it is taken
- * from the configuration alone, never from who happens to be found.
+ * The addresses of the other agents, and the number of agents. All agents must get the same number, so it comes only
+ * from the configuration, never from discovery.
  *
- * @param counting where the others are that count for a majority
- * @param found where others may be that only can be asked
+ * @param counting the other agents that count for a majority
+ * @param found other possible agents, which can be asked but do not count
  * @param configured how many agents count, this one included; 0 if the configuration names nobody
- * @param own where the configuration names this agent; empty if it does not
+ * @param own this agent's address in the configuration; empty if it is not listed
  */
 record PeerDirectory(
         Set<InetSocketAddress> counting,
@@ -33,11 +33,11 @@ record PeerDirectory(
     }
 
     /**
-     * Puts one together.
+     * Builds the directory.
      *
      * @param unicastPeers of all instances
      * @param others addresses that the Swarm names
-     * @param isSelf whether this very agent listens there
+     * @param isSelf whether this agent listens at an address
      */
     static PeerDirectory of(
             PeersConfig config,
@@ -53,7 +53,7 @@ record PeerDirectory(
         found.addAll(at(others, port));
         found.removeIf(address -> isSelf.test(address)
                 || counting.stream().anyMatch(one -> one.getAddress().equals(address.getAddress())));
-        // Where this agent is not on its own list it counts itself all the same: more is safe, fewer is not.
+        // This agent counts itself even if it is not listed. Too high a count is safe; too low a count is not.
         return new PeerDirectory(
                 counting,
                 found,
@@ -61,7 +61,7 @@ record PeerDirectory(
                 named.stream().filter(isSelf).findFirst());
     }
 
-    /** {@return every address that is to be connected} */
+    /** {@return all addresses to connect to} */
     Set<InetSocketAddress> all() {
         Set<InetSocketAddress> all = new LinkedHashSet<>(counting);
         all.addAll(found);

@@ -39,16 +39,16 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The other agents: says once a second how this one is, hears how they are, asks and answers. Without a secret nothing of the
- * channel is loaded, and there is nobody to ask.
+ * Talks to the other agents: exchanges reports once a second, and sends and answers requests. Without a secret, the
+ * channel is not loaded and there are no peers.
  */
 public final class PeerLink implements Peers, AutoCloseable {
-    /** From one report to the next. */
+    /** The time between reports. */
     public static final Duration REPORT_INTERVAL = Duration.ofSeconds(1);
 
     private static final Duration REPORT_LIMIT = Duration.ofSeconds(2);
 
-    /** The end waits for it. */
+    /** Short, because shutdown waits for it. */
     private static final Duration GOODBYE_LIMIT = Duration.ofMillis(500);
 
     private static final Logger LOG = LoggerFactory.getLogger(PeerLink.class);
@@ -71,7 +71,7 @@ public final class PeerLink implements Peers, AutoCloseable {
     private volatile boolean closed;
     private @Nullable Thread thread;
 
-    /** What the configuration says. */
+    /** The configured settings. */
     private record Wanted(
             String node, PeersConfig config, List<InetAddress> unicastPeers, Set<InetAddress> virtualAddresses) {
         boolean sameChannelAs(@Nullable Wanted other) {
@@ -89,7 +89,7 @@ public final class PeerLink implements Peers, AutoCloseable {
      * @param own this agent's report
      * @param local this host's addresses
      * @param swarm where the Swarm's nodes are, see {@link SwarmAddresses}
-     * @param keys by which agents are told from each other
+     * @param keys the keys that identify agents
      */
     public PeerLink(
             PeerAnswers answers,
@@ -105,11 +105,11 @@ public final class PeerLink implements Peers, AutoCloseable {
     }
 
     /**
-     * Makes the channel what the configuration says. Returns at once; the work is done on a thread of its own.
+     * Applies the configuration to the channel. Returns at once; a separate thread does the work.
      *
      * @param node this agent's name
-     * @param unicastPeers of all instances: these agents, if the configuration does not name any
-     * @param virtualAddresses never connected, for they move
+     * @param unicastPeers the peers of all instances; used as the agents if the configuration lists none
+     * @param virtualAddresses not used to reach a node, because they move between hosts
      */
     public synchronized void apply(
             String node, PeersConfig config, Collection<InetAddress> unicastPeers, Set<InetAddress> virtualAddresses) {
@@ -169,12 +169,12 @@ public final class PeerLink implements Peers, AutoCloseable {
             channel = fresh;
             fault = "";
         } catch (GeneralSecurityException e) {
-            fault = "the channel can't be made: " + e.getMessage();
+            fault = "the channel can't be opened: " + e.getMessage();
             LOG.error("Peers: {}", fault);
         }
     }
 
-    /** Finds whom to connect, and reports to whoever is. */
+    /** Updates the addresses to connect to, and sends a report to each connected agent. */
     private void round(Wanted now) {
         PeerChannel open = channel;
         if (open == null) {
@@ -269,8 +269,8 @@ public final class PeerLink implements Peers, AutoCloseable {
         if (!there.isEmpty()) {
             return there;
         }
-        // Where the Swarm has a network of its own, agents may listen on another one. Then the only one that says it is
-        // there is believed.
+        // Agents may listen on a different network than the Swarm. Then accept an agent that reports this node address,
+        // if only one does.
         List<String> claims = heard.all().stream()
                 .map(Heard::report)
                 .filter(report -> report.nodeAddress().equals(manager.host()) && counts(report.agent()))
@@ -300,7 +300,7 @@ public final class PeerLink implements Peers, AutoCloseable {
         try {
             reply = exchange(agent, request, within);
         } catch (RuntimeException e) {
-            LOG.error("Peers: {} could not be asked", agent, e);
+            LOG.error("Peers: a request to {} failed", agent, e);
             reply = new PeerReply.NoAnswer("failed: " + e);
         }
         requests.count(PeerCodec.label(request), reply);
@@ -337,7 +337,7 @@ public final class PeerLink implements Peers, AutoCloseable {
         return reply;
     }
 
-    /** On a thread of the channel. */
+    /** Called on a thread of the channel. */
     private String answer(String from, String text) {
         PeerReply reply;
         try {
@@ -356,7 +356,7 @@ public final class PeerLink implements Peers, AutoCloseable {
         } catch (PeerCodec.UnreadableException e) {
             reply = refused(e.refusal(), String.valueOf(e.getMessage()));
         } catch (RuntimeException e) {
-            LOG.error("Peers: a request of {} failed", from, e);
+            LOG.error("Peers: a request from {} failed", from, e);
             reply = new PeerReply.Refused("failed", "the request could not be carried out");
         }
         String answer = PeerCodec.encode(
@@ -374,7 +374,7 @@ public final class PeerLink implements Peers, AutoCloseable {
         return new PeerReply.Refused(refusal.label(), detail);
     }
 
-    /** {@return what can be known of the others} */
+    /** {@return the status of the channel and of the other agents} */
     public PeersStatus status() {
         PeerChannel open = channel;
         Wanted now = wanted;
@@ -388,7 +388,7 @@ public final class PeerLink implements Peers, AutoCloseable {
                 trouble.isEmpty()
                         ? "listening at " + PeerTable.text(now.config().listen())
                         : trouble,
-                // Until its first round it goes by what the configuration names.
+                // Before the first round, use the number of configured agents.
                 known.equals(PeerDirectory.EMPTY) ? now.config().agents().size() : known.configured(),
                 PeerTable.of(open == null ? List.of() : open.peers(), known.counting(), heard.all(), System.nanoTime()),
                 requests.all(),
@@ -404,7 +404,10 @@ public final class PeerLink implements Peers, AutoCloseable {
         }
     }
 
-    /** Tells the others that somebody is about to work on this host: they expect it back. Blocks for up to {@link #GOODBYE_LIMIT}. */
+    /**
+     * Tells the other agents that this host is going into maintenance, so they expect it back. Blocks for up to
+     * {@link #GOODBYE_LIMIT}.
+     */
     public void announceHandOver() {
         announce(new PeerRequest.HandedOver());
     }

@@ -16,7 +16,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
 import java.util.stream.Collectors;
 
-/** Lays out who is where and was heard when: an agent once, by whatever number of addresses it is known. */
+/** Builds the peer table for the status: one row per agent, even if it has several addresses. */
 final class PeerTable {
     private PeerTable() {}
 
@@ -27,7 +27,7 @@ final class PeerTable {
         Map<String, PeersStatus.Peer> rows = new TreeMap<>();
         states.stream()
                 .filter(state -> state.refusal() != PeerRefusal.SELF)
-                // The address that counts comes first, and of these one that is connected.
+                // Prefer an address that counts for a majority, then one that is connected.
                 .sorted(Comparator.comparing((PeerState state) -> !counting.contains(state.address()))
                         .thenComparing(state -> !state.connected()))
                 .forEach(state -> {
@@ -44,7 +44,7 @@ final class PeerTable {
                                     nowNanos));
                 });
         reports.forEach((name, report) -> rows.putIfAbsent(
-                name, row(name, "", false, false, Optional.of(report), "it is not known where it listens", nowNanos)));
+                name, row(name, "", false, false, Optional.of(report), "its address is unknown", nowNanos)));
         return List.copyOf(rows.values());
     }
 

@@ -4,7 +4,7 @@ import dev.holdfast.swarm.peer.PeerReply;
 import java.util.Map;
 import java.util.TreeMap;
 
-/** What was asked of others, by type and by what came of it. */
+/** Counts sent requests by type and result. */
 final class RequestCounts {
     private final Map<String, Map<String, Long>> counts = new TreeMap<>();
 

@@ -13,7 +13,10 @@ import java.util.Set;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
-/** Where the Swarm says that its nodes are. They are remembered: without a leader nobody tells, and that is when they are needed. */
+/**
+ * Remembers the addresses of the Swarm's nodes. Healing needs them when there is no leader, and Docker can't list them
+ * then.
+ */
 public final class SwarmAddresses {
     private Set<InetAddress> nodes = Set.of();
 
@@ -38,7 +41,7 @@ public final class SwarmAddresses {
         return all;
     }
 
-    /** {@return where managers are, by the engine's list or by the last leader's} */
+    /** {@return the managers' endpoints, from the engine's list and from the last leader's list} */
     public static Set<Endpoint> managers(Optional<HealStatus> status, Optional<SwarmHealer.Look> look) {
         return Stream.concat(
                         status.stream().flatMap(heal -> heal.managers().stream()),

@@ -1,6 +1,4 @@
-/**
- * The channel to the other agents as healing sees it: which agents there are, what they report, and their messages as text.
- */
+/** Connects healing to the other agents: their addresses, their reports, and the encoding of messages. */
 @NullMarked
 package dev.holdfast.agent.peers;
 

@@ -11,8 +11,8 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Takes in all that a script writes to stderr, and keeps the end of it. It listens until the last process is gone that has it
- * open: a service that the script started must neither wait for a reader nor be killed for want of one.
+ * Reads a script's stderr and keeps the end of it. Reads until the last process closes the pipe, so that a service
+ * started by the script does not block or get SIGPIPE.
  */
 final class ErrorOutput implements AutoCloseable {
     /** How many characters of a line are kept. */
@@ -20,7 +20,7 @@ final class ErrorOutput implements AutoCloseable {
 
     private static final int KEPT = 1024;
 
-    /** Each takes a thread and a descriptor, for as long as a service runs that a script started. */
+    /** Limits the readers. Each uses a thread and a descriptor for as long as a service started by the script runs. */
     private static final Semaphore FREE = new Semaphore(64);
 
     private static final Pattern COLOURS = Pattern.compile("\u001b\\[[0-9;?]*[ -/]*[@-~]");
@@ -31,7 +31,7 @@ final class ErrorOutput implements AutoCloseable {
     private Posix.@Nullable Pipe pipe;
     private @Nullable Thread listener;
 
-    /** Listens at once, if there is a thread and a descriptor to spare. */
+    /** Starts reading if a thread and a descriptor are available. */
     ErrorOutput() {
         if (!FREE.tryAcquire()) {
             return;
@@ -43,7 +43,7 @@ final class ErrorOutput implements AutoCloseable {
             }
             InputStream source = new FileInputStream(opened.source());
             pipe = opened;
-            // No virtual one: reading from a pipe would keep its carrier from all others.
+            // Use a platform thread: reading a pipe would block the carrier of a virtual thread.
             listener = Thread.ofPlatform().daemon().name("stderr").start(() -> listen(source));
         } catch (IOException e) {
             FREE.release();
@@ -53,12 +53,12 @@ final class ErrorOutput implements AutoCloseable {
         }
     }
 
-    /** Where the script is to write. */
+    /** The file for the script's stderr. */
     File sink() {
         return pipe == null ? new File("/dev/null") : pipe.sink();
     }
 
-    /** To be called as soon as the script runs: from now on it and its children alone have the pipe open. */
+    /** Call this as soon as the script runs, so that only the script and its children keep the write end open. */
     @Override
     public void close() {
         if (pipe != null) {
@@ -74,7 +74,7 @@ final class ErrorOutput implements AutoCloseable {
                 keep(chunk, read);
             }
         } catch (IOException e) {
-            // Nothing more can be heard.
+            // Nothing more can be read.
         } finally {
             FREE.release();
         }
@@ -91,7 +91,7 @@ final class ErrorOutput implements AutoCloseable {
     /**
      * The last line so far that is not blank, without control characters.
      *
-     * @param patience how long to wait for what is on its way
+     * @param patience how long to wait for more output
      */
     String lastLine(Duration patience) throws InterruptedException {
         if (listener != null && patience.isPositive()) {

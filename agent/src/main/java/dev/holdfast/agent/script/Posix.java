@@ -37,9 +37,9 @@ final class Posix {
 
     private Posix() {}
 
-    /** A user's numbers. */
+    /** A user's uid and primary gid. */
     record User(int uid, int gid) {
-        /** Whether this is root, or one of its group. */
+        /** Whether the user or the primary group is root. */
         boolean isRoot() {
             return uid == 0 || gid == 0;
         }
@@ -57,7 +57,7 @@ final class Posix {
             return new File("/proc/self/fd/" + in);
         }
 
-        /** Closes these two, and none that were opened by the files. */
+        /** Closes the two descriptors, but not those opened through the files. */
         @Override
         public void close() {
             try {
@@ -69,7 +69,7 @@ final class Posix {
         }
     }
 
-    /** A new pipe to which every user may write who gets hold of it; empty if there can't be one more. */
+    /** Creates a pipe with write permission for all users; empty if that fails. */
     static Optional<Pipe> pipe() {
         try (Arena arena = Arena.ofConfined()) {
             MemorySegment ends = arena.allocate(JAVA_INT, 2);
@@ -77,7 +77,7 @@ final class Posix {
                 return Optional.empty();
             }
             Pipe pipe = new Pipe(ends.getAtIndex(JAVA_INT, 0), ends.getAtIndex(JAVA_INT, 1));
-            // A script that runs as somebody else opens it anew when it writes to /dev/stderr.
+            // A script that runs as another user reopens the pipe when it writes to /dev/stderr.
             int _ = (int) FCHMOD.invokeExact(pipe.in(), 0622);
             return Optional.of(pipe);
         } catch (Throwable e) {
@@ -85,10 +85,10 @@ final class Posix {
         }
     }
 
-    /** Kills every process of the group that {@code leader} founded; a group that is gone already is no error. */
+    /** Kills the process group of {@code leader}. Does nothing if the group no longer exists. */
     static void killGroup(long leader) {
         if (leader <= 1) {
-            throw new IllegalArgumentException("process " + leader + " leads no group of ours");
+            throw new IllegalArgumentException("process " + leader + " does not lead a script's process group");
         }
         try {
             int _ = (int) KILL.invokeExact((int) -leader, SIGKILL);
@@ -97,10 +97,10 @@ final class Posix {
         }
     }
 
-    /** Asks the host's user database (files, LDAP, what the host is set up for). */
+    /** Looks up a user in the host's user database, such as /etc/passwd or LDAP. */
     static synchronized Optional<User> user(String name) {
         try (Arena arena = Arena.ofConfined()) {
-            // getpwnam answers with a static buffer: hence the lock and the copy.
+            // getpwnam returns a static buffer, so this method locks and copies.
             MemorySegment passwd = (MemorySegment) GETPWNAM.invokeExact(arena.allocateFrom(name));
             return passwd.equals(MemorySegment.NULL)
                     ? Optional.empty()

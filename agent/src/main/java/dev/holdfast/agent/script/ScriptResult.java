@@ -4,7 +4,7 @@ import java.time.Duration;
 
 /** How one run of a script ended. */
 public sealed interface ScriptResult {
-    /** Whether the script ran and said yes. */
+    /** Whether the script exited with status 0. */
     boolean success();
 
     /** The result in a few words, which everybody may read. */
@@ -15,19 +15,19 @@ public sealed interface ScriptResult {
         return "";
     }
 
-    /** The result in the words of the log, which has the script's own too. */
+    /** The result for the log, including the script's last line on stderr. */
     default String explain() {
         return complaint().isEmpty() ? describe() : describe() + ": " + complaint();
     }
 
     /**
-     * It ended by itself.
+     * The script exited before its timeout.
      *
      * @param status the exit status; 128 + N where signal N ended it
      * @param complaint see {@link #complaint}; empty after a success
      */
     record Exited(int status, String complaint) implements ScriptResult {
-        /** Without a word. */
+        /** An exit without error output. */
         public Exited(int status) {
             this(status, "");
         }
@@ -48,7 +48,7 @@ public sealed interface ScriptResult {
     }
 
     /**
-     * It was killed with its children.
+     * The script and its children were killed at the timeout.
      *
      * @param limit the time it was given
      * @param complaint see {@link #complaint}
@@ -66,9 +66,9 @@ public sealed interface ScriptResult {
     }
 
     /**
-     * It may not run, for others than root can change what would run as root.
+     * The script was not run, because it would run as root and another user can change it.
      *
-     * @param reason who can change what, and the command that ends it
+     * @param reason who can change what, and how to fix it
      */
     record Unsafe(String reason) implements ScriptResult {
         @Override
@@ -83,7 +83,7 @@ public sealed interface ScriptResult {
     }
 
     /**
-     * It never ran.
+     * The script could not be started.
      *
      * @param reason why not
      */

@@ -16,13 +16,13 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 
 /**
- * Runs a {@link Command} with a deadline. Each script leads a process group of its own, so that what it started ends
- * with it. Its environment is {@code PATH} and {@code HOME} alone; of its output the last line on stderr is kept.
+ * Runs a {@link Command} with a timeout. Each script gets its own process group, so its children can be killed with it.
+ * Its environment has only {@code PATH} and {@code HOME}. Only its last line on stderr is kept.
  */
 public final class ScriptRunner {
     private static final Map<String, String> ENVIRONMENT = Map.of("PATH", WritableByOthers.SEARCH_PATH, "HOME", "/");
 
-    /** For the last words of a script that has ended; they are late only if a service that it started has stderr still open. */
+    /** How long to wait for stderr after a script exits. The full wait happens only if a child keeps stderr open. */
     private static final Duration LAST_WORDS = Duration.ofMillis(100);
 
     private ScriptRunner() {}
@@ -33,10 +33,10 @@ public final class ScriptRunner {
      * @param user whom to run it as; empty for the agent's own user
      * @param writers who else may be able to change it if it runs as root
      * @param limit when it is killed
-     * @param outcome hears the result once: when the script ended, or at the deadline, even if the kernel can't end the
-     *     process then
-     * @throws InterruptedException if the thread was interrupted; the script and its children are killed then, and
-     *     {@code outcome} hears nothing
+     * @param outcome receives the result once: when the script exits, or at the timeout, even if the kernel can't kill
+     *     it
+     * @throws InterruptedException if the thread was interrupted; the script and its children are killed, and
+     *     {@code outcome} is not called
      */
     public static void run(
             Command command,
@@ -77,7 +77,7 @@ public final class ScriptRunner {
             }
         } catch (InterruptedException e) {
             kill(process, ownGroup);
-            // Only what the kernel can't end is still there after that.
+            // After this wait, only a process that the kernel can't kill remains.
             process.waitFor(1, TimeUnit.SECONDS);
             throw e;
         }
@@ -128,7 +128,7 @@ public final class ScriptRunner {
         return line;
     }
 
-    /** Whether the kernel spares this process when memory runs out. A script that eats it all must not be spared as well. */
+    /** Whether this process is protected from the OOM killer. Scripts must not inherit that protection. */
     private static boolean isSpared() {
         try {
             return Files.readString(Path.of("/proc/self/oom_score_adj")).startsWith("-");
@@ -138,8 +138,7 @@ public final class ScriptRunner {
     }
 
     private static void kill(Process process, boolean ownGroup) {
-        // Taken first: children of a dead parent are nobody's descendants. The group catches those that outlived
-        // theirs.
+        // List descendants before their parent dies. Killing the group also catches those that are already orphans.
         List<ProcessHandle> descendants = process.descendants().toList();
         if (ownGroup && process.isAlive()) {
             Posix.killGroup(process.pid());

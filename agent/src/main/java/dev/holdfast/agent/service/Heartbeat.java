@@ -6,10 +6,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
 
-/**
- * Tells the service manager that the agent is well, four times as often as its watchdog asks for, and what it is doing,
- * whenever that has changed.
- */
+/** Sends the service manager four keep-alives per watchdog period, and the agent's status when it changes. */
 public final class Heartbeat implements AutoCloseable {
     private static final Duration WITHOUT_WATCHDOG = Duration.ofMinutes(1);
 
@@ -30,26 +27,29 @@ public final class Heartbeat implements AutoCloseable {
     }
 
     /**
-     * Starts it; there is nothing to do where there is no service manager.
+     * Starts the heartbeat if there is a service manager.
      *
-     * @param well whether the event loop answers; may take its time
+     * @param well whether the event loop answers; may block
      * @param status one line for people
      */
     public static Heartbeat start(ServiceManager manager, BooleanSupplier well, Supplier<String> status) {
         Heartbeat heartbeat = new Heartbeat(manager, well, status);
         if (manager.isPresent()) {
-            // Not a virtual thread: it must run also where all carriers are held up.
+            // Use a platform thread: it must run even if all carriers of virtual threads are blocked.
             Thread.ofPlatform().daemon().name("heartbeat").start(heartbeat::work);
         }
         return heartbeat;
     }
 
-    /** The status may be another one now; never blocks. */
+    /** Signals that the status may have changed. Never blocks. */
     public void changed() {
         changes.release();
     }
 
-    /** From now on the loop may end: leaving has a limit of its own, and no watchdog is to cut a hand-over short. */
+    /**
+     * Reports shutdown and stops checking the event loop. Shutdown has its own time limit, and the watchdog must not
+     * interrupt a hand-over.
+     */
     public void leaving() {
         manager.stopping();
         leaving = true;

@@ -6,7 +6,7 @@ import java.util.stream.Collectors;
 
 /** The roles of all instances in one line that stays short. */
 public final class RolesLine {
-    /** So many instances are named, more are counted. */
+    /** With more instances than this, the line shows counts instead of names. */
     private static final int NAMED = 4;
 
     private RolesLine() {}
@@ -14,7 +14,7 @@ public final class RolesLine {
     /**
      * For example {@code VI_1 MASTER, VI_2 BACKUP}, or {@code 12 MASTER, 3 BACKUP}.
      *
-     * @param roles what each instance is, by its name
+     * @param roles the role of each instance, by name
      */
     public static String of(Map<String, ? extends Enum<?>> roles) {
         if (roles.size() <= NAMED) {

@@ -11,8 +11,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The process that started the agent and wants to hear how it is: sd_notify(3), the protocol of systemd that other
- * supervisors speak too. Nothing is sent where nobody asked for it, and no failure to send is more than a warning.
+ * Reports the agent's state to systemd or another supervisor that supports sd_notify(3). Sends nothing without
+ * {@code NOTIFY_SOCKET}. A failure to send only logs a warning.
  */
 public final class ServiceManager {
     private static final Logger LOG = LoggerFactory.getLogger(ServiceManager.class);
@@ -33,9 +33,9 @@ public final class ServiceManager {
     }
 
     /**
-     * The one that the environment names, if any.
+     * Finds the service manager, if any, in the environment.
      *
-     * @param pid of this process: a watchdog may be meant for another one
+     * @param pid this process's id; the watchdog may be meant for another process
      */
     public static ServiceManager of(Map<String, String> environment, long pid) {
         String socket = environment.getOrDefault(SOCKET, "");
@@ -52,22 +52,22 @@ public final class ServiceManager {
                     ? Optional.of(Duration.ofNanos(Math.multiplyExact(micros, 1_000)))
                     : Optional.empty();
         } catch (NumberFormatException | ArithmeticException e) {
-            LOG.warn("{} and {} are not understood, so there is no watchdog", WATCHDOG, WATCHDOG_PROCESS);
+            LOG.warn("{} or {} is invalid, so there is no watchdog", WATCHDOG, WATCHDOG_PROCESS);
             return Optional.empty();
         }
     }
 
-    /** Whether anybody wants to hear. */
+    /** Whether there is a service manager to notify. */
     public boolean isPresent() {
         return present;
     }
 
-    /** After how long a silence, without {@link #alive}, the agent is killed and started anew. */
+    /** The time without {@link #alive} after which the service manager kills and restarts the agent. */
     public Optional<Duration> watchdog() {
         return watchdog;
     }
 
-    /** The agent runs what is configured. */
+    /** Reports that the agent is running its configuration. */
     public void ready() {
         send("READY=1");
     }
@@ -78,12 +78,12 @@ public final class ServiceManager {
         send("RELOADING=1\nMONOTONIC_USEC=" + System.nanoTime() / 1_000);
     }
 
-    /** The agent is about to leave. */
+    /** Reports that the agent is stopping. */
     public void stopping() {
         send("STOPPING=1");
     }
 
-    /** The agent is well, for another while of {@link #watchdog}. */
+    /** Resets the {@link #watchdog} timer. */
     public void alive() {
         send("WATCHDOG=1");
     }
@@ -103,7 +103,7 @@ public final class ServiceManager {
             complained.set(false);
         } catch (SystemCallException | IllegalArgumentException e) {
             if (!complained.getAndSet(true)) {
-                LOG.warn("The service manager of {} can't be told how the agent is: {}", SOCKET, e.getMessage());
+                LOG.warn("Can't notify the service manager at {}: {}", SOCKET, e.getMessage());
             }
         }
     }

@@ -1,6 +1,4 @@
-/**
- * What a service manager such as systemd is told of the agent.
- */
+/** Notifications to a service manager such as systemd. */
 @NullMarked
 package dev.holdfast.agent.service;
 

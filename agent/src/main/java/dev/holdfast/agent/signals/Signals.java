@@ -12,17 +12,17 @@ import java.lang.invoke.MethodHandles;
 import java.lang.invoke.MethodType;
 
 /**
- * Hears the signals of the operating system. The JDK's only way is {@code sun.misc.Signal}, in a module that every runtime
- * has; by reflection, because javac warns of each mention of it and offers no way to say that it is meant.
+ * Handles signals with {@code sun.misc.Signal}, the JDK's only API for that. It uses reflection, because javac warns
+ * about each direct use and the warning can't be suppressed.
  */
 public final class Signals {
     private Signals() {}
 
     /**
-     * From now on a signal runs this instead of ending the process.
+     * Installs a handler that replaces the signal's default action.
      *
      * @param name without SIG, for example HUP
-     * @param action run on a thread of the JDK's, must return soon
+     * @param action runs on a JDK thread and must return quickly
      */
     public static void on(String name, Runnable action) {
         try {
@@ -37,13 +37,13 @@ public final class Signals {
             stopIgnoring((int) signal.getMethod("getNumber").invoke(wanted));
             Object _ = signal.getMethod("handle", signal, handler).invoke(null, wanted, proxy);
         } catch (ReflectiveOperationException e) {
-            throw new IllegalStateException("this Java runtime can't hear SIG" + name, e);
+            throw new IllegalStateException("this Java runtime can't handle SIG" + name, e);
         }
     }
 
     /**
-     * What nohup, or a shell that starts a job in the background, has told this process to ignore, the JVM would go on
-     * ignoring; a daemon's HUP and INT are orders, wherever it was started.
+     * Resets the signal to its default action. The JVM keeps ignoring signals that nohup or a shell's background job
+     * set to ignored, but the agent must always handle HUP and INT.
      */
     private static void stopIgnoring(int number) {
         Linker linker = Linker.nativeLinker();

@@ -1,6 +1,4 @@
-/**
- * The orders that a process gets from the operating system.
- */
+/** Signal handling. */
 @NullMarked
 package dev.holdfast.agent.signals;
 

@@ -16,8 +16,8 @@ import java.util.concurrent.TimeoutException;
 import java.util.function.Consumer;
 
 /**
- * Connects to a service. The deadline holds for the whole of it, the name look-up and the last byte of the answer too: the
- * result is there by then, and the next look starts only when nothing of this one is left.
+ * Connects to a service. The timeout covers everything from the DNS lookup to the last byte of the response. The probe
+ * reports a result by then, but the next check starts only after this one has ended.
  */
 record CheckProbe(CheckConfig config) implements ConfiguredProbe {
     @Override
@@ -27,7 +27,7 @@ record CheckProbe(CheckConfig config) implements ConfiguredProbe {
             case CheckConfig.Tcp tcp -> () -> connect(tcp.endpoint());
         };
         FutureTask<Reading> task = new FutureTask<>(attempt);
-        // A thread of its own: a name look-up can't be interrupted, and must not delay the result.
+        // Use a separate thread: a DNS lookup can't be interrupted, and must not delay the result.
         Thread worker = Thread.ofVirtual().name("check-" + config.name()).start(task);
         try {
             outcome.accept(task.get(config.timeout().toNanos(), TimeUnit.NANOSECONDS));
@@ -56,7 +56,7 @@ record CheckProbe(CheckConfig config) implements ConfiguredProbe {
         }
     }
 
-    /** The first words in the chain of causes: HttpClient wraps the reason, often without any. */
+    /** Returns the first message in the chain of causes. HttpClient often wraps the cause without a message. */
     private static String describe(Throwable thrown) {
         Throwable last = thrown;
         for (Throwable cause = thrown; cause != null; cause = cause.getCause()) {

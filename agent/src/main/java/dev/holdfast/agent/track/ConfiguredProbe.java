@@ -4,7 +4,7 @@ import dev.holdfast.agent.config.TrackerConfig;
 import dev.holdfast.agent.config.TrackerKind;
 import java.time.Duration;
 
-/** Looks at something that the configuration names, as often as it says. */
+/** A probe that takes its name and timing from a {@link TrackerConfig}. */
 sealed interface ConfiguredProbe extends Probe permits ScriptProbe, CheckProbe, FileProbe, ProcessProbe {
     TrackerConfig config();
 

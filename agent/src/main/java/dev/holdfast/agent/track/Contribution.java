@@ -6,15 +6,15 @@ import dev.holdfast.vrrp.policy.RiseFall;
 import dev.holdfast.vrrp.policy.TrackerState;
 
 /**
- * What something tracked makes of one instance now.
+ * The current effect of one tracker on one instance.
  *
- * @param tracker what is known of it
- * @param weight as the instance tracks it, -254..254; 0: it does not weigh, a failure is a fault
+ * @param tracker the tracker's status
+ * @param weight the weight for this instance, -254..254; 0 means that a failure is a fault
  * @param points what it adds to the priority now, -254..254, before the sum is cut to 1..254
- * @param fault whether it alone keeps the instance in FAULT
+ * @param fault whether this tracker keeps the instance in FAULT
  */
 public record Contribution(TrackerStatus tracker, int weight, int points, boolean fault) {
-    /** Of a tracker as the instance refers to it; nothing before the first result. */
+    /** Computes the effect. A tracker in state UNKNOWN has none. */
     static Contribution of(Tracked tracked, TrackerStatus tracker) {
         if (tracker.state() == RiseFall.State.UNKNOWN) {
             return new Contribution(tracker, tracked.weight(), 0, false);
@@ -23,7 +23,7 @@ public record Contribution(TrackerStatus tracker, int weight, int points, boolea
         return new Contribution(tracker, tracked.weight(), state.contribution(), state.isFault());
     }
 
-    /** How the protocol sees it. */
+    /** Converts the status for the priority calculation. */
     static TrackerState state(Tracked tracked, TrackerStatus tracker) {
         String name = tracker.kind().label() + " " + tracked.name();
         return tracker.kind() == TrackerKind.FILE

@@ -16,8 +16,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Reads the number in a file. It reads again and again rather than waiting for inotify, which misses what another host writes,
- * a folder that is made later, and a symbolic link that is turned over above the file; a few bytes cost microseconds.
+ * Reads the number in a file. It polls, because inotify misses writes from another host, a directory that is created
+ * later, and a changed symbolic link in the path. Reading a few bytes takes microseconds.
  */
 record FileProbe(FileConfig config) implements ConfiguredProbe {
     private static final Logger LOG = LoggerFactory.getLogger(FileProbe.class);
@@ -55,7 +55,7 @@ record FileProbe(FileConfig config) implements ConfiguredProbe {
                 if (matcher.matches()) {
                     outcome.accept(value(matcher.group(1)));
                 }
-                // Anything else is a file that is being written just now, or no answer: the last number stays.
+                // Otherwise the file is being written or is invalid. Keep the last number.
             }
         } catch (NoSuchFileException | NotDirectoryException e) {
             outcome.accept(new Reading(true, 0, "no such file, value 0"));

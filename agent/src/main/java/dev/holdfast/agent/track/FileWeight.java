@@ -10,7 +10,7 @@ final class FileWeight {
 
     private FileWeight() {}
 
-    /** With weight 0 every number but 0 is a fault (reverse: 0 alone); or else the product counts. */
+    /** With weight 0, every number except 0 is a fault (with reverse: only 0). Otherwise number times weight counts. */
     static TrackerState state(String name, Tracked tracked, int value) {
         if (tracked.weight() == 0) {
             return new TrackerState(name, 0, tracked.reverse(), value == 0);

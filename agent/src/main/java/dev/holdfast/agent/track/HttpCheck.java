@@ -16,15 +16,15 @@ import javax.net.ssl.SSLEngine;
 import javax.net.ssl.TrustManager;
 import javax.net.ssl.X509ExtendedTrustManager;
 
-/** One GET on a connection of its own: a kept one would say nothing of whether the service still accepts any. */
+/** Sends one GET on a new connection. A reused connection would not show whether the service still accepts new ones. */
 final class HttpCheck {
-    /** A health page is small; whoever sends more is not the one that was meant. */
+    /** A health page is small. A larger response comes from the wrong service. */
     private static final long MAX_BODY = 1 << 20;
 
     private HttpCheck() {}
 
     /**
-     * Asks and reads the whole answer; an interrupt ends it.
+     * Sends the request and reads the whole response. An interrupt cancels it.
      *
      * @throws IOException if there is no connection, no valid certificate, or no complete answer
      */
@@ -32,7 +32,7 @@ final class HttpCheck {
         HttpRequest request = HttpRequest.newBuilder(check.url())
                 .header("User-Agent", "holdfast")
                 .build();
-        // Closing the executor waits for what still runs: one look never reaches into the next.
+        // Closing the executor waits for its tasks, so checks never overlap.
         try (ExecutorService threads = Executors.newVirtualThreadPerTaskExecutor()) {
             HttpClient.Builder builder = HttpClient.newBuilder()
                     .executor(threads)
@@ -60,8 +60,8 @@ final class HttpCheck {
     }
 
     /**
-     * For {@code tls-verify = false}: a service's own certificate is often signed by nobody. The extended kind, for only that
-     * one also decides whether the host's name matters.
+     * Accepts any certificate, for {@code tls-verify = false}: services often use self-signed ones. Only an extended
+     * trust manager can also skip the host name check.
      */
     private static final class TrustEverybody extends X509ExtendedTrustManager {
         @Override

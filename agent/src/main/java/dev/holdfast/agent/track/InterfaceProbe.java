@@ -7,7 +7,7 @@ import java.util.Objects;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
-/** Whether an interface is up and its link has a carrier: each look takes until that is another answer than the last. */
+/** Checks whether an interface is up and has a carrier. Each check blocks until the state changes. */
 final class InterfaceProbe implements Probe {
     private final String name;
     private final Interfaces interfaces;

@@ -5,17 +5,17 @@ import java.util.HashMap;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
-/** The network interfaces of this host as the engine's netlink events tell of them; no tracker has to poll. */
+/** The states of this host's interfaces, from the engine's netlink events, so that no tracker has to poll. */
 public final class Interfaces {
     private final Map<String, LinkState> states = new HashMap<>();
 
-    /** An interface is another one now. Never blocks for long. */
+    /** Records the new state of an interface. Never blocks for long. */
     public synchronized void changed(String name, LinkState state) {
         states.put(name, state);
         notifyAll();
     }
 
-    /** Waits until an interface is no longer what it was. */
+    /** Waits until the state of an interface differs from the given one. */
     synchronized LinkState awaitOther(String name, @Nullable LinkState than) throws InterruptedException {
         LinkState now = state(name);
         while (now == than) {

@@ -4,15 +4,15 @@ import dev.holdfast.swarm.SwarmSnapshot;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
-/** What healing sees of the Swarm, look by look; no tracker asks the engine a second time. */
+/** Shares the healer's latest Swarm snapshot, so that trackers do not poll Docker again. */
 public final class LatestSwarmSnapshot {
     private @Nullable Look latest;
     private boolean bootstrap;
 
     /**
-     * A look at this host's engine.
+     * The result of one poll of the local Docker engine.
      *
-     * @param beforeFirstSwarm whether this host is to get into its first Swarm by itself, and is in none yet
+     * @param beforeFirstSwarm whether bootstrap is on and this host has not been in a Swarm yet
      */
     record Look(SwarmSnapshot snapshot, boolean beforeFirstSwarm) {}
 
@@ -22,21 +22,21 @@ public final class LatestSwarmSnapshot {
     }
 
     /**
-     * The engine was looked at. Never blocks for long.
+     * Records a new snapshot. Never blocks for long.
      *
-     * @param everInSwarm whether it was ever seen in a Swarm
+     * @param everInSwarm whether this host was ever seen in a Swarm
      */
     public synchronized void looked(SwarmSnapshot snapshot, boolean everInSwarm) {
         latest = new Look(snapshot, bootstrap && !everInSwarm && snapshot.isCleanlyInactive());
         notifyAll();
     }
 
-    /** The latest look; empty before the first. */
+    /** The latest snapshot; empty before the first poll. */
     public synchronized Optional<SwarmSnapshot> latest() {
         return Optional.ofNullable(latest).map(Look::snapshot);
     }
 
-    /** Waits for another look than that one. */
+    /** Waits for a result that is newer than the given one. */
     synchronized Look awaitOther(@Nullable Look than) throws InterruptedException {
         Look now = latest;
         while (now == null

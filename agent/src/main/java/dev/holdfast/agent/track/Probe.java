@@ -10,42 +10,42 @@ import dev.holdfast.vrrp.policy.RiseFall;
 import java.time.Duration;
 import java.util.function.Consumer;
 
-/** Something that can be looked at again and again. Equal probes look at the same thing in the same way. */
+/** A check that runs repeatedly. Equal probes check the same thing in the same way. */
 sealed interface Probe permits ConfiguredProbe, InterfaceProbe, SwarmProbe {
     /** Shown in status and as the reason of a fault. */
     String name();
 
     TrackerKind kind();
 
-    /** From one look's start to the next. */
+    /** The time from the start of one check to the start of the next. */
     Duration interval();
 
-    /** Successes in a row that end DOWN. */
+    /** Successes in a row to go from DOWN to UP. */
     default int rise() {
         return 1;
     }
 
-    /** Failures in a row that end UP. */
+    /** Failures in a row to go from UP to DOWN. */
     default int fall() {
         return 1;
     }
 
-    /** What it counts as before the first look. */
+    /** The state before the first check. */
     default RiseFall.State initialState() {
         return RiseFall.State.UNKNOWN;
     }
 
-    /** Called once before the first look, unless a reload has put this probe in the place of another. */
+    /** Called once before the first check, unless this probe replaces another one in a reload. */
     default void prepare() {}
 
     /**
-     * Looks once; returns when another look may start.
+     * Checks once, and returns when the next check may start.
      *
-     * @param outcome hears the result, once or, if nothing can be said, not at all
+     * @param outcome receives the result once; not called if there is no result
      */
     void look(Consumer<Reading> outcome) throws InterruptedException;
 
-    /** What looks at a configured thing. */
+    /** Creates the probe for a configured tracker. */
     static Probe of(TrackerConfig config) {
         return switch (config.withoutWeight()) {
             case ScriptConfig script -> new ScriptProbe(script);

@@ -13,7 +13,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.function.Consumer;
 
-/** Counts the processes of this host that match, by proc(5). */
+/** Counts the matching processes of this host, using proc(5). */
 record ProcessProbe(ProcessConfig config) implements ConfiguredProbe {
     private static final Path PROC = Path.of("/proc");
 
@@ -32,7 +32,7 @@ record ProcessProbe(ProcessConfig config) implements ConfiguredProbe {
         return looks(config.terminateDelay());
     }
 
-    /** How many looks in a row cover the delay: from the first to the last it has passed. */
+    /** The number of checks in a row that span the delay. */
     private int looks(Duration delay) {
         long interval = config.interval().toNanos();
         return Math.toIntExact(1 + (delay.toNanos() + interval - 1) / interval);
@@ -87,7 +87,7 @@ record ProcessProbe(ProcessConfig config) implements ConfiguredProbe {
         List<String> words = read(process.resolve("cmdline"))
                 .map(line -> List.of(line.split("\0", -1)))
                 .orElse(List.of(""));
-        // The line ends with a NUL, so the last part is none of its words.
+        // The line ends with a NUL, so the last part is not an argument.
         List<String> found = words.subList(0, Math.max(1, words.size() - 1));
         return (!config.fullCommand() || found.getFirst().equals(wanted))
                 && paramsMatch(found.subList(1, found.size()));
@@ -109,7 +109,7 @@ record ProcessProbe(ProcessConfig config) implements ConfiguredProbe {
         };
     }
 
-    /** What it looks like when bytes of any encoding are read as Latin-1. */
+    /** Returns the UTF-8 bytes of the text as Latin-1, because that is how this class reads /proc. */
     private static String bytes(String text) {
         return new String(text.getBytes(StandardCharsets.UTF_8), StandardCharsets.ISO_8859_1);
     }

@@ -1,13 +1,13 @@
 package dev.holdfast.agent.track;
 
 /**
- * The result of one look.
+ * The result of one check.
  *
- * @param counts whether it says anything; if not, the tracker changes nothing from now on, as before the first look
- * @param success whether it is well
+ * @param counts whether the result is usable; if not, the tracker returns to UNKNOWN and has no effect
+ * @param success whether the check passed
  * @param value a file's number; 0 for all others
  * @param detail the result in a few words, without secrets
- * @param log the same for the log, which fewer can read
+ * @param log the text for the log, which fewer users can read
  */
 record Reading(boolean counts, boolean success, int value, String detail, String log) {
     Reading(boolean success, int value, String detail) {

@@ -6,7 +6,10 @@ import dev.holdfast.agent.script.ScriptRunner;
 import dev.holdfast.vrrp.policy.RiseFall;
 import java.util.function.Consumer;
 
-/** Runs a script; the result is there at its deadline even if the kernel can't end it, but no second one starts then. */
+/**
+ * Runs a script. Reports a result at the timeout even if the kernel can't kill the script, but starts no second copy
+ * then.
+ */
 record ScriptProbe(ScriptConfig config) implements ConfiguredProbe {
     @Override
     public RiseFall.State initialState() {

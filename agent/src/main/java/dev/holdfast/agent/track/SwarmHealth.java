@@ -10,34 +10,35 @@ import java.util.Optional;
 import java.util.function.IntPredicate;
 
 /**
- * What one look at the Swarm says of this host. Pure but for the ports it asks about.
+ * Derives this host's health from a Swarm snapshot. Pure, except for the port checks.
  *
- * <p><b>Never in the way of healing.</b> Only a MASTER heals, so nothing that a lost quorum brings with it may put all hosts into
- * FAULT: a node that the last leader called down, and a port whose service can't be moved any more. So while the engine says
- * that there is no leader, Docker itself is all that counts; what was held against the host before is forgotten. Nor in the way of a
- * bootstrap, which needs a MASTER too: before its first Swarm a host is well.
+ * <p><b>It never blocks healing.</b> Only a MASTER heals, so the effects of a lost quorum must not put all hosts into
+ * FAULT. Examples are a node that the last leader marked as down, and a port whose service can't be moved. So while the
+ * engine reports no leader, only Docker itself can cause a fault, and earlier failures no longer count. Bootstrap also
+ * needs a MASTER, so a host that waits for its first Swarm is healthy.
  *
- * <p><b>Unknown changes nothing.</b> An election, a manager on its way up, a socket that this process may not use.
+ * <p><b>An unknown state changes nothing.</b> Examples are an election, a starting manager, and a socket that this
+ * process may not use.
  */
 final class SwarmHealth {
     private SwarmHealth() {}
 
     /**
-     * Whether the Swarm is well here.
+     * Checks whether this Swarm node is healthy.
      *
-     * @param answers whether a port of this host accepts a connection; asked only where it matters
-     * @return empty if nothing can be said
+     * @param answers whether a port of this host accepts a connection; called only when needed
+     * @return empty if unknown
      */
     static Optional<Reading> health(LatestSwarmSnapshot.Look look, SwarmTracking tracking, IntPredicate answers) {
         SwarmSnapshot seen = look.snapshot();
         if (look.beforeFirstSwarm()) {
-            return good("before its first Swarm, which the MASTER makes");
+            return good("waiting for the MASTER to create the first Swarm");
         }
         return switch (seen.state()) {
             case STARTING, ELECTING -> Optional.empty();
             case DOCKER_DOWN -> {
                 EngineFault fault = seen.fault();
-                // Refused and not understood are answers too: the engine runs.
+                // A refusal or an unreadable response shows that the engine is running.
                 boolean down = fault == EngineFault.NOT_RUNNING || fault == EngineFault.NO_ANSWER;
                 yield down && tracking.require().contains(Condition.DOCKER) ? bad(seen.detail()) : Optional.empty();
             }
@@ -49,7 +50,7 @@ final class SwarmHealth {
                         : good("no leader: only Docker itself counts");
             case WORKER ->
                 tracking.require().contains(Condition.MANAGER)
-                        ? bad("this node is no manager")
+                        ? bad("this node is not a manager")
                         : ports(tracking, answers, "worker");
             case HAS_LEADER -> withLeader(seen, tracking, answers);
         };
@@ -59,11 +60,11 @@ final class SwarmHealth {
         Optional<SwarmNode> self = seen.self();
         if (self.isEmpty()) {
             return tracking.require().contains(Condition.READY)
-                    ? bad("the leader knows no such node")
+                    ? bad("the leader does not know this node")
                     : ports(tracking, answers, "no node");
         }
         SwarmNode node = self.get();
-        // After a change of leader every node is "unknown" for a while: that is not dead.
+        // After a change of leader every node is "unknown" for a while. That does not mean down.
         boolean lost = node.state().equals("down") || node.state().equals("disconnected");
         if (lost && tracking.require().contains(Condition.READY)) {
             return bad("node " + node.state());
@@ -83,10 +84,10 @@ final class SwarmHealth {
         return good(detail);
     }
 
-    /** Whether this host leads the Swarm; empty if nothing can be said. */
+    /** Whether this host leads the Swarm; empty if unknown. */
     static Optional<Reading> leader(SwarmSnapshot seen) {
         return switch (seen.state()) {
-            // The one that led last keeps the address until there is another.
+            // The last leader keeps its weight until there is a new leader.
             case STARTING, ELECTING, NO_LEADER -> Optional.empty();
             case DOCKER_DOWN, INACTIVE, LOCKED, WORKER, BROKEN, HAS_LEADER ->
                 seen.state() == SwarmState.HAS_LEADER && seen.leader().isEmpty()

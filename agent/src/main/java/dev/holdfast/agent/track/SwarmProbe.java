@@ -12,7 +12,10 @@ import java.util.Optional;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
-/** Whether the Swarm is well on this host, or whether this host leads it: each look takes until healing has looked again. */
+/**
+ * Checks whether this Swarm node is healthy, or whether it is the leader. Each check waits for the healer's next
+ * snapshot.
+ */
 final class SwarmProbe implements Probe {
     private static final int PORT_LIMIT_MILLIS = 1000;
 
@@ -63,7 +66,10 @@ final class SwarmProbe implements Probe {
         reading.ifPresent(outcome);
     }
 
-    /** By IPv4's loopback address: there the routing mesh answers too, while ::1 may be Docker that only keeps the port. */
+    /**
+     * Connects to 127.0.0.1, where the routing mesh answers. On ::1, Docker may accept only because it reserves the
+     * port.
+     */
     private static boolean answers(int port) {
         try (Socket socket = new Socket()) {
             socket.connect(new InetSocketAddress(InetAddress.ofLiteral("127.0.0.1"), port), PORT_LIMIT_MILLIS);

@@ -8,7 +8,7 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Looks at one {@link Probe} on a virtual thread of its own, at a fixed rate, and never twice at the same time. */
+/** Runs one {@link Probe} at a fixed rate on its own virtual thread. Checks never overlap. */
 final class Tracker implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(Tracker.class);
 
@@ -20,9 +20,9 @@ final class Tracker implements AutoCloseable {
     private volatile TrackerStatus status;
 
     /**
-     * A tracker that does not look yet.
+     * Creates a tracker without starting it.
      *
-     * @param before what a tracker of the same thing knew, which holds until there is a new result; or null
+     * @param before the status of the tracker that this one replaces, kept until there is a new result; or null
      * @param changed called on the tracker's thread after its state or value changed
      */
     Tracker(Probe probe, @Nullable TrackerStatus before, Runnable changed) {
@@ -51,13 +51,13 @@ final class Tracker implements AutoCloseable {
         return status;
     }
 
-    /** Ends it, and a running script with it. */
+    /** Stops the tracker and kills a running script. */
     @Override
     public void close() {
         thread.interrupt();
     }
 
-    /** Waits until its thread has ended, and a script with it; not longer than the time, in nanoseconds. */
+    /** Waits at most this many nanoseconds for the thread and its script to end. */
     void awaitEnd(long nanos) {
         try {
             thread.join(Duration.ofNanos(nanos));
@@ -87,13 +87,13 @@ final class Tracker implements AutoCloseable {
         }
     }
 
-    /** A tracker that fails must not end and leave its last result standing. */
+    /** Counts an exception as a failed check. Otherwise the thread would end and leave a stale result. */
     private void look() throws InterruptedException {
         try {
             probe.look(this::record);
         } catch (RuntimeException | Error e) {
-            LOG.debug("{} {} can't look", title(probe.kind()), probe.name(), e);
-            record(Reading.of(false, "it can't look: " + e));
+            LOG.debug("{} {} can't be checked", title(probe.kind()), probe.name(), e);
+            record(Reading.of(false, "can't be checked: " + e));
         }
     }
 
@@ -103,7 +103,7 @@ final class Tracker implements AutoCloseable {
             riseFall = new RiseFall(probe.rise(), probe.fall());
             status = new TrackerStatus(probe.name(), probe.kind(), riseFall.state(), 0, reading.detail());
             if (!status.equals(before)) {
-                LOG.warn("{} {} counts for nothing: {}", title(probe.kind()), probe.name(), reading.log());
+                LOG.warn("{} {} is ignored: {}", title(probe.kind()), probe.name(), reading.log());
                 changed.run();
             }
             return;

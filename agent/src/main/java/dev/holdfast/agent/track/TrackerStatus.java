@@ -4,11 +4,12 @@ import dev.holdfast.agent.config.TrackerKind;
 import dev.holdfast.vrrp.policy.RiseFall;
 
 /**
- * What is known of something that is tracked.
+ * The current status of a tracker.
  *
  * @param name its name in the configuration
- * @param kind what it is
- * @param state up, down, or no result, or none that counts: then it changes nothing. A file is up as soon as its number is known
+ * @param kind the kind of tracker
+ * @param state UP, DOWN, or UNKNOWN if there is no usable result; UNKNOWN has no effect. A file is up as soon as its
+ *     number is known
  * @param value a file's number; 0 for all others
  * @param detail the last result in a few words; empty before the first
  */

@@ -24,15 +24,17 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Runs every tracker that an instance refers to, once however many do, and says what each instance's effective priority is.
- * A tracker without a result yet changes nothing: neither does it fault, nor is its weight counted. But a host that has just started must not take the
- * address from a healthy one before it knows its own health: until all have a result its instances take it only if nobody else has it.
+ * Runs the trackers and computes the effective priority of each instance. A tracker runs once, even if several
+ * instances use it. A tracker without a result causes no fault and adds no weight.
+ *
+ * <p>A host that has just started must not take the address from a healthy host before it knows its own health. So an
+ * instance does not preempt until all its trackers have a result, or {@link #FIRST_RESULTS} has passed.
  */
 public final class Trackers implements AutoCloseable {
-    /** An address waits to be handed over meanwhile. */
+    /** Short, because the hand-over of addresses waits for it. */
     private static final Duration END_LIMIT = Duration.ofMillis(500);
 
-    /** More than a manager takes to find its way back into its Swarm. What has no result then may never have one. */
+    /** Longer than a manager needs to rejoin its Swarm. A tracker with no result by then may never have one. */
     private static final Duration FIRST_RESULTS = Duration.ofMinutes(2);
 
     private final BiConsumer<String, EffectivePriority> outcome;
@@ -41,13 +43,13 @@ public final class Trackers implements AutoCloseable {
     private final Map<String, EffectivePriority> told = new ConcurrentHashMap<>();
     private Map<Probe, Tracker> running = Map.of();
     private List<InstanceConfig> instances = List.of();
-    /** Instances some of whose trackers had no result yet since they began. */
+    /** New instances that still wait for the first result of a tracker. */
     private final Set<String> beginning = new HashSet<>();
 
     private Map<Thing, Probe> configured = Map.of();
     private boolean closed;
 
-    /** What is tracked, however it is looked at. */
+    /** Identifies a tracker independently of its settings. */
     private record Thing(TrackerKind kind, String name) {
         static Thing of(Probe probe) {
             return new Thing(probe.kind(), probe.name());
@@ -55,12 +57,12 @@ public final class Trackers implements AutoCloseable {
     }
 
     /**
-     * Trackers that track nothing yet.
+     * Starts with no trackers.
      *
-     * @param outcome hears an instance's name and what its trackers make of it, whenever that changes. Called under a lock,
-     *     so that the last call is the latest: must return at once
-     * @param interfaces what is known of network interfaces
-     * @param swarm what is seen of the Swarm
+     * @param outcome receives an instance's name and effective priority on each change. Called under a lock to keep the
+     *     order, so it must return at once
+     * @param interfaces the states of the network interfaces
+     * @param swarm the latest Swarm snapshot
      */
     public Trackers(BiConsumer<String, EffectivePriority> outcome, Interfaces interfaces, LatestSwarmSnapshot swarm) {
         this.outcome = outcome;
@@ -72,7 +74,7 @@ public final class Trackers implements AutoCloseable {
         this(outcome, interfaces, new LatestSwarmSnapshot());
     }
 
-    /** Makes the running trackers what the configuration says; those it does not change go on with the state they have. */
+    /** Starts and stops trackers to match the configuration. Unchanged trackers keep running and keep their state. */
     public synchronized void apply(VrrpConfig config) {
         if (closed) {
             return;
@@ -99,17 +101,19 @@ public final class Trackers implements AutoCloseable {
         running = now;
         old.values().forEach(Tracker::close);
         told.keySet().retainAll(instances.stream().map(InstanceConfig::name).toList());
-        // A reload may have made an instance anew, which knows nothing.
+        // Report to all instances: one that the reload recreated does not know its effective priority.
         tell(true);
         fresh.forEach(Tracker::start);
     }
 
-    /** What the trackers of an instance make of it now, its own priority if nothing is known of it. Never blocks. */
+    /** Returns the effective priority of an instance, or the base priority if the instance is unknown. Never blocks. */
     public EffectivePriority effective(String instance, int base) {
         return told.getOrDefault(instance, new EffectivePriority(base, List.of()));
     }
 
-    /** What each tracker makes of an instance, by kind, scripts first, in the order of the configuration. */
+    /**
+     * Returns the effect of each tracker on an instance, sorted by kind (scripts first), then in configuration order.
+     */
     public synchronized List<Contribution> contributions(String instance) {
         return instances.stream()
                 .filter(candidate -> candidate.name().equals(instance))
@@ -133,7 +137,7 @@ public final class Trackers implements AutoCloseable {
         return List.copyOf(byThing(running.values()).values());
     }
 
-    /** Of instances that follow the Swarm by different rules, the one that is worse off is told. */
+    /** If instances track the Swarm with different settings, a DOWN status wins. */
     private static Map<Thing, TrackerStatus> byThing(Collection<Tracker> trackers) {
         return trackers.stream()
                 .collect(Collectors.toMap(
@@ -142,7 +146,7 @@ public final class Trackers implements AutoCloseable {
                         (one, other) -> one.state() == RiseFall.State.DOWN ? one : other));
     }
 
-    /** Ends all of them, and waits for a moment until the scripts are gone that they ran. */
+    /** Stops all trackers and waits briefly for their scripts to end. */
     @Override
     public void close() {
         List<Tracker> ended;
@@ -153,7 +157,7 @@ public final class Trackers implements AutoCloseable {
             running = Map.of();
             instances = List.of();
         }
-        // Not in the lock, which one of them may wait for.
+        // Wait outside the lock, because a tracker may need it.
         long deadline = System.nanoTime() + END_LIMIT.toNanos();
         ended.forEach(tracker -> tracker.awaitEnd(deadline - System.nanoTime()));
     }
@@ -178,7 +182,7 @@ public final class Trackers implements AutoCloseable {
             for (Tracked tracked : instance.track().of(kind)) {
                 TrackerStatus status = tracker(probe(instance, kind, tracked)).status();
                 if (status.state() == RiseFall.State.UNKNOWN) {
-                    // What was looked at and counts for nothing need not be waited for.
+                    // Do not wait for a tracker that has run and is ignored.
                     complete &= !status.detail().isEmpty();
                 } else {
                     states.add(Contribution.state(tracked, status));

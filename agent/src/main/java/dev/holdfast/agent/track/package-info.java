@@ -1,6 +1,4 @@
-/**
- * Trackers: what they see decides an instance's effective priority, or its fault.
- */
+/** Trackers, whose results decide an instance's effective priority and can put it into FAULT. */
 @NullMarked
 package dev.holdfast.agent.track;
 

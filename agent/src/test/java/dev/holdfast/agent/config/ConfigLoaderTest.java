@@ -337,8 +337,8 @@ class ConfigLoaderTest {
             excluded-addresses = ["10.0.0.70"]        | excluded-addresses[0]  | 10.0.0.70 | DUPLICATE   | each address once
             excluded-addresses = ["x"]                | excluded-addresses[0] | x      | MALFORMED    | ADDRESS/PREFIX
             unicast { source = eth0, peers = ["10.0.0.9"] } | unicast.source | eth0    | MALFORMED    | address of this host
-            unicast { source = "10.0.0.70", peers = ["10.0.0.9"] } | unicast.source | 10.0.0.70 | CONFLICT | none of them
-            unicast { source = "fd00::5", peers = ["10.0.0.9"] } | unicast.source | fd00 | CONFLICT | of the family
+            unicast { source = "10.0.0.70", peers = ["10.0.0.9"] } | unicast.source | 10.0.0.70 | CONFLICT | not virtual
+            unicast { source = "fd00::5", peers = ["10.0.0.9"] } | unicast.source | fd00 | CONFLICT | in the same family
             unicast { peers = "10.0.0.9" }            | unicast.peers       | 10.0.0.9 | WRONG_TYPE   | a list
             unicast { peers = [node2] }               | unicast.peers[0]    | node2    | MALFORMED    | a list
             unicast { peers = ["10.0.0.70"] }         | unicast.peers[0]       | 10.0.0.70 | CONFLICT    | other routers
@@ -348,7 +348,7 @@ class ConfigLoaderTest {
             virtual-mac = [a]                         | virtual-mac         | [...]    | WRONG_TYPE   | true or false
             virtual-mac { name = "a b" }              | virtual-mac.name    | a b      | MALFORMED    | 1..15 characters
             virtual-mac { address = "02:00:00:00:51" } | virtual-mac.address | 02:00:00:00:51 | MALFORMED | six bytes
-            virtual-mac { address = "01:00:5e:00:00:12" } | virtual-mac.address | 01:00:5e:00:00:12 | MALFORMED | of a station
+            virtual-mac { address = "01:00:5e:00:00:12" } | virtual-mac.address | 01:00:5e:00:00:12 | MALFORMED | a unicast MAC
             virtual-mac { transmit = both }           | virtual-mac.transmit | both    | OUT_OF_RANGE | virtual, base
             virtual-mac { transmit = virtual }, unicast { peers = ["10.0.0.9"] } | virtual-mac.transmit | virtual | CONFLICT | base
             authentication { type = ah }              | authentication.type | ******** | OUT_OF_RANGE | none, pass, hmac
@@ -680,8 +680,8 @@ class ConfigLoaderTest {
                     include "main"\\ninclude "main"                | does one include itself?
                     include required("nowhere")                    | nowhere: can't be read; accepted: a file that exists
                     include required(file("nowhere.conf"))         | nowhere.conf: can't be read; accepted: a file that exists
-                    include url("http://127.0.0.1:1/holdfast.conf")| files alone, not of url(...)
-                    include classpath("version")                   | files alone, not of classpath(...)
+                    include url("http://127.0.0.1:1/holdfast.conf")| files only, not of url(...)
+                    include classpath("version")                   | files only, not of classpath(...)
                     include "a\\u0000b"                            | the name of a file
                     """)
     void anIncludeThatLeadsNowhereIsRefused(String line, String expected, @TempDir Path dir) throws IOException {

@@ -56,7 +56,7 @@ class ImporterSlipsTest {
             unicast_peers {;10.0.0.2;};priority 90;}           | VI_1 100 10.0.0.70  | so its } ends vrrp_instance
             };vrrp_instance VI 2 {;virtual_ipaddress {;10.0.0.71;};} | VI_1 100 10.0.0.70 | needs exactly one name; this host will not hold 10.0.0.71
             mcast_src_ip node2;}                               | VI_1 100 10.0.0.70  | is ignored, as in keepalived: it is not a literal address
-            virtual_ipaddress {;10.0.0.70;};}                  | VI_1 100 10.0.0.70 10.0.0.70 | is there twice, and is advertised twice
+            virtual_ipaddress {;10.0.0.70;};}                  | VI_1 100 10.0.0.70 10.0.0.70 | is listed twice, so it is advertised twice
             virtual_ipaddress_excluded {;10.0.0.70;};priority x;} | VI_1 100 10.0.0.70 | x means 100
             notify ./n.sh;}                                    | VI_1 100 10.0.0.70  | its path does not begin with /
             notify "/bin/n 'a";}                               | VI_1 100 10.0.0.70  | does not run, as in keepalived

@@ -122,7 +122,7 @@ class LargeConfigTest {
                 .get()
                 .extracting(Throwable::getMessage)
                 .asString()
-                .contains("at most 16 files inside each other");
+                .contains("at most 16 nested files");
     }
 
     static Stream<Arguments> hocons() {

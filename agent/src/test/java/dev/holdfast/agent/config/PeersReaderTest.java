@@ -120,7 +120,7 @@ class PeersReaderTest {
             secret { credential = "../x" }                                | LoadCredential
             other-secrets = [0123456789abcdef0123456789abcdef]            | { file = PATH }
             other-secrets = 0123456789abcdef0123456789abcdef              | { file = PATH }
-            other-secrets = [{ credential = c }]                          | the one shown to the others
+            other-secrets = [{ credential = c }]                          | uses to authenticate itself
             agents = ["10.0.0.70"]                                        | none a virtual address
             agents = ["10.0.0.1", "10.0.0.1:9652"]                        | each agent once
             agents = ["cube01"]                                           | literal address

@@ -95,7 +95,7 @@ class ControlTest {
                 .isEqualTo("rw-rw-rw-");
         assertThat(raw(everybodys, "{\"command\":\"status\"}\n")).isEqualTo("{\"ok\":true,\"result\":1}\n");
         assertThat(raw(everybodys, "{\"command\":\"handover\"}\n"))
-                .contains("\"ok\":false", "knows no command \\\"handover\\\", but status");
+                .contains("\"ok\":false", "unknown command \\\"handover\\\"; this socket accepts: status");
     }
 
     /** Or any user of the host could keep the agent busy. */
@@ -172,7 +172,7 @@ class ControlTest {
     @CsvSource({
         "'garbage\n', the request is not JSON",
         "'{\"command\":3\n', the request is not JSON",
-        "'[]\n', knows no command"
+        "'[]\n', unknown command"
     })
     void whatIsNoRequestIsRefused(String request, String error) throws IOException {
         assertThat(raw(request)).contains("\"ok\":false", error);

@@ -220,7 +220,7 @@ class HttpApiTest {
             socket.getOutputStream().write((start + "x".repeat(more)).getBytes(StandardCharsets.US_ASCII));
             assertThat(new String(socket.getInputStream().readAllBytes(), StandardCharsets.US_ASCII))
                     .startsWith("HTTP/1.1 " + status + " ")
-                    .contains("a request is");
+                    .contains("bad request");
         }
     }
 

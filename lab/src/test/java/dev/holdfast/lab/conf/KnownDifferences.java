@@ -83,7 +83,7 @@ final class KnownDifferences {
             "a value, not a block", "a { too many ends a block too early there, and most of an instance may be lost",
             "so two hosts could hold it at once", "two instances have the same address",
             "auth_type = AH", "two hosts would hold them",
-            "an address of this host, of the family of the virtual ones and none of them",
+            "an address of this host that is not virtual, in the same family as the virtual addresses",
                     "it can't be sent from before it is held");
 
     private KnownDifferences() {}
