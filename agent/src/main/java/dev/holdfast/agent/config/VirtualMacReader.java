@@ -17,7 +17,7 @@ import java.util.Optional;
 final class VirtualMacReader {
     private static final String KEY = "virtual-mac";
     private static final String ADDRESS_FORM =
-            "a unicast MAC address such as 02:00:00:00:00:33, the same on all hosts";
+            "a unicast MAC address of six bytes, such as 02:00:00:00:00:33, the same on all hosts";
 
     private final Report report;
     private final Map<String, String> instances = new HashMap<>();
