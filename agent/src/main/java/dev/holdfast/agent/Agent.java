@@ -82,30 +82,30 @@ import org.slf4j.LoggerFactory;
 public final class Agent {
     private static final Logger LOG = LoggerFactory.getLogger(Agent.class);
 
-    /** How long the engine may take to do what it is told. */
+    /** The timeout for a request to the VRRP engine. */
     private static final Duration ENGINE_LIMIT = Duration.ofSeconds(5);
 
     /** How long the hand-overs of a planned stop may take together; version 2 takes 3 s at most. */
     private static final Duration LEAVE_LIMIT = Duration.ofSeconds(10);
 
-    /** How long a look at the engine may take before the agent counts as not well. */
+    /** The agent counts as unhealthy if the engine does not report its status in this time. */
     private static final Duration STATUS_LIMIT = Duration.ofSeconds(1);
 
-    /** How long another agent may take to tell its status. */
+    /** The timeout for another agent's status. */
     private static final Duration PEER_LIMIT = Duration.ofSeconds(2);
 
     /** How often other agents are asked for the hosts that they know. */
     private static final Duration HOST_NEWS = Duration.ofSeconds(10);
 
-    /** While no other host is known. */
+    /** The interval while no other host is known. */
     private static final Duration FIRST_HOST_NEWS = Duration.ofSeconds(2);
 
-    /** How long the hooks together may go on when the agent leaves. */
+    /** How long all hooks together may run when the agent stops. */
     private static final Duration LAST_HOOKS_LIMIT = Duration.ofSeconds(5);
 
     private static final int REHEARSALS_TO_REMEMBER = 3;
 
-    /** So many that the compiler, which works beside them, is done when they are over. */
+    /** Enough rehearsals for the JIT compiler to finish in the background. */
     private static final int REHEARSALS_UNTIL_COMPILED = 4 * VrrpEngine.REHEARSALS_TO_COMPILE;
 
     private final ConfigSupplier source;
@@ -158,7 +158,7 @@ public final class Agent {
         this.priorityChanges = new PriorityChanges(transitions::state, events::publish);
         this.trackers = new Trackers(this::tracked, interfaces, swarmLooks);
         this.engine = engines.apply(transitions);
-        // Before the watch, whose healer asks over it.
+        // Created first, because the healer uses this channel.
         this.peers = new AgentPeers(mastership::isMaster, this::healer, this::managersAnswer, stateDir);
         this.swarm = new SwarmSupervisor(
                 stateDir,
@@ -175,10 +175,11 @@ public final class Agent {
     /**
      * Starts an agent.
      *
-     * @param runDir where control socket and state go; made if need be
+     * @param runDir where control socket and state go; created if missing
      * @param stateDir for what healing must remember
      * @throws ConfigException if the configuration can't be used
-     * @throws AgentException if the run-dir can't be used, another agent has it or the state-dir, or the engine can't run here
+     * @throws AgentException if the run-dir can't be used, another agent has it or the state-dir, or the engine can't
+     *     run here
      */
     public static Agent start(ConfigSupplier source, Path runDir, Path stateDir)
             throws ConfigException, AgentException {
@@ -249,7 +250,7 @@ public final class Agent {
         await(engine.apply(config.vrrp().engineSpec()));
         applied = true;
         if (!rehearsesFirst) {
-            // Beside what follows, which takes longer.
+            // Runs in parallel with the rest of the start, which takes longer.
             Thread.ofPlatform()
                     .daemon()
                     .name("rehearsal")
@@ -257,7 +258,7 @@ public final class Agent {
         }
         trackers.apply(config.vrrp());
         http = new HttpApi(config.http().listen(), new AgentPages(), streams);
-        // Last: the engine's client is the largest part to load, and the addresses must not wait for it.
+        // Last: the Docker client is the largest part to load, and the addresses must not wait for it.
         swarmLooks.bootstrap(config.managers().bootstrap());
         swarm.watchClosely(config.vrrp().tracksSwarm());
         swarm.apply(config.swarm(), config.managers());
@@ -280,21 +281,21 @@ public final class Agent {
                 }
             }
         } catch (InterruptedException e) {
-            // The agent ends.
+            // The agent is stopping.
         }
     }
 
-    /** Refused, it is a warning: the protocol works, only not on a host whose CPUs are all busy. */
+    /** A refusal is only a warning: VRRP works without real-time scheduling unless all CPUs are busy. */
     private void schedule(boolean realTime) {
         // An event loop is an ordinary thread at first.
         if (realTime || applied) {
             var _ = engine.realTime(realTime)
                     .thenAccept(refused -> refused.ifPresent(
-                            reason -> LOG.warn("{} (holdfast.vrrp.real-time = false says not to try)", reason)));
+                            reason -> LOG.warn("{} (to turn this off, set holdfast.vrrp.real-time = false)", reason)));
         }
     }
 
-    /** Warns of scripts and the like before one of them is needed, and beside everything else. */
+    /** Checks scripts and other needs of the configuration in the background, to warn before they are used. */
     private void checkHost(LoadedConfig loaded) {
         String file = loaded.positions().file();
         configuration = new AgentStatus.Configuration(file, loaded.warnings(), Optional.empty());
@@ -308,7 +309,7 @@ public final class Agent {
         });
     }
 
-    /** Two that write to one folder would overwrite what each has promised and seen. Who uses none needs none. */
+    /** Two agents in one folder would overwrite each other's promises and state. Only healing and the channel need the lock. */
     private void lockState(HoldfastConfig wanted) throws IOException {
         if (stateLock != null || !(wanted.swarm().enabled() || wanted.peers().isOn())) {
             return;
@@ -318,17 +319,17 @@ public final class Agent {
         } catch (FolderLock.HeldException e) {
             throw new IOException(e.getMessage() + "; give each its own with --state-dir", e);
         } catch (IOException e) {
-            // What needs it says so itself, and addresses are held without it.
+            // VRRP works without the folder. The parts that need it report their own errors.
             LOG.warn("{}", e.getMessage());
         }
     }
 
-    /** Has in memory what a take-over needs. Blocks for some milliseconds. */
+    /** Loads the code for a take-over into memory. Blocks for some milliseconds. */
     void rehearse() {
         engine.rehearse(REHEARSALS_TO_REMEMBER);
     }
 
-    /** Reads the configuration anew and does what it says; a wrong one changes nothing and is logged with all its faults. */
+    /** Reads the configuration again and applies it. If it is invalid, logs all faults and changes nothing. */
     public synchronized void reload() {
         LoadedConfig loaded;
         try {
@@ -400,13 +401,13 @@ public final class Agent {
     }
 
     /**
-     * Hands over, releases the addresses, runs the stop hooks and closes everything. That takes a few seconds: where nobody
-     * follows, twice the longest Skew_Time.
+     * Hands over, releases the addresses, runs the stop hooks and closes everything. That takes a few seconds: if no
+     * host takes over, twice the longest Skew_Time.
      */
     public synchronized void stop() {
         LOG.info("Leaving");
         trackers.close();
-        // Nobody who is about to leave is to force a Swarm.
+        // An agent that is stopping must not force a Swarm.
         swarm.close();
         peers.close();
         try {
@@ -444,14 +445,14 @@ public final class Agent {
         LOG.info("Gone");
     }
 
-    /** Makes a {@link #stop} that is under way release the addresses at once, whether anybody follows or not. */
+    /** Makes a running {@link #stop} release the addresses at once, even if no host takes over. */
     public void hurry() {
         LOG.info("Not waiting for a successor any longer");
         CompletableFuture<Void> _ = engine.stop();
     }
 
     /**
-     * One look at everything.
+     * Takes a snapshot of the whole agent.
      *
      * @throws TimeoutException if the event loop does not answer within a second
      */
@@ -493,7 +494,7 @@ public final class Agent {
         return api == null || api.address() != null;
     }
 
-    /** Whether the event loop answers, which takes some seconds to find out where it does not. */
+    /** Whether the event loop answers. Blocks until the timeout if it does not. */
     boolean isWell() {
         return statusIfWell().isPresent();
     }
@@ -505,7 +506,7 @@ public final class Agent {
                 .collect(Collectors.toMap(InstanceSpec::name, transitions::state));
     }
 
-    /** Has something run whenever a role may have changed, on the event loop too: it must not block. */
+    /** Sets the listener for possible role changes. It may run on the event loop, so it must not block. */
     void whenChanged(Runnable listener) {
         whenChanged = listener;
     }
@@ -567,7 +568,7 @@ public final class Agent {
                 .toList();
     }
 
-    /** For people: with all hosts that were ever heard of. */
+    /** For display: includes all hosts that were ever known. */
     private ObjectNode statusOfAll(AgentStatus status) throws InterruptedException {
         Set<InetAddress> known = new LinkedHashSet<>(others.addresses(status, List.of()));
         known.addAll(hosts.addresses());
@@ -582,7 +583,7 @@ public final class Agent {
         return asker.gather(json(status), agents, config.http().listen().getPort());
     }
 
-    /** For healing, which heeds no hearsay; an agent whose event loop does not answer knows nothing of the others. */
+    /** For healing: does not use {@link KnownHosts}. Empty if the event loop does not answer. */
     private ObjectNode statusOf(List<InetAddress> more) throws InterruptedException {
         Optional<AgentStatus> own = statusIfWell();
         return own.isPresent()

@@ -32,7 +32,7 @@ import java.util.regex.Pattern;
  * <p>The answers share a budget. A third of it is reserved in equal parts, so that large answers can't crowd out ordinary ones.
  */
 final class AgentClient {
-    static final String NO_AGENT = "what answers there is no agent";
+    static final String NO_AGENT = "the answer is not from a Holdfast agent";
 
     /** For one answer; enough for an agent with 255 instances. */
     private static final int MAX_COST = 1 << 20;

@@ -5,7 +5,7 @@ public final class AgentException extends Exception {
     private static final long serialVersionUID = 1L;
 
     /**
-     * Why.
+     * Creates the exception.
      *
      * @param message one line for the operator
      * @param cause what failed underneath

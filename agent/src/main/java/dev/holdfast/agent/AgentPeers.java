@@ -35,7 +35,7 @@ import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
-/** The channel to the other agents, tied to what this one sees and is configured for. */
+/** Connects the channel between agents to this agent's state and configuration. */
 final class AgentPeers implements AutoCloseable {
     private final SwarmAddresses nodes = new SwarmAddresses();
     private final BooleanSupplier master;
@@ -48,13 +48,13 @@ final class AgentPeers implements AutoCloseable {
      *
      * @param master whether this host is MASTER of anything
      * @param healer empty while the Swarm is not watched
-     * @param managers answers what concerns the managers of the Swarm
+     * @param managers answers requests about the managers of the Swarm
      * @param stateDir for what the channel must remember
      */
     AgentPeers(BooleanSupplier master, Supplier<Optional<SwarmHealer>> healer, PeerAnswers managers, Path stateDir) {
         this.master = master;
         this.healer = healer;
-        // Where the Swarm is not watched nobody knows enough to promise anything.
+        // An agent that does not watch the Swarm can't make promises.
         PeerAnswers healing = (from, request) -> healer.get()
                 .map(SwarmHealer::answers)
                 .orElse((_, _) -> new PeerReply.Refused(Reason.DISABLED.label(), Reason.DISABLED.text()))
@@ -85,7 +85,7 @@ final class AgentPeers implements AutoCloseable {
                 new AgentKeys(stateDir.resolve("agent-keys")));
     }
 
-    /** Makes the channel what the configuration says. */
+    /** Applies the configuration to the channel. */
     void apply(HoldfastConfig config) {
         node = config.node();
         List<InstanceSpec> specs =
@@ -93,12 +93,12 @@ final class AgentPeers implements AutoCloseable {
         link.apply(config.node(), config.peers(), unicastPeers(specs), virtualAddresses(specs));
     }
 
-    /** The others, as healing asks them. */
+    /** The other agents, for healing. */
     Peers peers() {
         return link;
     }
 
-    /** The address was handed over, as ordered: {@link PeerLink#announceHandOver}. */
+    /** Reports a requested hand-over; see {@link PeerLink#announceHandOver}. */
     void announceHandOver() {
         link.announceHandOver();
     }

@@ -51,8 +51,9 @@ final class ClusterStatus {
     }
 
     /**
-     * This agent's status and that of the others: {@code agents}, each with its {@code address} and a {@code status} or an {@code error}, and
-     * {@code clockSkewSeconds}, how far its clock is ahead of this one's. An agent that answers at several addresses is told once.
+     * This agent's status and that of the others: {@code agents}, each with its {@code address} and a {@code status} or
+     * an {@code error}, and {@code clockSkewSeconds}, how far its clock is ahead of this one's. An agent that answers
+     * at several addresses is listed once.
      *
      * @param own this agent's
      * @param port the port of their HTTP
@@ -107,7 +108,7 @@ try (ExecutorService threads = Executors.newVirtualThreadPerTaskExecutor()) {
         return answer;
     }
 
-    /** How many seconds its clock is ahead of ours; empty if it does not tell. */
+    /** How many seconds its clock is ahead of ours; empty if the answer has no valid date. */
     private static Optional<Long> skew(AgentClient.Answer answer) {
         String name = "Date: ";
         try {
@@ -123,7 +124,7 @@ try (ExecutorService threads = Executors.newVirtualThreadPerTaskExecutor()) {
         }
     }
 
-    /** Two hosts may have got one name by mistake, but hardly entered their states in the same nanosecond. */
+    /** Two hosts may share a name by mistake, but their states do not change in the same nanosecond. */
     private static String identity(JsonNode status) {
         StringBuilder identity = new StringBuilder(status.path("node").asText());
         status.path("instances")
@@ -131,8 +132,7 @@ try (ExecutorService threads = Executors.newVirtualThreadPerTaskExecutor()) {
                         .append(instance.path("name").asText())
                         .append(' ')
                         .append(instance.path("since").asText()));
-        // Whoever repeats the status of another agent and says something else of the Swarm must not hide what that one
-        // says.
+        // A forged copy of an agent's status with other Swarm fields must not hide the real status.
         for (String field : List.of("state", "master", "nodeId", "clusterId", "lineage")) {
             identity.append(' ').append(status.path("swarm").path(field));
         }

@@ -18,20 +18,20 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The status of all agents, as the status page shows it, kept up while somebody looks at it and no longer. This agent's own is never held
- * up by another that does not answer.
+ * The status of all agents for the status page. It is only updated while a client reads it. A silent agent never delays
+ * this agent's own status.
  */
 final class ClusterView implements Feed, AutoCloseable {
-    /** How often this agent's status is looked at, besides its transitions. */
+    /** How often this agent's status is polled. Transitions also trigger an update. */
     private static final Duration OWN = Duration.ofSeconds(1);
 
     /** How long after an answer, or its deadline, the other agents are asked again. */
     private static final Duration OTHERS = Duration.ofSeconds(1);
 
-    /** For so long after the last look it is kept up. */
+    /** Updates continue for this long after the last request. */
     private static final Duration WANTED = Duration.ofSeconds(15);
 
-    /** What changes all the time and tells a person nothing. */
+    /** Fields that change constantly and that the page does not need. */
     private static final List<String> COUNTERS = List.of("advertsSent", "advertsReceived");
 
     private final Source source;
@@ -41,7 +41,7 @@ final class ClusterView implements Feed, AutoCloseable {
     private @Nullable Version latest;
     private boolean latestIsComplete;
 
-    /** Of the latest version without its time. */
+    /** The checksum of the latest version, without its timestamp. */
     private String latestChecksum = "";
 
     private long wantedUntil;
@@ -82,7 +82,7 @@ final class ClusterView implements Feed, AutoCloseable {
         return Optional.of(latest);
     }
 
-    /** The first version in which the other agents' answers are, or the latest after that time. */
+    /** Waits for a version that has the other agents' answers. Returns the latest version after the timeout. */
     synchronized Optional<Version> complete(Duration limit) throws InterruptedException {
         long end = System.nanoTime() + limit.toNanos();
         Optional<Version> version = next(0, limit);
@@ -97,7 +97,7 @@ final class ClusterView implements Feed, AutoCloseable {
         return version;
     }
 
-    /** Something happened here: whoever looks is told at once. Never blocks; may be called on the event loop. */
+    /** Triggers an update for all clients. Never blocks; may be called on the event loop. */
     void changed() {
         changes.release();
     }

@@ -14,11 +14,11 @@ import java.util.concurrent.TimeUnit;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Runs an agent until a signal ends it. TERM and INT leave, the second one without a hand-over; HUP reloads. */
+/** Runs an agent until TERM or INT stops it. A second such signal skips the hand-over. HUP reloads. */
 final class Foreground {
     private static final Logger LOG = LoggerFactory.getLogger(Foreground.class);
 
-    /** The kernel of a stuck host may never answer; a supervisor's patience ends too. */
+    /** The time limit for a stop, because a kernel call may hang forever. */
     private static final Duration LEAVE_LIMIT = Duration.ofSeconds(30);
 
     /** What a signal asks for. */
@@ -29,9 +29,9 @@ final class Foreground {
 
     private Foreground() {}
 
-    /** Blocks until the agent has left; throws only if it could not start. */
+    /** Blocks until the agent has stopped; throws only if it could not start. */
     static void run(ConfigSupplier source, Path runDir, Path stateDir) throws ConfigException, AgentException {
-        // Before anything else: a signal that comes during the start is obeyed after it.
+        // First, so that a signal during the start is queued and handled afterwards.
         BlockingQueue<Order> orders = new LinkedBlockingQueue<>();
         Signals.on("TERM", () -> orders.add(Order.LEAVE));
         Signals.on("INT", () -> orders.add(Order.LEAVE));
@@ -65,7 +65,7 @@ final class Foreground {
         agent.stop();
     }
 
-    /** Another order to leave is impatience; a leave that does not end is ended. */
+    /** A second stop signal skips the hand-over. Halts the process if the stop takes too long. */
     private static void watchLeaving(Agent agent, BlockingQueue<Order> orders) {
         long end = System.nanoTime() + LEAVE_LIMIT.toNanos();
         try {
@@ -74,7 +74,7 @@ final class Foreground {
                     agent.hurry();
                 }
             }
-            LOG.error("Not gone after {} s: ended by force", LEAVE_LIMIT.toSeconds());
+            LOG.error("The agent did not stop within {} s: exiting now", LEAVE_LIMIT.toSeconds());
             Runtime.getRuntime().halt(1);
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();

@@ -15,7 +15,7 @@ import java.util.function.Function;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** {@code holdfast handover}, on the agent's side: gives the order, waits for what comes of it, and tells. */
+/** The agent's side of {@code holdfast handover}: starts the hand-over, waits, and reports the result. */
 final class HandOverCommand {
     private static final Logger LOG = LoggerFactory.getLogger(HandOverCommand.class);
 
@@ -23,7 +23,7 @@ final class HandOverCommand {
     private final Runnable handedOver;
 
     /**
-     * Makes one.
+     * Creates the handler.
      *
      * @param engine takes the name of an instance, or none for each that is MASTER
      * @param handedOver called when an address has gone to another host

@@ -27,13 +27,13 @@ import java.util.function.Supplier;
 
 /** {@code holdfast heal …}, on the agent's side. */
 final class HealControl {
-    /** What {@code eager} does is nothing for a passing order: a configuration must say so. */
+    /** The policies that a command may set. Only the configuration can set {@code eager}. */
     private static final List<HealMode> ORDERED = List.of(HealMode.OBSERVE, HealMode.GUARDED, HealMode.QUORUM);
 
     private static final int JOURNAL_LINES = 8;
-    /** A look at an engine that does not answer takes up to half a minute, and two may be due before. */
+    /** Polling a Docker engine that hangs takes up to 30 s, and two other polls may come first. */
     private static final Duration LIMIT = Duration.ofSeconds(90);
-    /** And on top the call and its verification, a minute each. */
+    /** Adds time for the force call and its verification, one minute each. */
     private static final Duration ORDER_LIMIT = Duration.ofMinutes(4);
 
     private final Supplier<Optional<SwarmHealer>> healer;
@@ -45,7 +45,7 @@ final class HealControl {
         this.managers = managers;
     }
 
-    /** By command. */
+    /** The handlers by command name. */
     Map<String, ControlServer.Handler> handlers() {
         return Map.of(
                 "heal", _ -> status(),
@@ -67,7 +67,7 @@ final class HealControl {
                     journal.add(json.readTree(line));
                 }
             } catch (JsonProcessingException e) {
-                // A line torn by a crash; the others are told.
+                // A crash left an incomplete line. Return the lines before it.
                 return answer;
             } catch (IOException e) {
                 throw new ControlException("the journal can't be read: " + e.getMessage());
@@ -79,9 +79,9 @@ final class HealControl {
     private JsonNode policy(JsonNode request) throws ControlException {
         HealMode mode = HealMode.parse(request.path("policy").asText());
         if (mode == null || !ORDERED.contains(mode)) {
-            throw new ControlException("a policy to order is one of "
+            throw new ControlException("the policy must be one of "
                     + String.join(", ", ORDERED.stream().map(HealMode::label).toList())
-                    + "; eager only the configuration can set");
+                    + "; eager can only be set in the configuration");
         }
         return StatusJson.swarm(Optional.of(running().setPolicy(mode)));
     }
@@ -96,10 +96,10 @@ final class HealControl {
         try {
             return answer.get(limit.toMillis(), TimeUnit.MILLISECONDS);
         } catch (TimeoutException e) {
-            // What has not begun by now is not to surprise anybody later.
+            // A request that has not started yet must not run later.
             answer.cancel(false);
             throw new ControlException("healing gave no answer within " + limit.toSeconds()
-                    + " s, most likely for the engine gives none; holdfast heal status tells what came of it");
+                    + " s, probably because Docker does not answer; for the result, see: holdfast heal status");
         } catch (CancellationException e) {
             throw new ControlException("the agent stopped watching the Swarm meanwhile");
         } catch (ExecutionException e) {

@@ -24,13 +24,13 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Asks the other agents over plain HTTP, at every address that one of them ever named as its own: where the Swarm has a network of its own and that
- * one is cut, they still answer on another. The addresses are kept in {@value #FILE}.
+ * Asks the other agents over plain HTTP, at every address that they reported as their own. If a separate Swarm network
+ * fails, they still answer on another network. The addresses are stored in {@value #FILE}.
  */
 final class HttpStatusProbe implements OpenStatusProbe {
     static final String FILE = "agents.json";
 
-    /** Whoever names more is asked at the first ones. */
+    /** Further addresses of an agent are ignored. */
     private static final int MOST_ADDRESSES = 8;
 
     private static final int MOST_AGENTS = 32;
@@ -61,7 +61,7 @@ final class HttpStatusProbe implements OpenStatusProbe {
             Known known = folder.load(FILE, Known.class);
             read.putAll(known == null ? Map.of() : known.agents());
         } catch (IOException e) {
-            LOG.warn("cannot read where other agents are: {}", e.toString());
+            LOG.warn("cannot read the addresses of other agents: {}", e.toString());
         }
         addresses = read;
     }
@@ -87,7 +87,7 @@ final class HttpStatusProbe implements OpenStatusProbe {
                 JsonNode status = agent.path("status");
                 if (status.isObject()) {
                     String address = agent.path("address").asText();
-                    // Whoever sits at no manager's address can't send this agent to other ones.
+                    // Only a host at a manager's address may add addresses to ask.
                     if (beside.contains(address)) {
                         remember(address, status);
                     }
@@ -101,7 +101,7 @@ final class HttpStatusProbe implements OpenStatusProbe {
         }
     }
 
-    /** Under the address that was asked: whoever answers there speaks for himself, whatever he calls himself. */
+    /** The key is the address that was asked, so that a host can't replace another host's entry by using its name. */
     private synchronized void remember(String asked, JsonNode status) {
         List<String> told = new ArrayList<>();
         for (JsonNode address : status.path("addresses")) {
@@ -118,7 +118,7 @@ final class HttpStatusProbe implements OpenStatusProbe {
         try {
             folder.save(FILE, new Known(addresses));
         } catch (IOException e) {
-            LOG.warn("cannot save where other agents are: {}", e.toString());
+            LOG.warn("cannot save the addresses of other agents: {}", e.toString());
         }
     }
 
@@ -131,7 +131,7 @@ final class HttpStatusProbe implements OpenStatusProbe {
     }
 
     /**
-     * {@return what an agent tells everybody, in the form of a report over the channel}
+     * {@return an agent's public status, in the form of a report over the channel}
      *
      * @param address where it was asked; empty if no manager's agent is known to be there
      */

@@ -28,15 +28,15 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The hosts whose agents this one has ever heard of, so that a host that falls silent is missed. A BACKUP says nothing by VRRP: so each agent asks those
- * that it knows, above all the MASTER, for theirs now and then, and is known there from then on. Nothing here has to be right, and
- * healing does not use it.
+ * Remembers all hosts that this agent has heard of, so that it can report a silent one. A BACKUP sends no adverts. So
+ * each agent regularly asks the agents that it knows, above all the MASTER, for their lists, and that request registers
+ * it there. The data is not trusted, and healing does not use it.
  */
 final class KnownHosts {
-    /** Where an agent that asks says its name. */
+    /** The request header with the name of the asking agent. */
     static final String NODE_HEADER = "Holdfast-Node";
 
-    /** What to ask for. */
+    /** The HTTP path of the host list. */
     static final String PATH = "/api/v1/hosts";
 
     /** In the state directory. */
@@ -54,7 +54,7 @@ final class KnownHosts {
     private final Predicate<InetAddress> isNear;
     /** Names by address. */
     private final Map<String, String> hosts = new LinkedHashMap<>();
-    /** Addresses that others may still speak of. Only the host itself comes back from here. */
+    /** Removed addresses that other agents may still list. Only direct contact with the host adds it again. */
     private final LinkedHashSet<String> forgotten = new LinkedHashSet<>();
     /** When hosts themselves were last heard, {@link System#nanoTime}, by address. */
     private final Map<String, Long> heardAt = new HashMap<>();
@@ -68,7 +68,7 @@ final class KnownHosts {
     /** What is on disk. */
     private record Kept(Map<String, String> hosts, @Nullable Set<String> forgotten) {}
 
-    /** @param isNear whether an address is in one of this host's own networks: nobody can send this agent elsewhere */
+    /** @param isNear whether an address is in one of this host's own networks; other addresses are ignored */
     KnownHosts(StateFolder folder, Predicate<InetAddress> isNear) {
         this.folder = folder;
         this.isNear = isNear;
@@ -219,7 +219,11 @@ final class KnownHosts {
         return hosts.getOrDefault(address, "");
     }
 
-    /** Forgets a host that is gone for good, by its name or address, here and where others ask; {@return whether there was one} */
+    /**
+     * Forgets a host by name or address. Other agents learn this when they ask.
+     *
+     * @return whether the host was known
+     */
     synchronized boolean forget(String host) {
         List<String> gone = hosts.entrySet().stream()
                 .filter(entry -> entry.getKey().equals(host) || entry.getValue().equalsIgnoreCase(host))
@@ -241,7 +245,10 @@ final class KnownHosts {
         boolean _ = folder.keep(FILE, new Kept(new TreeMap<>(hosts), new LinkedHashSet<>(forgotten)));
     }
 
-    /** {@return what others are told: this host's name as {@code node}, and {@code hosts}, each with {@code address} and {@code node}, and the addresses of {@code forgotten} ones} */
+    /**
+     * {@return the answer for other agents: this host's name as {@code node}, and {@code hosts}, each with {@code
+     * address} and {@code node}, and the addresses of {@code forgotten} ones}
+     */
     synchronized ObjectNode tell(String self) {
         ObjectNode told = JsonNodeFactory.instance.objectNode().put("node", self);
         ArrayNode list = told.putArray("hosts");
@@ -267,7 +274,7 @@ final class KnownHosts {
                 heard(agent, told.path("node").asText());
                 learn(told);
             } catch (IOException e) {
-                // It is down, or no Holdfast, and will be asked again.
+                // The host is down or does not run Holdfast. The next round asks again.
             }
         }
         synchronized (this) {

@@ -14,12 +14,12 @@ import java.nio.file.Path;
 public final class Main {
     private Main() {}
 
-    /** Does what the arguments say and exits. */
+    /** Runs the command and exits. */
     public static void main(String[] args) {
         PrintWriter out = new PrintWriter(new OutputStreamWriter(System.out, StandardCharsets.UTF_8));
         PrintWriter err = new PrintWriter(new OutputStreamWriter(System.err, StandardCharsets.UTF_8));
         ExitCode code = run(out, err, args);
-        // The exit ends whatever thread still hangs: nothing of the agent's is left to do.
+        // The agent is done, so the exit may end threads that still hang.
         System.exit(code.number());
     }
 

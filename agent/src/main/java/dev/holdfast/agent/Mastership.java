@@ -6,9 +6,9 @@ import java.util.HashSet;
 import java.util.Set;
 import java.util.function.LongSupplier;
 
-/** All that healing hears of VRRP: this host is MASTER since then, or it is not. MASTER of any instance counts. */
+/** The only input from VRRP to healing: whether this host is MASTER of any instance, and since when. */
 final class Mastership {
-    /** Who wants to hear it. Must return at once. */
+    /** Receives the changes. Must not block. */
     interface Follower {
         /**
          * This host is MASTER.
@@ -58,13 +58,13 @@ final class Mastership {
         return !masters.isEmpty();
     }
 
-    /** From now on this one hears it, and at once how things stand. */
+    /** Sets the follower and sends it the current state. */
     synchronized void follow(Follower next) {
         follower = next;
         tell();
     }
 
-    /** Nobody hears it any more. */
+    /** Removes the follower. */
     synchronized void unfollow() {
         follower = NOBODY;
     }

@@ -21,9 +21,9 @@ import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
-/** Where other agents may be asked: nothing here has to be right, for each of them is asked who it is. */
+/** Finds addresses where other agents may run. A wrong address does no harm, because each agent identifies itself. */
 final class OtherAgents {
-    /** Of those heard as MASTER, so many are asked: one host can advertise from any number of addresses. */
+    /** The maximum number of advert senders to ask. One host can advertise from any number of addresses. */
     private static final int MOST_HEARD = 4;
 
     private final Supplier<Set<InetAddress>> local;
@@ -34,7 +34,7 @@ final class OtherAgents {
      * Gathers from several places.
      *
      * @param local this host's addresses
-     * @param swarm the latest look at the Swarm
+     * @param swarm the latest snapshot of the Swarm
      * @param configured agents that the configuration names
      */
     OtherAgents(
@@ -47,10 +47,11 @@ final class OtherAgents {
     }
 
     /**
-     * The configured agents, unicast peers, whoever was heard as MASTER, and the Swarm's nodes, each address once; neither this host's
-     * nor virtual ones.
+     * The configured agents, unicast peers, whoever was heard as MASTER, and the Swarm's nodes, each address once;
+     * neither this host's nor virtual ones.
      *
-     * @param more where else one may be: these come first, as an agent with several addresses is told at the first one
+     * @param more further addresses; they come first, because an agent with several addresses is listed under the first
+     *     one
      */
     List<InetAddress> addresses(AgentStatus status, List<InetAddress> more) {
         Set<InetAddress> addresses = new LinkedHashSet<>(more);
@@ -79,7 +80,7 @@ final class OtherAgents {
         return nodes;
     }
 
-    /** What is no other host: this host's addresses, and the virtual ones. */
+    /** This host's addresses and the virtual addresses. */
     Set<InetAddress> local(AgentStatus status) {
         Set<InetAddress> all = new HashSet<>(local.get());
         all.addAll(virtual(status));
@@ -125,13 +126,13 @@ final class OtherAgents {
     }
 
     private static Optional<InetAddress> address(SwarmNode node) {
-        // The leader sees itself at 0.0.0.0 where it was not told another address; its raft address is right then.
+        // The leader may list itself at 0.0.0.0. Its Raft address is still correct.
         Manager manager = node.manager();
         Endpoint raft = manager == null ? null : manager.endpoint();
         try {
             return Optional.of(InetAddress.ofLiteral(raft == null ? node.address() : raft.host()));
         } catch (IllegalArgumentException e) {
-            // It never came up.
+            // The node has no valid address.
             return Optional.empty();
         }
     }

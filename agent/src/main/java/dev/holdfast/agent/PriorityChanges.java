@@ -12,7 +12,7 @@ import java.util.function.Function;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Tells the log of changed priorities, and the event streams where it is wanted, as keepalived's notify_priority_changes. */
+/** Logs priority changes. If configured, also sends them to the event streams, like keepalived's notify_priority_changes. */
 final class PriorityChanges {
     private static final Logger LOG = LoggerFactory.getLogger(PriorityChanges.class);
 
@@ -21,7 +21,7 @@ final class PriorityChanges {
     private final Map<String, Integer> last = new HashMap<>();
 
     /**
-     * Nothing has been reckoned yet.
+     * Starts without known priorities.
      *
      * @param states an instance's state
      * @param stream takes the events
@@ -31,7 +31,7 @@ final class PriorityChanges {
         this.stream = stream;
     }
 
-    /** What the trackers make of an instance's priority, the same as before or another. */
+    /** Takes an instance's effective priority, and reports it if it changed. */
     synchronized void reckoned(VrrpConfig config, String name, int priority) {
         config.instance(name).ifPresent(instance -> {
             Integer before = last.put(name, priority);

@@ -17,21 +17,21 @@ import java.util.Optional;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 
-/** {@code holdfast test}, on the agent's side: are the services whole, from every agent. */
+/** The agent's side of {@code holdfast test}: checks the services and adds the results of the other agents. */
 final class ServiceTest {
     private ServiceTest() {}
 
     /**
-     * Puts together what this host finds out and what the agents say.
+     * Combines this host's checks with the reports of the other agents.
      *
      * @param all {@link ClusterStatus#gather}
-     * @param seen the latest look at the Swarm; empty if it is not watched
+     * @param seen the latest snapshot of the Swarm; empty if it is not watched
      * @return {@code whole}, and {@code checks}, each with {@code good}, {@code from} and {@code text}
      */
     static ObjectNode run(ObjectNode all, Optional<SwarmSnapshot> seen, URI dockerHost) {
         ObjectNode answer = JsonNodeFactory.instance.objectNode();
         ArrayNode checks = answer.putArray("checks");
-        // The first is this one, which looks anew.
+        // The first agent is this one. It runs fresh checks below.
         all.path("agents").valueStream().skip(1).forEach(agent -> ofAgent(checks, agent));
         if (seen.isPresent()) {
             try (DockerServiceGateway gateway = new DockerServiceGateway(dockerHost);
@@ -42,7 +42,7 @@ final class ServiceTest {
                         .forEach(check -> add(checks, check.good(), "this host", check.text()));
             }
         } else {
-            add(checks, false, "this host", "the Swarm was not looked at yet, or swarm.enabled is false");
+            add(checks, false, "this host", "the Swarm was not checked yet, or swarm.enabled is false");
         }
         boolean whole =
                 checks.valueStream().allMatch(check -> check.path("good").asBoolean());
@@ -51,7 +51,7 @@ final class ServiceTest {
         return answer.put("known", known).put("whole", whole);
     }
 
-    /** Twice if need be: a task may have moved between two questions. */
+    /** Retries once, because a task may have moved between two requests. */
     private static List<Check> tryAll(DockerServiceGateway gateway, SwarmSnapshot seen, ExecutorService threads) {
         List<Check> checks = ServiceCheck.run(gateway, seen, new TcpManagerProbe(), threads, Instant.now());
         return checks.stream().allMatch(Check::good)
@@ -75,7 +75,7 @@ final class ServiceTest {
             add(
                     checks,
                     led && services.path("faults").isEmpty(),
-                    status.path("node").asText() + ", at its last look",
+                    status.path("node").asText() + ", at its last check",
                     (led ? "" : "no leader; ") + services.path("text").asText());
         }
     }

@@ -10,25 +10,24 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The AOT cache beside the jars. The virtual machine heeds it only while the jars have the sizes and times that they had when it was
- * made, and says otherwise nothing that an operator would understand.
+ * The AOT cache next to the jars. The JVM only uses it if the jars have their original sizes and modification times,
+ * and gives no clear message otherwise.
  */
 final class StartCache {
     private static final Logger LOG = LoggerFactory.getLogger(StartCache.class);
 
-    /** After this nothing of the start is under way: the engine and the Swarm client have done all their work once. */
+    /** The start is over after this time: the engine and the Swarm client have each run once. */
     private static final Duration SETTLED = Duration.ofSeconds(15);
 
-    /** What is used now and then brings its neighbours with it, so that in time all of it would be back. */
+    /** Each page fault also loads nearby pages, so the release must be repeated. */
     private static final Duration AGAIN = Duration.ofMinutes(1);
 
     private StartCache() {}
 
     /**
-     * From soon on, the pages of the cache and of the virtual machine that are not in use leave memory every now and then;
-     * blocks nobody.
+     * Regularly releases unused memory pages of the cache and the JVM, in the background.
      *
-     * @param rehearsal has those in memory again that must not be missing at the wrong moment
+     * @param rehearsal reloads the pages that a take-over needs
      */
     static void keepSmall(Runnable rehearsal) {
         Thread.ofVirtual().name("start-cache").start(() -> {
@@ -49,7 +48,7 @@ final class StartCache {
     }
 
     /**
-     * What is to be said about it.
+     * Returns a warning if the cache exists but the JVM does not use it.
      *
      * @param lib the folder of the jars
      * @param vmInfo the system property {@code java.vm.info}
@@ -59,6 +58,6 @@ final class StartCache {
             return Optional.empty();
         }
         return Optional.of("starts are slower than they could be: the files in " + lib
-                + " don't have the times that they were built with; copy them with their times (cp -a, rsync -a, tar)");
+                + " have lost their original modification times; keep the times when you copy them (cp -a, rsync -a, tar)");
     }
 }

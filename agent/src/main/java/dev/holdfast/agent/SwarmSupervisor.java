@@ -47,14 +47,11 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/**
- * Runs the healer that the configuration asks for, and the keepers of managers beside it; others when a reload names another engine,
- * or none.
- */
+/** Runs the healer and the keepers. Replaces them when a reload names another Docker engine, and stops them when it disables the Swarm. */
 final class SwarmSupervisor implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(SwarmSupervisor.class);
 
-    /** An engine that is restarted waits for its containers, 10 s each, side by side. */
+    /** A restarting Docker engine waits up to 10 s for each container, in parallel. */
     private static final Duration COMMAND_LIMIT = Duration.ofMinutes(2);
 
     private final Path stateDir;
@@ -69,9 +66,9 @@ final class SwarmSupervisor implements AutoCloseable {
     private boolean closely;
 
     /**
-     * A watch over nothing until the first {@link #apply}.
+     * Watches nothing until the first {@link #apply}.
      *
-     * @param listener hears of each look
+     * @param listener receives each poll result
      * @param peers the other agents; asked for when a watch begins
      * @param statuses the same over plain HTTP
      */
@@ -88,7 +85,7 @@ final class SwarmSupervisor implements AutoCloseable {
         this.statuses = statuses;
     }
 
-    /** Makes the running healer what the configuration says. */
+    /** Starts, reconfigures or stops the healer to match the configuration. */
     synchronized void apply(SwarmConfig wanted, ManagersConfig managers) {
         if (healer != null && running != null && running.dockerHost().equals(wanted.dockerHost()) && wanted.enabled()) {
             running = wanted;
@@ -150,7 +147,7 @@ final class SwarmSupervisor implements AutoCloseable {
         }
     }
 
-    /** Whether somebody goes by what is seen, so that it must be fresh also while this host is not MASTER. */
+    /** Sets whether a tracker needs fresh Swarm state even while this host is not MASTER. */
     synchronized void watchClosely(boolean wanted) {
         closely = wanted;
         if (healer != null) {
@@ -158,17 +155,17 @@ final class SwarmSupervisor implements AutoCloseable {
         }
     }
 
-    /** The healer that runs; empty if the watch is off. */
+    /** The running healer; empty if the Swarm is not watched. */
     synchronized Optional<SwarmHealer> healer() {
         return Optional.ofNullable(healer);
     }
 
-    /** What healing sees and means to do; empty if the watch is off. */
+    /** The state and plan of healing; empty if the Swarm is not watched. */
     synchronized Optional<HealStatus> status() {
         return Optional.ofNullable(healer).map(SwarmHealer::status);
     }
 
-    /** What is done for the managers; empty if the watch is off. */
+    /** The maintenance of the managers; empty if the Swarm is not watched. */
     synchronized Optional<ManagersStatus> managers() {
         OnceKeeper guardian = once;
         return Optional.ofNullable(keepers)
@@ -183,7 +180,7 @@ final class SwarmSupervisor implements AutoCloseable {
                                 status.repairs()));
     }
 
-    /** Answers the other agents what concerns the managers. */
+    /** Answers other agents' requests about the managers. */
     PeerAnswers answers() {
         return (from, request) -> {
             PeerAnswers asked;

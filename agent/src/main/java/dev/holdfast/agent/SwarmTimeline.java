@@ -8,7 +8,7 @@ import dev.holdfast.swarm.Plan;
 import dev.holdfast.swarm.SwarmHealer;
 import dev.holdfast.swarm.SwarmSnapshot;
 
-/** Passes what healing sees on to the trackers, and what it makes of that to the timeline. */
+/** Passes Swarm snapshots to the trackers, and healing's decisions to the timeline. */
 final class SwarmTimeline implements HealListener {
     private final LatestSwarmSnapshot looks;
     private final Timeline timeline;

@@ -17,9 +17,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Hears the engine on its event loop: writes the log lines and the timeline, remembers each instance's state and passes
- * transitions on.
- * Nothing in here blocks.
+ * Listens to the engine on its event loop: writes the log lines and the timeline, remembers each instance's state and
+ * passes transitions on. Nothing in here blocks.
  */
 final class Transitions implements EngineListener {
     private static final Logger LOG = LoggerFactory.getLogger(Transitions.class);
@@ -32,9 +31,9 @@ final class Transitions implements EngineListener {
     private final BiConsumer<String, LinkState> links;
 
     /**
-     * Who hears of it further, on the event loop, and must not block.
+     * Creates the listener. The consumers run on the event loop and must not block.
      *
-     * @param timeline remembers it
+     * @param timeline records the events
      * @param next takes the instance and its new state
      * @param nextGroup takes the sync group's name and its new state
      * @param links takes a network interface and its new state

@@ -38,7 +38,7 @@ interface VrrpHost {
 
     CompletableFuture<Void> stop();
 
-    /** The real one. */
+    /** Opens the real engine. */
     static VrrpHost open(EngineListener listener) {
         VrrpEngine engine = new VrrpEngine(listener);
         return new VrrpHost() {

@@ -113,8 +113,8 @@ class ClusterStatusTest {
                             line -> assertThat(line).isEqualTo("127.0.0.2 b"),
                             line -> assertThat(line).isEqualTo("127.0.0.5 a"),
                             line -> assertThat(line).startsWith("127.0.0.6 ").contains("503"),
-                            line -> assertThat(line).startsWith("127.0.0.7 ").contains("no agent"),
-                            line -> assertThat(line).startsWith("127.0.0.8 ").contains("no agent"),
+                            line -> assertThat(line).startsWith("127.0.0.7 ").contains("not from a Holdfast agent"),
+                            line -> assertThat(line).startsWith("127.0.0.8 ").contains("not from a Holdfast agent"),
                             line -> assertThat(line).isEqualTo("127.0.0.9 no answer within 5000 ms"),
                             line -> assertThat(line).startsWith("127.0.0.10 ").containsIgnoringCase("refused"),
                             line -> assertThat(line).isEqualTo("127.0.0.11 b"));
@@ -151,7 +151,7 @@ class ClusterStatusTest {
     void aDeeplyNestedStatusIsRefused() throws Exception {
         serve(2, 200, "{\"node\": \"b\", \"instances\": " + "[".repeat(999) + "]".repeat(999) + "}");
 
-        assertThat(ask(2).toString()).contains("no agent");
+        assertThat(ask(2).toString()).contains("not from a Holdfast agent");
     }
 
     @Test

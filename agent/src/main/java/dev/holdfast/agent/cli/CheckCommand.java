@@ -26,7 +26,7 @@ import picocli.CommandLine.ParseResult;
 record CheckCommand(Output output) implements Subcommand {
     @Override
     public CommandSpec spec() {
-        return CommonOptions.command("check", "Tells what is wrong in a configuration; what this host lacks is a warning.")
+        return CommonOptions.command("check", "Checks a configuration. Anything that is missing on this host is a warning.")
                 .addPositional(PositionalParamSpec.builder()
                         .paramLabel("FILE")
                         .type(Path.class)
@@ -65,7 +65,7 @@ record CheckCommand(Output output) implements Subcommand {
         }
     }
 
-    /** Where one loss is too many. A file alone can't show that, so the agent that runs this file is asked, if there is one. */
+    /** Finds single points of failure. The file can't show them, so this asks the agent that runs the file, if there is one. */
     private static List<Problem> risks(Path runDir, Path file) {
         Set<ProblemKind> kinds = Set.of(
                 ProblemKind.NO_MANAGER_MAY_FAIL,

@@ -20,11 +20,11 @@ import picocli.CommandLine.ParseResult;
  * The commands. Built from picocli's model and not from annotations, which would be looked up by reflection at each start.
  */
 public final class Cli {
-    /** Runs an agent until it is told to leave. */
+    /** Runs an agent until it is stopped. */
     @FunctionalInterface
     public interface Runner {
         /**
-         * Blocks until the agent has left.
+         * Blocks until the agent has stopped.
          *
          * @throws ConfigException if the configuration can't be used
          * @throws RunFailure if the agent can't run here
@@ -37,7 +37,7 @@ public final class Cli {
         private static final long serialVersionUID = 1L;
 
         /**
-         * Why.
+         * Creates the exception.
          *
          * @param message one line
          */
@@ -49,7 +49,7 @@ public final class Cli {
     private static final String VERSION = "--version";
     private static final Set<String> FOR_THE_PROGRAM = Set.of("-h", "--help", VERSION);
 
-    /** What is looked for here and done elsewhere. */
+    /** Commands that users try here, and the systemd command for each. */
     private static final Map<String, String> ELSEWHERE = Map.of(
             "start", "sudo systemctl start holdfast",
             "stop", "sudo systemctl stop holdfast",
@@ -61,11 +61,11 @@ public final class Cli {
             "logs", "sudo journalctl -u holdfast");
 
     private final Output output;
-    /** By what is typed for them, without the program's name; in the order of the help. */
+    /** The commands by name, in the order of the help. */
     private final Map<String, Subcommand> commands = new LinkedHashMap<>();
 
     /**
-     * Commands that write to these, with nobody to ask.
+     * Creates the commands without a terminal.
      *
      * @param runner what {@code run} runs
      */
@@ -88,12 +88,12 @@ public final class Cli {
         commands.put("heal status", new HealStatusCommand(output));
         commands.put("heal observe", new HealPolicyCommand(output, "observe", "Only watches the Swarm."));
         commands.put("heal guarded", new HealPolicyCommand(output, "guarded", "Heals once every witness answers."));
-        commands.put("heal quorum", new HealPolicyCommand(output, "quorum", "Heals with the promises of most agents."));
+        commands.put("heal quorum", new HealPolicyCommand(output, "quorum", "Heals only when a majority of the agents agrees."));
         commands.put("heal now", new HealNowCommand(output));
         commands.put("completion bash", new CompletionCommand(output, this::root));
     }
 
-    /** Commands of this process, for whoever sits at its terminal. */
+    /** Creates the commands with this process's terminal, if it has one. */
     public static Cli ofThisProcess(Runner runner, PrintWriter out, PrintWriter err) {
         return new Cli(
                 runner,
@@ -103,7 +103,7 @@ public final class Cli {
                         Terminal.ofThisProcess(System.getenv())));
     }
 
-    /** What a service says before it has a log, and {@code systemctl reload}: the journal reads the level from the number in front. */
+    /** Adds the journal's level prefix to messages that bypass the log: early in the start, and in {@code systemctl reload}. */
     static PrintWriter withLevels(PrintWriter err) {
         return new PrintWriter(err) {
             @Override
@@ -113,7 +113,7 @@ public final class Cli {
         };
     }
 
-    /** Does what the arguments say; never throws for anything the user did. */
+    /** Runs the command. Never throws for a user's mistake. */
     public ExitCode run(String... args) {
         try {
             List<String> words = meant(List.of(args));
@@ -126,7 +126,7 @@ public final class Cli {
             output.err().println("Try '" + name + " --help'.");
             return ExitCode.USAGE;
         } finally {
-            // Warnings that fill the buffer are out in part already.
+            // Flush the warnings first, because a part of them may be printed already.
             output.err().flush();
             output.out().flush();
         }
@@ -144,7 +144,7 @@ public final class Cli {
                 : words;
     }
 
-    /** A command that does not exist gets a better answer than an argument too many. */
+    /** Gives an unknown command a clearer error than picocli does. */
     private static void requireCommand(CommandLine root, List<String> words) {
         CommandLine command = root;
         for (String word : words) {

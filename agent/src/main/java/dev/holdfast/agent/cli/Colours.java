@@ -3,7 +3,7 @@ package dev.holdfast.agent.cli;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 
-/** Paints the states in a text that is complete without: by words, so that no column moves. */
+/** Colours the state names in a finished text, so that the columns stay aligned. */
 final class Colours {
     private static final Pattern GOOD = Pattern.compile("(?<=\\s)(MASTER|HAS_LEADER|UP)(?=[\\s,]|$)");
     private static final Pattern BAD = Pattern.compile(

@@ -8,7 +8,7 @@ import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Model.OptionSpec;
 import picocli.CommandLine.ParseResult;
 
-/** What several commands have in their command lines. */
+/** Options that several commands share. */
 final class CommonOptions {
     private CommonOptions() {}
 
@@ -17,7 +17,7 @@ final class CommonOptions {
                 .name(name)
                 .addOption(OptionSpec.builder("-h", "--help")
                         .usageHelp(true)
-                        .description("this text")
+                        .description("prints this help")
                         .build());
         spec.usageMessage().description(description);
         return spec;

@@ -9,9 +9,9 @@ import picocli.CommandLine.Model.OptionSpec;
 import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.ParseResult;
 
-/** The options that name a configuration, of either kind, and the file they mean. */
+/** The options that select a holdfast.conf or a keepalived.conf. */
 final class ConfigFiles {
-    /** Where a configuration is looked for. */
+    /** The default configuration file. */
     static final Path DEFAULT = Path.of("/etc/holdfast/holdfast.conf");
 
     private static final String KEEPALIVED = "--keepalived-conf";
@@ -32,7 +32,7 @@ final class ConfigFiles {
         return OptionSpec.builder(CONFIG_ID)
                 .paramLabel("ID")
                 .type(String.class)
-                .description("what @ID lines of a keepalived.conf are held against (the host's name)")
+                .description("the ID that @ID lines of a keepalived.conf must match (default: the host name)")
                 .build();
     }
 
@@ -41,11 +41,11 @@ final class ConfigFiles {
         return parsed.matchedOptionValue(CONFIG_ID, "");
     }
 
-    /** The file that is meant. */
+    /** The selected file. */
     static Path file(ParseResult parsed) {
         if (parsed.hasMatchedOption(CONFIG_ID) && !parsed.hasMatchedOption(KEEPALIVED)) {
             throw new ParameterException(
-                    parsed.commandSpec().commandLine(), CONFIG_ID + " goes with --keepalived-conf alone");
+                    parsed.commandSpec().commandLine(), CONFIG_ID + " only works with --keepalived-conf");
         }
         return parsed.matchedOptionValue(KEEPALIVED, parsed.matchedOptionValue("-c", DEFAULT));
     }
@@ -55,12 +55,12 @@ final class ConfigFiles {
         return parsed.hasMatchedOption(KEEPALIVED) || parsed.hasMatchedOption("-c");
     }
 
-    /** Whether it is a configuration of our own kind. */
+    /** Whether the file is in Holdfast's own format. */
     static boolean isHocon(ParseResult parsed) {
         return !parsed.hasMatchedOption(KEEPALIVED) && !ConfigSource.isKeepalived(file(parsed));
     }
 
-    /** Reads the file anew each time. */
+    /** Reads the file again each time. */
     static ConfigSupplier source(ParseResult parsed) {
         Path file = file(parsed);
         if (!parsed.hasMatchedOption(KEEPALIVED)) {
@@ -72,7 +72,7 @@ final class ConfigFiles {
                 : () -> ConfigSource.loadKeepalived(file, configId);
     }
 
-    /** Reads the file by itself, whatever this host lacks. */
+    /** Reads the file, and does not fail for things that are missing on this host. */
     static LoadedConfig judged(ParseResult parsed) throws ConfigException {
         Path file = file(parsed);
         if (!parsed.hasMatchedOption(KEEPALIVED)) {

@@ -3,7 +3,7 @@ package dev.holdfast.agent.cli;
 import dev.holdfast.agent.config.LoadedConfig;
 import dev.holdfast.config.report.ConfigException;
 
-/** Reads the configuration anew each time it is asked: at the start and at each reload. */
+/** Reads the configuration at the start and at each reload. */
 @FunctionalInterface
 public interface ConfigSupplier {
     /**

@@ -23,11 +23,11 @@ record DoctorCommand(Output output) implements Subcommand {
 
     @Override
     public CommandSpec spec() {
-        return CommonOptions.command("doctor", "Looks for what is wrong with this host, and tells the command that mends it.")
+        return CommonOptions.command("doctor", "Checks this host for problems, and prints the command that fixes each.")
                 .addArgGroup(ConfigFiles.options())
                 .addOption(ConfigFiles.configId())
-                .addOption(CommonOptions.flag("--json", "the same for programs"))
-                .addOption(CommonOptions.flag("--verbose", "also what could not be looked at"))
+                .addOption(CommonOptions.flag("--json", "prints JSON"))
+                .addOption(CommonOptions.flag("--verbose", "also lists what could not be checked"))
                 .addOption(CommonOptions.runDir());
     }
 
@@ -59,7 +59,7 @@ record DoctorCommand(Output output) implements Subcommand {
                     agents,
                     this::progress);
         }
-        // What counts is what runs, wherever that was read.
+        // Check the file that the running agent uses.
         Path file = agents.map(all -> all.at("/agents/0/status/config/file").asText())
                 .filter(running -> !running.isEmpty())
                 .map(Path::of)
@@ -73,10 +73,10 @@ record DoctorCommand(Output output) implements Subcommand {
                 : Doctor.ofNothing(file);
     }
 
-    /** It takes some seconds, and nobody should wonder why. */
+    /** Shows progress, because the checks take some seconds. */
     private void progress(String what) {
         if (output.terminal().isPresent()) {
-            output.err().println("looking at " + what + " ...");
+            output.err().println("checking " + what + " ...");
         }
     }
 
@@ -96,7 +96,7 @@ record DoctorCommand(Output output) implements Subcommand {
         }
         if (verbose) {
             result.unseen()
-                    .forEach(what -> text.append("not seen: ").append(what).append('\n'));
+                    .forEach(what -> text.append("not checked: ").append(what).append('\n'));
         }
         return text.toString();
     }

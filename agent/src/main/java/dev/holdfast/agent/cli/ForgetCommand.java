@@ -11,7 +11,7 @@ import picocli.CommandLine.ParseResult;
 record ForgetCommand(Output output) implements Subcommand {
     @Override
     public CommandSpec spec() {
-        return CommonOptions.command("forget", "No longer misses a host that is gone for good.")
+        return CommonOptions.command("forget", "Removes a host that is permanently gone from the status.")
                 .addPositional(PositionalParamSpec.builder()
                         .paramLabel("HOST")
                         .type(String.class)
@@ -32,10 +32,10 @@ record ForgetCommand(Output output) implements Subcommand {
                     .asBoolean();
             if (!known) {
                 return output.failed(
-                        "no host " + host + " is kept in mind here. The configuration, unicast peers and the Swarm"
-                                + " name hosts too: a dead node is removed with docker node rm");
+                        "no host " + host + " is in the list of known hosts. The configuration, unicast peers and the Swarm also name hosts. "
+                                            + "Remove a dead node with docker node rm");
             }
-            output.out().println(host + " is forgotten here, until it is heard again. Say it on the other hosts too");
+            output.out().println(host + " is forgotten here, until it is heard again. Run this on the other hosts too");
             return ExitCode.DONE;
         } catch (ControlException e) {
             return output.failed(String.valueOf(e.getMessage()));

@@ -9,22 +9,22 @@ import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Model.PositionalParamSpec;
 import picocli.CommandLine.ParseResult;
 
-/** {@code holdfast handover}: done only if each instance was handed over. */
+/** {@code holdfast handover}: succeeds only if each instance was handed over. */
 record HandoverCommand(Output output) implements Subcommand {
-    /** Twice the longest Skew_Time there is, 40.95 s, and something on top. */
+    /** Twice the longest possible Skew_Time, 40.95 s, plus a margin. */
     private static final Duration LIMIT = Duration.ofSeconds(100);
 
     @Override
     public CommandSpec spec() {
         return CommonOptions.command(
                         "handover",
-                        "Has another host take over, without a gap; this one then obeys it whatever the priorities are.")
+                        "Moves the addresses to another host without a gap. This host stays BACKUP, even with a higher priority.")
                 .addPositional(PositionalParamSpec.builder()
                         .paramLabel("INSTANCE")
                         .type(String.class)
                         .index("0")
                         .arity("0..1")
-                        .description("which one (each that is MASTER here)")
+                        .description("the instance (default: all that are MASTER here)")
                         .build())
                 .addOption(CommonOptions.runDir());
     }

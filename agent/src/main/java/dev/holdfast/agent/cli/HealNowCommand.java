@@ -12,15 +12,15 @@ import picocli.CommandLine.ParseResult;
 /** {@code holdfast heal now}: shows what it would do, and does it once somebody said yes. */
 record HealNowCommand(Output output) implements Subcommand {
     private static final Duration PREVIEW_LIMIT = Duration.ofSeconds(100);
-    /** The call may take a minute, and showing this node as leader another one. */
+    /** The force call may take a minute, and the wait for this node to become leader another one. */
     private static final Duration ORDER_LIMIT = Duration.ofSeconds(260);
 
     @Override
     public CommandSpec spec() {
         return CommonOptions.command(
                         "now",
-                        "Forces a new cluster from this host, after showing what that means and asking. Overrules the"
-                                + " policy, hold, pauses and witnesses; never a leader, an election or managers that answer.")
+                        "Forces a new cluster from this host. Shows the effects and asks first. Overrides the policy, hold, "
+                        + "pauses and witnesses, but never a leader, an election or managers that answer.")
                 .addOption(CommonOptions.flag("--yes", "does not ask"))
                 .addOption(CommonOptions.runDir());
     }
@@ -37,7 +37,7 @@ record HealNowCommand(Output output) implements Subcommand {
                         "nothing was done: " + preview.path("explanation").asText());
             }
             if (!parsed.hasMatchedOption("--yes") && !agreed()) {
-                return output.failed("nothing was done: only the answer yes, at a terminal, or --yes does it");
+                return output.failed("nothing was done: answer yes at a terminal, or use --yes");
             }
             JsonNode outcome = new ControlClient(runDir, ORDER_LIMIT).ask("heal-now");
             String text = HealText.outcome(outcome);

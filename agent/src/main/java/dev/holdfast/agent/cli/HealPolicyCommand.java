@@ -9,14 +9,14 @@ import java.util.Map;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.ParseResult;
 
-/** {@code holdfast heal observe} and its like: the policy of the running agent. */
+/** {@code holdfast heal observe}, {@code guarded} and {@code quorum}: sets the policy of the running agent. */
 record HealPolicyCommand(Output output, String policy, String description) implements Subcommand {
-    /** A look at an engine that does not answer comes first, which takes up to half a minute. */
+    /** A poll of a Docker engine that hangs may come first, and takes up to 30 s. */
     private static final Duration LIMIT = Duration.ofSeconds(100);
 
     @Override
     public CommandSpec spec() {
-        return CommonOptions.command(policy, description + " Until the agent ends, or a reload changes the policy.")
+        return CommonOptions.command(policy, description + " Applies until the agent stops, or a reload changes the policy.")
                 .addOption(CommonOptions.runDir());
     }
 

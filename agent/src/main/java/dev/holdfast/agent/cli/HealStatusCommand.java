@@ -13,7 +13,7 @@ record HealStatusCommand(Output output) implements Subcommand {
     @Override
     public CommandSpec spec() {
         return CommonOptions.command("status", "Shows what healing sees, waits for and refuses, and what comes next.")
-                .addOption(CommonOptions.flag("--json", "the same for programs"))
+                .addOption(CommonOptions.flag("--json", "prints JSON"))
                 .addOption(CommonOptions.runDir());
     }
 

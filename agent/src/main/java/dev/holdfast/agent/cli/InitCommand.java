@@ -54,31 +54,31 @@ record InitCommand(Output output, Path keepalivedConf) implements Subcommand {
     public CommandSpec spec() {
         return CommonOptions.command(
                         "init",
-                        "Writes this host's first configuration. It joins the other hosts where one of them has the address"
-                                + " already. At a terminal it asks for what no option says.")
+                        "Writes this host's first configuration. If another host already has the address, this host joins it."
+                        + " At a terminal, asks for missing options.")
                 .addOption(option(
-                        "--vip", "ADDRESS[/PREFIX]", "the virtual address; the prefix is found where it is left out"))
-                .addOption(option("--interface", "NAME", "where it is (the one in whose network the address is)"))
+                        "--vip", "ADDRESS[/PREFIX]", "the virtual address (default prefix: that of this host's network)"))
+                .addOption(option("--interface", "NAME", "the network interface (default: the one in the network of the address)"))
                 .addOption(option(
                         "--virtual-router-id",
                         "ID",
-                        "1..255 (that of the hosts it joins; else 51, or the next one that nobody uses here)"))
+                        "1..255 (default: the id of the hosts that it joins, otherwise the first free id from 51)"))
                 .addOption(
                         option(
                                 "--nodes",
                                 "NAME[=PRIORITY],...",
-                                "the nodes, the most wanted first (those of the Swarm, or this host alone, below those it joins)"))
+                                "the nodes, highest priority first (default: the Swarm's nodes, or only this host)"))
                 .addOption(option(
                         "--peers",
                         "ADDRESS,...",
-                        "the addresses of all nodes, for unicast, or swarm for those of its nodes (multicast)"))
+                        "for unicast: the addresses of all nodes, or swarm for the Swarm's nodes (default: multicast)"))
                 .addOption(
-                        CommonOptions.path("--output", "FILE", "where to, - for standard output (" + ConfigFiles.DEFAULT + ")"))
+                        CommonOptions.path("--output", "FILE", "the file to write, or - for standard output (" + ConfigFiles.DEFAULT + ")"))
                 .addOption(
                         CommonOptions.flag(
                                 "--force",
-                                "replaces a configuration that is there; where none is, writes one although two hosts may then hold the address"))
-                .addOption(CommonOptions.flag("--yes", "takes what is proposed, and asks nothing"));
+                                "replaces an existing configuration; if there is none, writes one even if two hosts may then hold the address"))
+                .addOption(CommonOptions.flag("--yes", "accepts all defaults and does not ask"));
     }
 
     private static OptionSpec option(String name, String label, String description) {
@@ -103,7 +103,7 @@ record InitCommand(Output output, Path keepalivedConf) implements Subcommand {
                 return takeOver(file);
             }
             HostSurvey host = ThisHost.look(SwarmConfig.dockerHost(null, System.getenv()));
-            // One order overrules one refusal: whoever replaces a file does not ask for two holders of the address.
+            // --force overrides only one refusal. Replacing a file must not also allow two holders of the address.
             return write(parsed, host, place(parsed, host, force && !replaces), file);
         } catch (IllegalArgumentException e) {
             throw new ParameterException(parsed.commandSpec().commandLine(), String.valueOf(e.getMessage()), e);
@@ -117,7 +117,7 @@ record InitCommand(Output output, Path keepalivedConf) implements Subcommand {
         }
     }
 
-    /** A file of comments alone, as the package brings it, says nothing. */
+    /** A file with only comments, like the one in the package, counts as empty. */
     private static boolean saysSomething(Path file) throws IOException {
         if (!Files.exists(file)) {
             return false;
@@ -134,7 +134,7 @@ record InitCommand(Output output, Path keepalivedConf) implements Subcommand {
                 .isPresent();
     }
 
-    /** Writes what a keepalived.conf says. */
+    /** Imports the keepalived.conf and writes the result. */
     private ExitCode takeOver(Path file) throws IOException {
         Importer.Imported imported;
         try {
@@ -276,7 +276,7 @@ record InitCommand(Output output, Path keepalivedConf) implements Subcommand {
         return answer(
                 parsed,
                 "--nodes",
-                "The names of all nodes, the most wanted first, as in cube01,cube02,cube03",
+                "The names of all nodes, highest priority first, as in cube01,cube02,cube03",
                 String.join(",", nodes),
                 text -> Proposals.priorities(list(text)));
     }
@@ -296,7 +296,7 @@ record InitCommand(Output output, Path keepalivedConf) implements Subcommand {
             throw new RefusedException(
                     Refusal.PEERS_UNKNOWN,
                     master.source() + " advertises " + place.vip().address()
-                            + " by unicast, to hosts that can't be known here; name all hosts: --peers ADDRESS,...");
+                            + " by unicast, and its peers are not known here; name all hosts: --peers ADDRESS,...");
         }
         return answer(
                 parsed,
@@ -306,7 +306,7 @@ record InitCommand(Output output, Path keepalivedConf) implements Subcommand {
                 text -> {
                     List<IpAddress> all = peers(text, true, family, host);
                     if (!all.contains(master.source())) {
-                        throw new IllegalArgumentException(master.source() + " is missing, which has the address now");
+                        throw new IllegalArgumentException(master.source() + " is missing from the list; it has the address now");
                     }
                     return all;
                 });
@@ -320,7 +320,7 @@ record InitCommand(Output output, Path keepalivedConf) implements Subcommand {
                 .filter(address -> address.family() == family)
                 .toList();
         if (needed && found.isEmpty()) {
-            throw new IllegalArgumentException("--peers swarm: no Swarm here tells its nodes' addresses");
+            throw new IllegalArgumentException("--peers swarm: no Swarm here lists the addresses of its nodes");
         }
         return found;
     }
@@ -359,7 +359,8 @@ record InitCommand(Output output, Path keepalivedConf) implements Subcommand {
     }
 
     /**
-     * What the option says; else what somebody at a terminal does, who is asked again after a wrong answer; else what is proposed.
+     * Takes the option's value if it is given. Otherwise asks at the terminal until the answer is valid, or uses the
+     * default.
      *
      * @param reader throws IllegalArgumentException, with a message for people, if the text is wrong
      */
@@ -394,7 +395,7 @@ record InitCommand(Output output, Path keepalivedConf) implements Subcommand {
     }
 
     /**
-     * Checks a configuration before anything is where an agent would find it, and puts it there.
+     * Checks the configuration in a temporary file, then moves it into place.
      *
      * @param secret whether only its owner may read it
      * @param told warnings that were printed already
@@ -407,14 +408,14 @@ record InitCommand(Output output, Path keepalivedConf) implements Subcommand {
         if (folder != null) {
             Files.createDirectories(folder);
         }
-        // A temporary file is its owner's alone.
+        // Only its owner can read a temporary file.
         Path draft = folder == null
                 ? Files.createTempFile("holdfast", ".conf")
                 : Files.createTempFile(folder, ".holdfast", ".conf");
         try {
             Files.writeString(draft, text);
             LoadedConfig loaded = ConfigSource.judge(draft);
-            // By the name that it will have.
+            // Warnings show the final file name.
             String name = print ? "the configuration" : file.toString();
             Set<String> known = told.stream().map(ConfigWarning::text).collect(Collectors.toSet());
             Stream.concat(loaded.warnings().stream(), HostChecks.of(loaded, Host.ofThisHost()).stream())
@@ -426,7 +427,7 @@ record InitCommand(Output output, Path keepalivedConf) implements Subcommand {
                 return ExitCode.DONE;
             }
             if (!secret) {
-                // Whoever runs the check shall be able to read it.
+                // Every user may run holdfast check on it.
                 Files.setPosixFilePermissions(draft, PosixFilePermissions.fromString("rw-r--r--"));
             }
             Files.move(draft, file, StandardCopyOption.REPLACE_EXISTING, StandardCopyOption.ATOMIC_MOVE);

@@ -10,12 +10,12 @@ import java.io.PrintWriter;
 /**
  * Where commands write.
  *
- * @param out for what was asked
- * @param err for what went wrong
+ * @param out for results
+ * @param err for errors
  * @param terminal who reads it
  */
 record Output(PrintWriter out, PrintWriter err, Terminal terminal) {
-    /** The configuration is wrong; each warning and fault is a line. */
+    /** Prints one line for each warning and fault of an invalid configuration. */
     ExitCode refused(ConfigException e) {
         e.warnings().forEach(warning -> err.println("warning: " + warning.message()));
         for (Fault fault : e.faults()) {
@@ -24,13 +24,13 @@ record Output(PrintWriter out, PrintWriter err, Terminal terminal) {
         return ExitCode.CONFIGURATION;
     }
 
-    /** It could not be done; why is one line. */
+    /** Prints the reason for a failure in one line. */
     ExitCode failed(String message) {
         err.println("holdfast: " + oneLine(message));
         return ExitCode.FAILED;
     }
 
-    /** Prints JSON for people and programs. */
+    /** Prints indented JSON. */
     void json(JsonNode node) {
         try {
             out.println(new ObjectMapper().writerWithDefaultPrettyPrinter().writeValueAsString(node));
@@ -39,7 +39,7 @@ record Output(PrintWriter out, PrintWriter err, Terminal terminal) {
         }
     }
 
-    /** Prints a table or remarks, with colours where they can be seen. */
+    /** Prints text, with colours if the terminal supports them. */
     void text(String text) {
         out.print(terminal.hasColours() ? Colours.paint(text) : text);
     }

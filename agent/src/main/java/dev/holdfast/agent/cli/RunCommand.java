@@ -16,7 +16,7 @@ record RunCommand(Cli.Runner runner, Output output) implements Subcommand {
                 .addOption(ConfigFiles.configId())
                 .addOption(CommonOptions.runDir())
                 .addOption(CommonOptions.path(
-                        "--state-dir", "DIR", "for what must outlive a restart (" + DEFAULT_STATE_DIR + ")"));
+                        "--state-dir", "DIR", "for state that must survive a restart (" + DEFAULT_STATE_DIR + ")"));
     }
 
     @Override

@@ -22,17 +22,17 @@ record StatusCommand(Output output) implements Subcommand {
 
     @Override
     public CommandSpec spec() {
-        return CommonOptions.command("status", "Shows who holds each address, who is next, and how each host is.")
+        return CommonOptions.command("status", "Shows who holds each address, who is next, and the state of each host.")
                 .addPositional(PositionalParamSpec.builder()
                         .paramLabel("HOST")
                         .type(String.class)
                         .index("0")
                         .arity("0..1")
-                        .description("all about one host: its name, its address, or " + THIS_HOST)
+                        .description("details of one host: its name, its address, or " + THIS_HOST)
                         .build())
-                .addOption(CommonOptions.flag("--all", "all hosts, as without it; with --json what each of them says"))
+                .addOption(CommonOptions.flag("--all", "all hosts (the default for text); with --json, the status of each"))
                 .addOption(CommonOptions.flag("--json", "the same as /api/v1/status"))
-                .addOption(CommonOptions.flag("--watch", "draws anew each second until Ctrl-C; on a terminal"))
+                .addOption(CommonOptions.flag("--watch", "refreshes every second until Ctrl-C; needs a terminal"))
                 .addOption(CommonOptions.runDir());
     }
 
@@ -55,7 +55,7 @@ record StatusCommand(Output output) implements Subcommand {
 
     private ExitCode watch(ParseResult parsed) {
         if (parsed.hasMatchedOption("--json")) {
-            throw new ParameterException(parsed.commandSpec().commandLine(), "--watch is for people, --json is not");
+            throw new ParameterException(parsed.commandSpec().commandLine(), "--watch does not work with --json");
         }
         if (!output.terminal().isPresent()) {
             return output.failed("--watch needs a terminal");
@@ -65,7 +65,7 @@ record StatusCommand(Output output) implements Subcommand {
             try {
                 text = text(parsed);
             } catch (ControlException e) {
-                // The agent may be on its way up again.
+                // The agent may be restarting.
                 text = "holdfast: " + e.getMessage() + "\n";
             }
             output.out().print(CLEAR);

@@ -5,9 +5,9 @@ import picocli.CommandLine.ParseResult;
 
 /** One command: what its command line looks like, and what it does. */
 interface Subcommand {
-    /** A fresh description of its command line; its name is the one it is called by. */
+    /** Creates a new description of the command's name and options. */
     CommandSpec spec();
 
-    /** Does it. Throws for nothing the user did but a {@link picocli.CommandLine.ParameterException}. */
+    /** Runs the command. For a user's mistake it throws only {@link picocli.CommandLine.ParameterException}. */
     ExitCode run(ParseResult parsed);
 }

@@ -5,9 +5,9 @@ import java.time.Duration;
 import java.util.Map;
 import java.util.Optional;
 
-/** Who sits in front of the commands, if anybody does. */
+/** The user's terminal, if there is one. */
 interface Terminal {
-    /** Nobody: everything is plain, and nothing is asked. */
+    /** No terminal: no colours and no questions. */
     Terminal NONE = new Terminal() {
         @Override
         public boolean isPresent() {
@@ -36,15 +36,15 @@ interface Terminal {
     /** Whether the output may be coloured. */
     boolean hasColours();
 
-    /** Asks and waits for a line; empty at its end. */
+    /** Asks and waits for a line; empty at the end of the input. */
     Optional<String> ask(String question);
 
     /** Waits; false means to stop. */
     boolean pause(Duration howLong);
 
-    /** The one of this process. */
+    /** The terminal of this process. */
     static Terminal ofThisProcess(Map<String, String> environment) {
-        // Whether there is one without a terminal differs between releases of the JDK.
+        // Some JDK releases return a console even without a terminal.
         Optional<Console> terminal = Optional.ofNullable(System.console()).filter(Console::isTerminal);
         if (terminal.isEmpty()) {
             return NONE;

@@ -12,8 +12,8 @@ record TestCommand(Output output) implements Subcommand {
     @Override
     public CommandSpec spec() {
         return CommonOptions.command(
-                        "test", "Tells whether the services are whole: tasks, networks, published ports. Exit 0: yes.")
-                .addOption(CommonOptions.flag("--json", "the same for programs"))
+                        "test", "Checks whether the services are whole: tasks, networks, published ports. Exit 0: yes.")
+                .addOption(CommonOptions.flag("--json", "prints JSON"))
                 .addOption(CommonOptions.runDir());
     }
 

@@ -23,7 +23,7 @@ record WhatIfCommand(Output output) implements Subcommand {
                         .splitRegex(",")
                         .description("a host (cube01, 10.0.0.60), a network (eth1, 10.0.1.0/24) or a witness (gateway)")
                         .build())
-                .addOption(CommonOptions.flag("--json", "the same for programs"))
+                .addOption(CommonOptions.flag("--json", "prints JSON"))
                 .addOption(CommonOptions.runDir());
     }
 

@@ -40,7 +40,7 @@ import java.util.function.Consumer;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
-/** Gathers facts of this host and has them judged. Blocks for some advertisement intervals, and changes nothing. */
+/** Gathers facts about this host and checks them. Blocks for some advertisement intervals, and changes nothing. */
 public final class Doctor {
     private static final int INTERVALS = 3;
     private static final Duration LONGEST_LISTEN = Duration.ofSeconds(10);
@@ -62,11 +62,11 @@ public final class Doctor {
     }
 
     /**
-     * What came of it.
+     * The result of all checks.
      *
      * @param checks how many were made
      * @param findings what is wrong, the worst first
-     * @param unseen what could not be looked at, and why
+     * @param unseen what could not be checked, and why
      */
     public record Result(int checks, List<Problem> findings, List<String> unseen) {
         /** Copies the lists. */
@@ -76,7 +76,7 @@ public final class Doctor {
         }
     }
 
-    /** No file was named, and there is none where one is looked for. */
+    /** The result when no file was given and the default file does not exist. */
     public static Result ofNothing(Path file) {
         Path keepalived = Path.of("/etc/keepalived/keepalived.conf");
         String remedy = Files.exists(keepalived)
@@ -87,7 +87,7 @@ public final class Doctor {
                 List.of(new Problem(
                         ProblemKind.CONFIGURATION_MISSING,
                         file.toString(),
-                        "there is no " + file + ", and -c names no other",
+                        "there is no " + file + ", and no other file was given with -c",
                         remedy)),
                 List.of());
     }
@@ -95,11 +95,11 @@ public final class Doctor {
     /**
      * Examines this host.
      *
-     * @param loaded what the agent runs, or is to run
+     * @param loaded what the agent runs, or will run
      * @param file where it was read
-     * @param hocon whether that is a configuration of our own kind, and no keepalived.conf
-     * @param agents what {@code status --all} tells; empty if no agent runs
-     * @param progress is told what is looked at now
+     * @param hocon whether the file is in Holdfast's own format
+     * @param agents what {@code status --all} reports; empty if no agent runs
+     * @param progress receives the name of each check
      */
     public static Result of(
             LoadedConfig loaded, Path file, boolean hocon, Optional<JsonNode> agents, Consumer<String> progress)
@@ -111,7 +111,7 @@ public final class Doctor {
         examination.programs();
         examination.warnings(loaded);
         if (agents.isEmpty()) {
-            // One that runs can do it, whoever asks here.
+            // A running agent has its capabilities, even if this user does not.
             examination
                     .host
                     .capabilities()
@@ -121,7 +121,7 @@ public final class Doctor {
         examination.docker(agents.isPresent());
         examination.network();
         if (agents.isPresent()) {
-            progress.accept("what the agents say");
+            progress.accept("the status of the agents");
             examination.add(ofAgents(agents.get()).stream()
                     // This host's file was checked above, with better commands.
                     .filter(problem -> !(problem.kind() == ProblemKind.CONFIGURATION
@@ -140,7 +140,7 @@ public final class Doctor {
                 examination.unseen.stream().distinct().toList());
     }
 
-    /** What the agents themselves know to be wrong, for who may not read the configuration. */
+    /** Only the problems that the agents report, for a user who may not read the configuration. */
     public static Result ofAgentsAlone(JsonNode agents) {
         return new Result(1, ofAgents(agents), List.of("everything else: this user may not read the configuration"));
     }
@@ -152,7 +152,7 @@ public final class Doctor {
     private void warnings(LoadedConfig loaded) {
         List<ConfigWarning> all = Stream.concat(
                         loaded.warnings().stream(), HostChecks.of(loaded, Host.ofThisHost()).stream())
-                // Judged by themselves, with the command that helps.
+                // These have their own checks, which print a fix.
                 .filter(warning -> switch (warning.reason()) {
                     case SCRIPT_MISSING,
                             SCRIPT_NOT_EXECUTABLE,
@@ -219,7 +219,7 @@ public final class Doctor {
     }
 
     private void user(String name, String user, Host asked) throws InterruptedException {
-        // The second knows those of LDAP and the like too.
+        // getent also finds users from LDAP and similar sources.
         boolean known = asked.hasUser(user)
                 || new HostFacts(new ArrayList<>())
                         .tool("getent", "passwd", user)
@@ -230,7 +230,7 @@ public final class Doctor {
                         : List.of(new Problem(
                                 ProblemKind.USER_UNKNOWN,
                                 name,
-                                name + " is to run as " + user + ", a user that this host does not have",
+                                name + " is configured to run as " + user + ", a user that this host does not have",
                                 "useradd --system " + user)));
     }
 
@@ -256,13 +256,13 @@ public final class Doctor {
                     ProblemKind.DOCKER_SOCKET_REFUSED,
                     socket.toString(),
                     "this user may not use " + socket,
-                    "sudo holdfast doctor   # or: usermod -aG docker USER, which makes it as mighty as root")));
+                    "sudo holdfast doctor   # or: usermod -aG docker USER, which gives that user root access")));
         } else if (!answers(socket)) {
             add(List.of(new Problem(
                     ProblemKind.DOCKER_SOCKET_REFUSED,
                     socket.toString(),
                     "the Swarm is watched, and Docker does not run: nobody listens at " + socket,
-                    "systemctl start docker   # if it ends again: journalctl -u docker, and holdfast heal status")));
+                    "systemctl start docker   # if it stops again: journalctl -u docker, and holdfast heal status")));
         } else {
             add(List.of());
         }
@@ -338,7 +338,7 @@ add(SystemCheck.kernel(spec, HostFacts::sysctl));
             Set<ObservedAdvert> heard = NetworkScan.overhear(wire.ifindex(), wire.family(), groups, howLong);
             specs.forEach(spec -> add(NetworkCheck.wire(spec, heard, setting)));
         } catch (EngineException e) {
-            unseen.add("the wire at " + specs.getFirst().interfaceName() + ": " + e.getMessage());
+            unseen.add("adverts on " + specs.getFirst().interfaceName() + ": " + e.getMessage());
         }
     }
 }

@@ -7,7 +7,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 
-/** Asks the programs that tell of this host's packet filters. */
+/** Reads this host's packet filters with nft and iptables-save. */
 final class Firewall {
     private final HostFacts host;
     private final List<String> unseen;
@@ -17,7 +17,7 @@ final class Firewall {
         this.unseen = unseen;
     }
 
-    /** What would not pass. */
+    /** Finds required traffic that would be dropped. */
     List<Problem> judge(List<Traffic> traffic) throws InterruptedException {
         List<Problem> findings = new ArrayList<>();
         boolean toldV4 = iptables("iptables", traffic, findings);
@@ -29,23 +29,23 @@ final class Firewall {
             try {
                 findings.addAll(NftRuleset.read(nft.get(), toldV4 && toldV6).judge(traffic));
             } catch (JsonProcessingException e) {
-                unseen.add("nftables: what nft prints is no JSON");
+                unseen.add("nftables: the output of nft is not JSON");
             }
         }
         return findings;
     }
 
-    /** Whether it told of all of its tables. */
+    /** Returns whether the program listed all its tables. */
     private boolean iptables(String program, List<Traffic> traffic, List<Problem> findings)
             throws InterruptedException {
         Optional<String> text = host.tool(program + "-save");
         text.ifPresent(
                 rules -> findings.addAll(IptablesRules.read(rules, program).judge(traffic)));
-        // It leaves out tables that hold what it has no words for, and says so in a comment.
+        // It skips tables that it can't express, and says so in a comment.
         return text.filter(rules -> !rules.contains("incompatible")).isPresent();
     }
 
-    /** The tables of the kernel's older filter, which today's iptables does not show. Asking only then loads no module. */
+    /** Checks the legacy tables, which current iptables does not show. Runs only if they are in use, so that it loads no kernel module. */
     private void legacy(String names, String program, List<Traffic> traffic, List<Problem> findings)
             throws InterruptedException {
         boolean used = HostFacts.text(Path.of("/proc/net", names))

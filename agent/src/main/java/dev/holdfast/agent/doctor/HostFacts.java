@@ -18,13 +18,13 @@ import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
 
-/** Looks at this host: files, processes, programs that tell. Changes nothing. */
+/** Reads facts about this host from files, processes and tools. Changes nothing. */
 final class HostFacts {
     private static final Duration TOOL_LIMIT = Duration.ofSeconds(10);
     private static final Path PROC = Path.of("/proc");
     private static final Path NETWORKD = Path.of("/run/systemd/netif/links");
 
-    /** What could not be seen, and why. */
+    /** What could not be checked, and why. */
     private final List<String> unseen;
 
     HostFacts(List<String> unseen) {
@@ -49,7 +49,7 @@ final class HostFacts {
         }
     }
 
-    /** A setting of the kernel, by its name in the words of sysctl(8). */
+    /** A kernel setting, by its sysctl(8) name. */
     static Optional<String> sysctl(String name) {
         // An interface's name may have dots of its own.
         String[] steps = name.split("\\.", 4);
@@ -71,7 +71,7 @@ final class HostFacts {
                         .filter(line -> line.startsWith("CapEff:"))
                         .findFirst());
         if (set.isEmpty()) {
-            unseen.add("capabilities: /proc/self/status does not tell");
+            unseen.add("capabilities: /proc/self/status does not list them");
             return OptionalLong.empty();
         }
         return OptionalLong.of(Long.parseUnsignedLong(set.get().substring(7).strip(), 16));
@@ -104,7 +104,7 @@ final class HostFacts {
     /** What systemd-networkd says of an interface, and its files for it; empty if it does not manage this network. */
     Optional<Networkd> networkd(int ifindex) {
         Path link = NETWORKD.resolve(String.valueOf(ifindex));
-        // Of another network's interfaces it is that a container or a namespace sees the files.
+        // In a container or namespace, these files may describe the interfaces of another network namespace.
         if (!Files.exists(link) || !sameNetwork("1")) {
             return Optional.empty();
         }

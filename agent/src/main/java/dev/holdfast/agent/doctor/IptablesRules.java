@@ -119,9 +119,9 @@ final class IptablesRules {
             case "-d" -> traffic -> within(value, traffic.destinations());
             case "--ctstate", "--state" -> _ -> Answer.of(words(value).anyMatch("NEW"::equals));
             case "--dst-type" -> traffic -> addressType(value, traffic);
-            // Docker so drops what a container forges into an encrypted overlay network, and nothing else.
+            // Docker uses this only to drop packets that a container forges into an encrypted overlay network.
             case "--pol" -> _ -> value.equals("none") ? Answer.NO : Answer.MAYBE;
-            // A module only names whose options follow; a comment is one.
+            // Module names and comments do not restrict the match.
             case "-m", "--comment" -> _ -> Answer.YES;
             default -> _ -> Answer.MAYBE;
         };
@@ -131,7 +131,7 @@ final class IptablesRules {
         return Arrays.stream(value.split(",", -1));
     }
 
-    /** Whether a name, perhaps with {@code any} for any rest, is that of the packet's interface. */
+    /** Whether the name matches the packet's interface. It may end with the wildcard {@code any}. */
     static Answer interfaceIs(String name, char any, Traffic traffic) {
         if (name.equals("lo")) {
             return Answer.NO;

@@ -15,7 +15,7 @@ import java.util.Set;
 import java.util.TreeSet;
 import java.util.stream.Collectors;
 
-/** Holds an instance against the interfaces and against what was heard on the wire. */
+/** Checks an instance against the interfaces and the received adverts. */
 final class NetworkCheck {
     private static final int LARGEST_ID = 255;
 
@@ -50,7 +50,7 @@ final class NetworkCheck {
             return List.of(new Problem(
                     ProblemKind.NO_CARRIER,
                     name,
-                    spec.name() + ": the interface " + name + " has no link; look at cable and switch",
+                    spec.name() + ": the interface " + name + " has no link; check the cable and the switch",
                     "ip link show " + name));
         }
         List<Problem> findings = new ArrayList<>();
@@ -87,7 +87,7 @@ final class NetworkCheck {
                 ProblemKind.PREFIX_MISMATCH,
                 spec.name(),
                 spec.name() + ": the virtual address is " + vip + ", and " + card.name() + " has " + own
-                        + ", of another prefix length",
+                        + ", with a different prefix length",
                 setting.edit("write " + vip.address() + "/" + own.prefixLength())));
     }
 
@@ -138,7 +138,7 @@ final class NetworkCheck {
         return addresses.stream().map(IpAddress::toString).collect(Collectors.joining(", "));
     }
 
-    /** The next id that was not heard, from the one that is taken on. */
+    /** The first unused id after the taken one. */
     static int free(Collection<ObservedAdvert> heard, int taken) {
         Set<Integer> used = heard.stream().map(ObservedAdvert::virtualRouterId).collect(Collectors.toSet());
         int candidate = taken;

@@ -11,7 +11,7 @@ import java.util.Set;
 final class NftMatch {
     private static final Set<String> PORTS = Set.of("dport", "sport");
 
-    /** Of the protocols that we ask for; th is any of them. */
+    /** The protocols with ports that are checked; "th" matches any of them. */
     private static final Set<String> WITH_PORTS = Set.of("th", "tcp", "udp");
 
     private NftMatch() {}

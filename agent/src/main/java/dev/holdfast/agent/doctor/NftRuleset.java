@@ -79,7 +79,7 @@ final class NftRuleset {
                 FAMILIES.getOrDefault(chain.path("family").asText(), Set.of()),
                 hook,
                 chain.path("policy").asText().equals("drop"),
-                // What was inserted beside firewalld's back would be gone at its next reload.
+                // firewalld removes directly inserted rules at its next reload.
                 traffic -> firewalld
                         ? "firewall-cmd --permanent " + traffic.firewalld() + " && firewall-cmd --reload"
                         : "nft insert rule " + place + " " + traffic.nft() + " accept",

@@ -11,10 +11,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.function.Function;
 
-/**
- * What the rules of a packet filter do to a new packet, as far as that can be told: a condition that can't be judged is
- * taken both ways.
- */
+/** Predicts what a packet filter does to a new packet. If a condition can't be evaluated, it follows both branches. */
 final class PacketFilter {
     /** Whether a condition holds. */
     enum Answer {
@@ -45,10 +42,10 @@ final class PacketFilter {
 
     /** What a rule does to what it matches. */
     sealed interface Verdict {
-        /** Ends this base chain; those of other tables still come. */
+        /** Ends this base chain. The chains of other tables still run. */
         record Accept() implements Verdict {}
 
-        /** Ends everything. */
+        /** Drops the packet. */
         record Drop() implements Verdict {}
 
         /** Ends this chain; the one that it was called from goes on. */
@@ -70,17 +67,17 @@ final class PacketFilter {
         IN,
         /** On the way out: output and postrouting. */
         OUT,
-        /** Never: other chains jump to it; or none of our packets come by. */
+        /** Never: the chain is only a jump target, or does not see the required traffic. */
         NONE
     }
 
     /**
      * A chain.
      *
-     * @param title for people
+     * @param title the name in messages
      * @param families whose packets it sees
      * @param hook when the kernel enters it by itself
-     * @param drops whether what no rule decided is dropped
+     * @param drops whether the default policy is to drop
      * @param remedy the command that lets such packets pass
      */
     record Chain(
@@ -99,12 +96,12 @@ final class PacketFilter {
 
     private final Map<String, Chain> chains;
 
-    /** @param chains by the names that jumps know them by */
+    /** @param chains by the names that jumps use */
     PacketFilter(Map<String, Chain> chains) {
         this.chains = Map.copyOf(chains);
     }
 
-    /** What would not pass, or might not. */
+    /** Finds required traffic that is dropped or may be dropped. */
     List<Problem> judge(List<Traffic> traffic) {
         List<Problem> findings = new ArrayList<>();
         chains.values().stream()
@@ -135,7 +132,7 @@ final class PacketFilter {
         }
     }
 
-    /** One packet's ways; a chain that many rules jump to is walked once. */
+    /** The possible paths of one packet. Each chain is evaluated only once. */
     private final class Walk {
         private final Traffic traffic;
         private final Map<Chain, Set<Fate>> known = new HashMap<>();
@@ -144,13 +141,13 @@ final class PacketFilter {
             this.traffic = traffic;
         }
 
-        /** All that may become of it. */
+        /** All possible results for the packet. */
         Set<Fate> fates(Chain chain) {
             Set<Fate> before = known.get(chain);
             if (before != null) {
                 return before;
             }
-            // The kernel takes no loops; a text with one must not hang us.
+            // The kernel rejects loops, but input with a loop must not hang this check.
             known.put(chain, EnumSet.of(Fate.UNDECIDED));
             Set<Fate> fates = walk(chain);
             known.put(chain, fates);

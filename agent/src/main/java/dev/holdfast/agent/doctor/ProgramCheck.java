@@ -8,15 +8,15 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.Optional;
 
-/** Judges the programs that the agent runs. */
+/** Checks the programs that the agent runs. */
 final class ProgramCheck {
     private ProgramCheck() {}
 
     /**
      * A program on this host.
      *
-     * @param writable what others than root can change of it although it is to run as root
-     * @param writers who may
+     * @param writable what other users can change although the program runs as root
+     * @param writers who may change it
      */
     record Program(Path path, boolean exists, boolean executable, Optional<WritableByOthers> writable, ScriptWriters writers) {}
 
@@ -29,7 +29,7 @@ final class ProgramCheck {
         }
         if (!program.executable()) {
             return List.of(new Problem(
-                    ProblemKind.SCRIPT_NOT_EXECUTABLE, path, path + " may not be executed", "chmod +x " + path));
+                    ProblemKind.SCRIPT_NOT_EXECUTABLE, path, path + " is not executable", "chmod +x " + path));
         }
         return program.writable().stream()
                 .map(found -> new Problem(

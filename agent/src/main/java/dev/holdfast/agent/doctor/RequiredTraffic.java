@@ -24,7 +24,7 @@ final class RequiredTraffic {
         this.cards = cards;
     }
 
-    /** What instances send and hear, what the agents ask each other, and what a Swarm does where one is watched. */
+    /** The traffic of VRRP, of the agents, and of the Swarm if it is watched. */
     static List<Traffic> of(HoldfastConfig config, List<NetworkCard> cards) {
         RequiredTraffic expected = new RequiredTraffic(cards);
         List<InstanceSpec> specs = config.vrrp().specs();
@@ -70,7 +70,7 @@ final class RequiredTraffic {
         add(VRRP, spec.family(), Traffic.VRRP, 0, spec.interfaceName(), others, targets, own, sentTo);
     }
 
-    /** Where the other hosts are is not known; most are where the adverts come from. */
+    /** Assumes that the other hosts are on the network of the adverts. */
     private void between(List<InstanceSpec> specs, String text, int protocol, int port) {
         IpFamily family = specs.stream().anyMatch(spec -> spec.family() == IpFamily.IPV4) || specs.isEmpty()
                 ? IpFamily.IPV4
@@ -100,7 +100,7 @@ final class RequiredTraffic {
         traffic.add(new Traffic(text, family, false, protocol, port, name, own, sentTo));
     }
 
-    /** The interface's networks; those of an IPv6 router are link-local, for so are the senders of adverts. */
+    /** The interface's networks. For IPv6 only link-local ones, because adverts come from link-local addresses. */
     private List<VipAddress> networks(String name, IpFamily family) {
         Optional<NetworkCard> card =
                 cards.stream().filter(each -> each.name().equals(name)).findFirst();
@@ -109,7 +109,7 @@ final class RequiredTraffic {
                 .filter(address -> address.address().family() == family
                         && (family == IpFamily.IPV4 || address.address().isLinkLocal()));
         int most = family.addressBytes() * 8;
-        // Single addresses are virtual ones, mostly, and no network.
+        // A /32 or /128 is usually a virtual address, not a network.
         return addresses.filter(address -> address.prefixLength() < most).toList();
     }
 

@@ -3,10 +3,10 @@ package dev.holdfast.agent.doctor;
 import java.nio.file.Path;
 
 /**
- * How a key of an instance is set by a command: by a line at the end of the file, for in HOCON the last one counts.
+ * Builds a command that sets a key of an instance. It appends a line, because the last value wins in HOCON.
  *
  * @param file the configuration
- * @param hocon false for a keepalived.conf, where it takes an editor
+ * @param hocon false for a keepalived.conf, which needs an editor
  */
 record Setting(Path file, boolean hocon) {
     String command(String instance, String key, int value) {
@@ -15,12 +15,12 @@ record Setting(Path file, boolean hocon) {
  : edit("write " + key.replace('-', '_').replaceFirst("priorities\\..*", "priority") + " " + value + " in vrrp_instance " + instance);
     }
 
-    /** Opens the file, to do what a command can't. */
+    /** A command that opens the file in an editor. */
     String edit(String what) {
         return "sudoedit " + file + "   # " + what + ", then sudo systemctl reload holdfast";
     }
 
-    /** A name as one step of a key. */
+    /** Quotes a name for use in a HOCON path. */
     static String quoted(String name) {
         return name.matches("[A-Za-z0-9_-]+")
                 ? name

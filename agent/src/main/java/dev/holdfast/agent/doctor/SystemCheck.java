@@ -14,7 +14,7 @@ import java.util.Optional;
 import java.util.function.Function;
 import java.util.regex.Pattern;
 
-/** Judges what else of this host bears on a virtual router. */
+/** Checks other host settings that affect a virtual router. */
 final class SystemCheck {
     private static final Pattern KEEPS =
             Pattern.compile("(?m)^\\s*KeepConfiguration\\s*=\\s*(yes|true|on|1|static)\\s*$");
@@ -47,15 +47,15 @@ final class SystemCheck {
             findings.add(new Problem(
                     ProblemKind.REAL_TIME_REFUSED,
                     "CAP_SYS_NICE",
-                    "this process lacks CAP_SYS_NICE: an agent like it can't be scheduled in real time, and on a busy host"
-                            + " is late",
+                    "this process lacks CAP_SYS_NICE: without it the agent gets no real-time scheduling, and may be late "
+                    + "on a busy host",
                     "sudo holdfast doctor   # in a container: --cap-add SYS_NICE"));
         }
         return findings;
     }
 
     /**
-     * Whether the instance's interface has given all that arrives to another one.
+     * Checks whether the instance's interface is a port of a bridge or bond.
      *
      * @param masterOf the bridge or bond that an interface is a port of
      */
@@ -66,7 +66,7 @@ final class SystemCheck {
                         ProblemKind.INTERFACE_IS_PORT,
                         name,
                         spec.name() + ": " + name + " is a port of " + master
-                                + ", which takes in all that arrives there",
+                                + ", which receives all its packets",
                         setting.edit("write " + master + " as interface of " + spec.name())))
                 .toList();
     }
@@ -104,7 +104,7 @@ final class SystemCheck {
                     .toList();
         }
         List<Problem> findings = new ArrayList<>();
-        // The larger of the two counts, and 8 answers for no address at all.
+        // The kernel uses the larger of the two values. With 8 it answers no ARP requests.
         for (String which : List.of("all", name)) {
             String key = "net.ipv4.conf." + which + ".arp_ignore";
             if (sysctl.apply(key).filter("8"::equals).isPresent()) {
@@ -137,7 +137,7 @@ final class SystemCheck {
                 ProblemKind.NETWORKD_REMOVES_ADDRESS,
                 interfaceName,
                 "systemd-networkd manages " + interfaceName + " by " + file.get()
-                        + ", and removes the virtual address whenever it starts anew",
+                        + ", and removes the virtual address whenever it restarts",
                 "mkdir -p " + folder + " && printf '[Network]\\nKeepConfiguration=static\\n' > " + folder
                         + "/holdfast.conf && networkctl reload"));
     }

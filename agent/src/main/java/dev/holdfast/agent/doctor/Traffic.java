@@ -5,16 +5,16 @@ import dev.holdfast.vrrp.wire.IpFamily;
 import java.util.List;
 
 /**
- * Packets that must pass, one way: as much of them as rules can ask for.
+ * Packets that must pass in one direction, with the properties that rules can match.
  *
- * @param text for people
+ * @param text the name in messages
  * @param family of the addresses
  * @param inbound whether they come in; or else they leave
  * @param protocol the number of the IP protocol
  * @param port the destination port; 0 if the protocol has none
- * @param interfaceName where they come in or leave; empty if it can't be told
- * @param sources the networks they may come from; empty if nothing is known of them
- * @param destinations the networks or groups they may go to; empty if nothing is known of them
+ * @param interfaceName where they come in or leave; empty if unknown
+ * @param sources the networks they may come from; empty if unknown
+ * @param destinations the networks or groups they may go to; empty if unknown
  */
 record Traffic(
         String text,
@@ -40,17 +40,17 @@ record Traffic(
                 && destinations.stream().allMatch(each -> each.address().isMulticast());
     }
 
-    /** In the words of nft. */
+    /** The match in nft syntax. */
     String nft() {
         return port == 0 ? "meta l4proto " + protocol : protocolName() + " dport " + port;
     }
 
-    /** In the words of iptables. */
+    /** The match in iptables syntax. */
     String iptables() {
         return port == 0 ? "-p " + protocol : "-p " + protocolName() + " --dport " + port;
     }
 
-    /** In the words of firewall-cmd. */
+    /** The option for firewall-cmd. */
     String firewalld() {
         return port == 0 ? "--add-protocol=vrrp" : "--add-port=" + port + "/" + protocolName();
     }

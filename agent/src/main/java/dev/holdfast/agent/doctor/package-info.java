@@ -1,6 +1,4 @@
-/**
- * What is wrong with a host, and the command that mends it: facts are gathered at the edge, judgements are pure.
- */
+/** Finds problems of a host and the commands that fix them. The checks are pure; other classes gather the facts. */
 @NullMarked
 package dev.holdfast.agent.doctor;
 

@@ -35,8 +35,8 @@ public record AddressSurvey(Here here, Set<ObservedAdvert> heard, boolean answer
     /**
      * The virtual router that this host must join, by an advertisement of its MASTER; empty if nobody has the address.
      *
-     * @param id the virtual router id that was ordered
-     * @param unicast whether unicast was ordered
+     * @param id the virtual router id that was requested
+     * @param unicast whether unicast was requested
      * @throws RefusedException if it can't be known how to join
      */
     public Optional<ObservedAdvert> toJoin(IpAddress vip, Optional<Integer> id, boolean unicast) throws RefusedException {
@@ -65,9 +65,9 @@ public record AddressSurvey(Here here, Set<ObservedAdvert> heard, boolean answer
                 throw new RefusedException(
                         Refusal.ADDRESS_TAKEN,
                         "another host has " + vip
-                                + ", and no VRRP advertisement of it arrives here. If a virtual router"
-                                + " has it, a firewall drops protocol 112, or this host is missing in its list of unicast"
-                                + " peers. If not, take another address. --force writes it all the same");
+                                + ", and no VRRP advertisement of it arrives here. If a virtual router has it, a firewall drops "
+                                  + "protocol 112, or this host is missing in its list of unicast peers. If not, take another address. "
+                                  + "--force writes it anyway");
             }
             return Optional.empty();
         }

@@ -47,7 +47,7 @@ public record FirstConfiguration(
         peers = List.copyOf(peers);
     }
 
-    /** Whether the file must be its owner's alone. */
+    /** Whether only the owner may read the file. */
     public boolean holdsPassword() {
         return password().isPresent();
     }
@@ -60,10 +60,10 @@ public record FirstConfiguration(
 
                 holdfast {
                   vrrp.instances.VI_1 {
-                    # The network interface, on every node of this name.
+                    # The network interface.
                     interface = "%s"
 
-                    # 1..255, the same on all nodes, and nobody else's on this network.
+                    # 1..255, the same on all nodes, and not used by another virtual router on this network.
                     virtual-router-id = %d
 
                     # The address that is always on one healthy node.
@@ -88,7 +88,7 @@ public record FirstConfiguration(
                         healing());
     }
 
-    /** Whether the other nodes can have it as it is. */
+    /** Whether all nodes can use the same file. */
     public boolean isForAll() {
         return priorities.size() > 1;
     }
@@ -97,13 +97,13 @@ public record FirstConfiguration(
         if (!isForAll()) {
             return """
 
-                        # Another number on each node. The highest one that is alive has the address.
+                        # A different number on each node. The highest one that is alive has the address.
                         priority = %s\
                     """.formatted(priorities.values().iterator().next());
         }
         return """
 
-                    # By the nodes' names. The highest one that is alive has the address.
+                    # By host name. The highest one that is alive has the address.
                     priorities {
                 %s
                     }\
@@ -112,7 +112,7 @@ public record FirstConfiguration(
                 .collect(Collectors.joining("\n")));
     }
 
-    /** What is not as it is without being said. */
+    /** The shared settings that differ from the defaults. */
     private String shared() {
         List<String> lines = new ArrayList<>();
         if (settings.version() == 3 && addresses.getFirst().address().family() == IpFamily.IPV4) {
@@ -121,11 +121,11 @@ public record FirstConfiguration(
         if (!settings.interval().equals(ObservedAdvert.Settings.USUAL.interval())) {
             lines.add("advert-interval = " + Durations.format(settings.interval()));
         }
-        // What JSON quotes, HOCON reads.
+        // A JSON string is valid HOCON.
         password().ifPresent(text -> lines.add("authentication.password = " + TextNode.valueOf(text)));
         return lines.isEmpty()
                 ? ""
-                : "\n    # As on the other nodes, or they and this one don't understand each other.\n"
+                : "\n    # These settings must be the same on all nodes.\n"
                         + lines.stream().map(line -> "    " + line + "\n").collect(Collectors.joining());
     }
 
@@ -147,7 +147,7 @@ public record FirstConfiguration(
                     unicast.peers = [%s]
                 """.formatted(list) : """
 
-                    # Where the network carries no multicast: the addresses of all nodes, and adverts go to each of them.
+                    # If the network has no multicast, list the addresses of all nodes. Adverts then go to each of them.
                     #unicast.peers = [%s]
                 """.formatted(list);
     }
@@ -167,7 +167,7 @@ public record FirstConfiguration(
                     track.swarm = on
                 """ : """
 
-                    # A node that comes back takes the address again within seconds. Where its services need longer to start:
+                    # A node that comes back takes the address again within seconds. If its services need longer to start:
                     #preempt-delay = 1m
                 """;
     }
@@ -175,17 +175,17 @@ public record FirstConfiguration(
     private String healing() {
         if (!docker) {
             return """
-                  # There was no Docker engine here. With one, Holdfast watches its Swarm and heals it: take this line out.
+                  # Docker was not found on this host. Remove this line to let Holdfast watch and heal a Swarm.
                   swarm.enabled = false
                 """;
         }
         return gateway.map(address -> """
-                  # A Swarm that has truly lost its quorum is formed anew by the node that has the address, if a witness shows that it is not
-                  # that node which is cut off: the default gateway, here %s. "observe" instead of "guarded" only tells what it would do.
+                  # If the Swarm loses its quorum, the node that has the address heals it. A witness must first show that this node
+                  # is not cut off: the default gateway, here %s. "observe" instead of "guarded" only reports what it would do.
                   swarm.heal { policy = guarded, witnesses = [gateway] }
                 """.formatted(address.getHostAddress())).orElse("""
-                  # A Swarm that has truly lost its quorum is formed anew by the node that has the address, if a witness shows that it is not
-                  # that node which is cut off. There is no default gateway here: name an address that every node reaches, or nothing is healed.
+                  # If the Swarm loses its quorum, the node that has the address heals it. A witness must first show that this node
+                  # is not cut off. There is no default gateway here: name an address that every node reaches, or nothing is healed.
                   #swarm.heal { policy = guarded, witnesses = ["10.0.0.1"] }
                 """);
     }

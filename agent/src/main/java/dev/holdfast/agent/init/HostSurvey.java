@@ -8,13 +8,13 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * What this host tells of itself and its network.
+ * Facts about this host and its network.
  *
  * @param hostName its name
  * @param cards its network interfaces
  * @param route its default route
  * @param docker whether there is a Docker engine
- * @param nodes the names of the Swarm's nodes, managers first; empty where there is none or it does not tell
+ * @param nodes the names of the Swarm's nodes, managers first; empty if Docker can't list them
  * @param nodeAddresses their addresses, in the same order
  * @param inSwarm whether the host is in a Swarm
  */

@@ -62,7 +62,7 @@ public record OtherHost(List<IpAddress> addresses, String name, int priority) {
         }
     }
 
-    /** Anybody may have answered: nothing but addresses, numbers and a name to compare is taken from it. */
+    /** The answer is not trusted, so this reads only addresses, numbers and a name to compare. */
     static List<OtherHost> read(JsonNode cluster, IpAddress vip) {
         List<OtherHost> hosts = new ArrayList<>();
         for (JsonNode agent : cluster.path("agents")) {

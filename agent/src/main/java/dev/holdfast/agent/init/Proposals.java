@@ -16,13 +16,13 @@ import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
-/** What is proposed where nobody says. Pure. */
+/** The default answers of {@code holdfast init}. Pure. */
 public final class Proposals {
     private static final int USUAL_ID = 51;
     private static final int LARGEST_ID = 255;
     private static final int HIGHEST_PRIORITY = 100;
     private static final int STEP = 10;
-    /** 1..254 can be given away; 255 is an owner's. */
+    /** Priority 255 is reserved for the owner of an address. */
     private static final int LARGEST_PRIORITY = 254;
 
     private Proposals() {}
@@ -49,10 +49,12 @@ public final class Proposals {
     }
 
     /**
-     * The virtual address with its prefix length: the one that is said, or that of the host's own address in the same network.
+     * The virtual address with its prefix length: the one that is given, or that of the host's own address in the same
+     * network.
      *
      * @param text {@code ADDRESS} or {@code ADDRESS/PREFIX}
-     * @throws IllegalArgumentException if it is neither, or no virtual one, or has to be said with a prefix; for people
+     * @throws IllegalArgumentException if the text is invalid, is a multicast address, or needs a prefix; the message
+     *     is for the user
      */
     public static VipAddress vip(String text, HostSurvey host) {
         if (text.isEmpty()) {
@@ -111,7 +113,7 @@ public final class Proposals {
     /**
      * The addresses of all hosts of a virtual router that advertises by unicast.
      *
-     * @param known what the MASTER's agent told, which knows its own peers; empty if it is none
+     * @param known the hosts that the MASTER's agent knows; empty if no agent answered
      * @return empty if the other hosts are not known
      */
     public static List<IpAddress> peers(ObservedAdvert master, List<OtherHost> known, NetworkCard card) {
@@ -154,8 +156,9 @@ public final class Proposals {
     /**
      * A priority for each node, all different.
      *
-     * @param nodes each {@code NAME} or {@code NAME=PRIORITY}, the most wanted first
-     * @throws IllegalArgumentException if a name or a priority is given twice, or a priority is not in 1..254; for people
+     * @param nodes each {@code NAME} or {@code NAME=PRIORITY}, highest priority first
+     * @throws IllegalArgumentException if a name or a priority is given twice, or a priority is not in 1..254; the
+     *     message is for the user
      */
     public static Map<String, Integer> priorities(List<String> nodes) {
         Map<String, Integer> priorities = new LinkedHashMap<>();

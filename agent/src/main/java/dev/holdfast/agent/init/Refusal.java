@@ -14,16 +14,16 @@ public enum Refusal {
     ADVERTS_SIGNED,
     /** The advertisements also name this host's own address or its gateway. */
     ADVERTS_SUSPECT,
-    /** Another virtual router id was ordered than the address has. */
+    /** The requested virtual router id differs from the one that advertises the address. */
     OTHER_ID,
-    /** Unicast was ordered, and the address is advertised by multicast. */
+    /** Unicast was requested, and the address is advertised by multicast. */
     OTHER_TRANSPORT,
     /** The address is advertised by unicast, and it is not known to whom. */
     PEERS_UNKNOWN,
     /** This process may not listen to advertisements. */
     CAN_NOT_LISTEN;
 
-    /** For people and scripts. */
+    /** The name in messages, for example {@code address-taken}. */
     public String label() {
         return name().toLowerCase(Locale.ROOT).replace('_', '-');
     }

@@ -12,7 +12,7 @@ public final class RefusedException extends Exception {
         this.refusal = refusal;
     }
 
-    /** Why. */
+    /** The reason. */
     public Refusal refusal() {
         return refusal;
     }

@@ -28,12 +28,12 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.stream.Stream;
 
-/** Asks this host, its engine and the wire. Changes nothing. */
+/** Gathers facts from this host, Docker and the network. Changes nothing. */
 public final class ThisHost {
-    /** Three adverts at keepalived's default of one each second, and a little. */
+    /** Three adverts at keepalived's default of one each second, plus a margin. */
     private static final Duration LISTEN = Duration.ofMillis(3_200);
 
-    /** Where somebody has the address and is silent: he may speak less often. */
+    /** Extra time if a host has the address but sent no advert: its interval may be longer. */
     private static final Duration LISTEN_ON = Duration.ofSeconds(7);
 
     private static final Duration ANSWER = Duration.ofMillis(500);
@@ -43,7 +43,7 @@ public final class ThisHost {
     private ThisHost() {}
 
     /**
-     * Looks around.
+     * Reads this host's name, interfaces, default route and Swarm nodes.
      *
      * @param docker where the engine listens
      * @throws EngineException if the kernel does not list its interfaces
@@ -80,7 +80,7 @@ public final class ThisHost {
                 : List.of();
     }
 
-    /** A manager that was made with {@code --advertise-addr} unset may tell 0.0.0.0, or nothing. */
+    /** A manager that was made with {@code --advertise-addr} unset may report 0.0.0.0, or nothing. */
     private static Stream<IpAddress> address(SwarmNode node) {
         try {
             IpAddress address = IpAddress.parse(node.address());
@@ -125,7 +125,7 @@ public final class ThisHost {
         } catch (EngineException e) {
             throw new RefusedException(
                     Refusal.CAN_NOT_LISTEN,
-                    "whether another host has the address can't be heard: " + e.getMessage() + "; run it with sudo");
+                    "can't check whether another host has the address: " + e.getMessage() + "; run it with sudo");
         }
     }
 

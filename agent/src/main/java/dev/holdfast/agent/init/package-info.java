@@ -1,4 +1,4 @@
-/** The first configuration: what this host tells, what is proposed from it, and the file. */
+/** Creates the first configuration from facts about this host. */
 @NullMarked
 package dev.holdfast.agent.init;
 

@@ -57,7 +57,7 @@ public final class AgentMetrics {
     /**
      * Metrics of that agent.
      *
-     * @param source asked at each scrape; empty if the agent can't tell now: then only the JVM's metrics are there
+     * @param source asked at each scrape; empty if the agent does not answer: then only the JVM's metrics are there
      * @param betweenHosts asked at each scrape: the problems between hosts; empty if they are not known
      * @param keepalivedNames asked at each scrape: whether keepalived-exporter's names are wanted too
      */
@@ -230,15 +230,15 @@ public final class AgentMetrics {
         Samples.Family refusals = samples.counter("holdfast_swarm_heal_refusals", "Refusals to heal");
         Samples.Family managers = samples.gauge("holdfast_swarm_managers", "Managers of the Swarm as last known");
         Samples.Family reachable =
-                samples.gauge("holdfast_swarm_managers_reachable", "Those that the leader can reach");
+                samples.gauge("holdfast_swarm_managers_reachable", "Managers that the leader can reach");
         Samples.Family plan =
-                samples.gauge("holdfast_swarm_heal_plan", "1, with what healing means to do now, and why");
+                samples.gauge("holdfast_swarm_heal_plan", "1, with the current healing plan and its reason");
         Samples.Family missing =
                 samples.gauge("holdfast_swarm_services_missing", "Services with fewer running tasks than wanted");
         Samples.Family network =
                 samples.gauge("holdfast_swarm_network_up", "1 if this node's part of the overlay networks is alive");
         Samples.Family cures =
-                samples.counter("holdfast_swarm_cures", "What was done for services that run and are not reached");
+                samples.counter("holdfast_swarm_cures", "Repairs of services that run but are not reachable");
         Samples.Family faults = samples.gauge(
                 "holdfast_swarm_service_faults",
                 "What clients of this host do not reach: names, tasks, published ports");
@@ -274,7 +274,7 @@ public final class AgentMetrics {
 
     private static void managers(Samples samples, AgentStatus status) {
         Samples.Family wanted =
-                samples.gauge("holdfast_swarm_managers_wanted", "Managers that there shall be; 0 if nobody keeps them");
+                samples.gauge("holdfast_swarm_managers_wanted", "Wanted number of managers; 0 if Holdfast does not maintain it");
         Samples.Family repairs = samples.counter("holdfast_swarm_repairs", "Calls that change who is a manager");
         Samples.Family once = samples.gauge("holdfast_swarm_once_tasks", "Tasks here that must not run twice");
         status.managers().ifPresent(kept -> {
@@ -301,7 +301,7 @@ public final class AgentMetrics {
                 .add(peers.configured());
         samples.gauge("holdfast_peers_connected", "Other agents that can be asked now")
                 .add(peers.connected());
-        Samples.Family requests = samples.counter("holdfast_peers_requests", "What other agents were asked");
+        Samples.Family requests = samples.counter("holdfast_peers_requests", "Requests to other agents");
         peers.requests()
                 .forEach((type, results) ->
                         results.forEach((result, count) -> requests.add(count, "type", type, "result", result)));
@@ -318,11 +318,11 @@ public final class AgentMetrics {
         Samples.Family lost = samples.counter("holdfast_notify_events_lost", "Transitions that a reader missed");
         lost.add(status.process().fifoEventsLost(), "sink", "fifo");
         lost.add(status.process().socketEventsLost(), "sink", "socket");
-        Samples.Family reloads = samples.counter("holdfast_reloads", "Configurations read on request");
+        Samples.Family reloads = samples.counter("holdfast_reloads", "Configuration reloads");
         reloads.add(status.process().reloads(), "result", "success");
         reloads.add(status.process().reloadsRefused(), "result", "refused");
         Samples.Family refused =
-                samples.counter("holdfast_http_refused", "HTTP clients that did not get what they asked");
+                samples.counter("holdfast_http_refused", "Refused HTTP requests");
         for (HttpRefusal reason : HttpRefusal.values()) {
             refused.add(status.process().httpRefusals().getOrDefault(reason, 0L), "reason", reason.label());
         }

@@ -16,7 +16,7 @@ import java.util.stream.Stream;
 final class KeepalivedNames {
     private KeepalivedNames() {}
 
-    /** @param status empty if the agent can't tell now */
+    /** @param status empty if the agent does not answer */
     static void add(Samples samples, Optional<AgentStatus> status) {
         samples.gauge("keepalived_up", "1 if the agent answered this scrape").add(status.isPresent() ? 1 : 0);
         status.ifPresent(seen -> {

@@ -1,6 +1,4 @@
-/**
- * What Prometheus sees: the metrics' names and labels, made from one look at the agent.
- */
+/** The Prometheus metrics, made from one snapshot of the agent. */
 @NullMarked
 package dev.holdfast.agent.metrics;
 

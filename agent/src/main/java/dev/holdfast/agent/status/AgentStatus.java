@@ -15,21 +15,21 @@ import java.util.Map;
 import java.util.Optional;
 
 /**
- * One look at the whole agent.
+ * A snapshot of the whole agent.
  *
  * @param node this host's name among the agents
  * @param version the program's version
  * @param configuration what the agent runs
  * @param instances in the order of the configuration
- * @param vrrp what is true of all of them together, with the sync groups
+ * @param vrrp the state of the engine and the sync groups
  * @param strayRejects refused datagrams that belong to no instance, by interface
  * @param trackers every running tracker
- * @param hooks what became of the hooks
- * @param swarm empty if the watch over Swarm is off
- * @param managers what is done for the managers; empty if the watch over Swarm is off
+ * @param hooks the results of the hooks
+ * @param swarm empty if the Swarm is not watched
+ * @param managers the maintenance of the managers; empty if the Swarm is not watched
  * @param peers the channel to the other agents
  * @param process the agent's own counters
- * @param timeline what happened lately, the newest first
+ * @param timeline recent events, newest first
  */
 public record AgentStatus(
         String node,
@@ -54,7 +54,7 @@ public record AgentStatus(
     }
 
     /**
-     * What the agent runs.
+     * The configuration in use.
      *
      * @param file where it was read
      * @param warnings what {@code check} says of it
@@ -83,7 +83,7 @@ public record AgentStatus(
     /**
      * The agent's own counters since its start.
      *
-     * @param reloads configurations taken over
+     * @param reloads configurations applied
      * @param reloadsRefused configurations that were wrong and changed nothing
      * @param logLinesDropped log lines that nobody read in time
      * @param fifoEventsLost transitions that nobody read from the FIFO in time

@@ -41,7 +41,7 @@ public final class ClusterProblems {
     /** HTTP's dates have whole seconds, and an answer may take two. */
     private static final long TOLERATED_SKEW_SECONDS = 5;
 
-    /** So many problems of one host are shown, and as many about addresses. */
+    /** The maximum number of problems shown for one host, and also for all addresses. */
     public static final int MOST_OF_A_HOST = 50;
 
     private static final int LONGEST_TEXT = 1_000;
@@ -96,7 +96,7 @@ public final class ClusterProblems {
                         for (String field : List.of("code", "severity", "subject", "text")) {
                             told.put(field, problem.path(field).asText());
                         }
-                        // Only this host's own word is good enough to be pasted into a shell.
+                        // Users paste the remedy into a shell, so it must come from this host.
                         told.put(
                                 "remedy",
                                 isHere ? problem.path("remedy").asText() : "sudo holdfast doctor   # on " + host);
@@ -152,7 +152,7 @@ public final class ClusterProblems {
         }
     }
 
-    /** The text repeats what other hosts say. */
+    /** Limits the length, because the text contains input from other hosts. */
     private static String cut(String text) {
         return text.length() <= LONGEST_TEXT ? text : text.substring(0, LONGEST_TEXT) + "... ";
     }
@@ -191,7 +191,7 @@ public final class ClusterProblems {
         }
     }
 
-    /** A witness that is useless today will be useless on the night when it is needed. */
+    /** Reports an unusable witness before healing needs it. */
     private void checkWitnesses(JsonNode status) {
         if (status.at("/swarm/managers").size() < 2
                 || !Set.of("guarded", "quorum")
@@ -346,7 +346,7 @@ public final class ClusterProblems {
                         .toList());
     }
 
-    /** The first agent is this host's, so its word is safe in a command. */
+    /** The first agent is this host, so its file name is safe in a command. */
     private String edit(String what) {
         return "sudoedit " + all.at("/agents/0/status/config/file").asText("/etc/holdfast/holdfast.conf") + "   # "
                 + what;

@@ -11,18 +11,19 @@ import java.util.List;
 import java.util.Map;
 import java.util.stream.Collectors;
 
-/** The whole cluster for people: who holds which address, who is next, and how each host is. */
+/** Formats the cluster as text: who holds which address, who is next, and the state of each host. */
 public final class ClusterTable {
-    /** Of more instances than that a host's line has only the number. */
+    /** With more instances, a host's line shows only their number. */
     private static final int MOST_NAMES = 3;
 
     private ClusterTable() {}
 
     /**
-     * Lays out what the agent gathered: {@code agents}, each with an {@code address} and either a {@code status} or an {@code error}.
+     * Lays out what the agent gathered: {@code agents}, each with an {@code address} and either a {@code status} or an
+     * {@code error}.
      *
      * @param clock this moment, and the time zone to show
-     * @return lines, each ended
+     * @return lines that end with a newline
      */
     public static String of(JsonNode all, Clock clock) {
         List<JsonNode> agents = all.path("agents").valueStream().toList();
@@ -39,7 +40,7 @@ public final class ClusterTable {
     }
 
     /**
-     * What the agent of one host said.
+     * Returns the status of one host.
      *
      * @param host its name or one of its addresses
      * @throws ControlException if there is none, or it did not answer
@@ -54,7 +55,7 @@ public final class ClusterTable {
                                 .valueStream()
                                 .anyMatch(own -> own.asText().equals(host)))
                 .findFirst()
-                .orElseThrow(() -> new ControlException("no host " + host + " is known here, but "
+                .orElseThrow(() -> new ControlException("no host " + host + " is known here. Known hosts: "
                         + agents.stream().map(SharedAddresses::hostName).collect(Collectors.joining(", "))));
         if (!agent.path("status").isObject()) {
             throw new ControlException(
@@ -86,7 +87,7 @@ public final class ClusterTable {
         return members.stream().map(Member::host).collect(Collectors.joining(separator));
     }
 
-    /** By this host's clock, whatever the other's says. */
+    /** Converts the time to this host's clock. */
     private static String since(Member member, Clock clock) {
         return StatusTable.ago(
                 member.instance().path("since").asText(),
@@ -145,7 +146,7 @@ public final class ClusterTable {
         return instance.path("name").asText() + (faults.isEmpty() ? "" : " (" + faults + ")");
     }
 
-    /** As the MASTER sees it, which is the one that heals. */
+    /** Prefers the MASTER's view, because the MASTER heals. */
     private static void swarm(StringBuilder text, List<JsonNode> agents) {
         agents.stream()
                 .map(agent -> agent.path("status").path("swarm"))

@@ -8,18 +8,18 @@ import dev.holdfast.swarm.Plan;
 import dev.holdfast.swarm.SwarmHealer;
 import dev.holdfast.swarm.managers.ManagersStatus;
 
-/** What an order to heal would do and has done, as JSON. */
+/** The preview and the result of {@code heal now}, as JSON. */
 public final class HealJson {
     private static final JsonNodeFactory NODES = JsonNodeFactory.instance;
 
     private HealJson() {}
 
-    /** What is done for the managers. */
+    /** The maintenance of the managers. */
     public static ObjectNode managers(ManagersStatus status) {
         return ManagersJson.of(status);
     }
 
-    /** What it would do. */
+    /** What {@code heal now} would do. */
     public static ObjectNode preview(HealPreview preview) {
         ObjectNode node = NODES.objectNode()
                 .put("state", preview.state() == null ? null : preview.state().name())
@@ -40,7 +40,7 @@ public final class HealJson {
         return node;
     }
 
-    /** What it did. */
+    /** What {@code heal now} did. */
     public static ObjectNode outcome(SwarmHealer.HealOutcome outcome) {
         return NODES.objectNode()
                 .put(

@@ -14,7 +14,7 @@ public final class HealText {
      * State, policy, decision, what comes next and when, forces, and the journal's last lines.
      *
      * @param heal {@code swarm}, {@code managers} and {@code journal}
-     * @return lines, each ended
+     * @return lines that end with a newline
      */
     public static String status(JsonNode heal, Instant now) {
         JsonNode swarm = heal.path("swarm");
@@ -22,7 +22,7 @@ public final class HealText {
             return "Swarm: not watched (swarm.enabled is false)\n";
         }
         StringBuilder text = new StringBuilder();
-        text.append("Swarm: ").append(swarm.path("state").asText("not looked at yet"));
+        text.append("Swarm: ").append(swarm.path("state").asText("not checked yet"));
         if (swarm.path("since").isTextual()) {
             text.append(" for ").append(since(swarm.path("since").asText(), now));
         }
@@ -48,17 +48,17 @@ public final class HealText {
         managers(text, swarm);
         String tasks = StatusTable.tasks(heal.path("managers"));
         if (!tasks.isEmpty()) {
-            text.append("What the agents keep in order:\n").append(tasks);
+            text.append("Maintenance tasks:\n").append(tasks);
         }
         JsonNode journal = heal.path("journal");
         if (!journal.isEmpty()) {
-            text.append("\nJournal, the last of it:\n");
+            text.append("\nLatest journal entries:\n");
             journal.forEach(line -> text.append("  ").append(journalLine(line)).append('\n'));
         }
         return text.toString();
     }
 
-    /** Which policy holds, and by whose word. */
+    /** The active policy, and whether an operator set it. */
     public static String policy(JsonNode swarm) {
         String policy = "policy: " + swarm.path("policy").asText();
         return swarm.path("policySetAt").isTextual()
@@ -70,7 +70,7 @@ public final class HealText {
 
     private static String next(JsonNode swarm, Instant now) {
         if (!swarm.path("master").asBoolean()) {
-            return "nothing here; should this host become MASTER, it considers healing anew";
+            return "nothing here; this host only heals when it is MASTER";
         }
         String reason = swarm.path("reason").asText();
         String when = swarm.path("waitingUntil").isTextual()
@@ -79,64 +79,64 @@ public final class HealText {
                 : "";
         return switch (swarm.path("plan").asText()) {
             case "nothing-to-do" ->
-                "the engine is asked every 2 s; healing begins when it says that there is no leader";
+                "the agent polls Docker every 2 s; healing begins when Docker reports that there is no leader";
             case "wait" ->
                 switch (reason) {
                     case "hold" ->
                         "if there is still no leader" + when
-                                + ", every other gate is asked: the managers, the witnesses, the advertise address";
+                                + ", the agent checks the other conditions: the managers, the witnesses, the advertise address";
                     case "services-run", "expected-back" ->
                         "if the others are not back" + when
-                                + ", this host makes a new cluster of itself; to do it now: holdfast heal now";
+                                + ", this host forces a new cluster; to do it now: holdfast heal now";
                     case "backoff" -> "the next attempt is considered" + when;
                     case "cooldown" ->
                         "nothing is tried before" + when.replaceFirst("^ at", "")
-                                + "; look at the Swarm, or order it: holdfast heal now";
-                    default -> "the next look" + when;
+                                + "; check the Swarm, or heal it yourself: holdfast heal now";
+                    default -> "the next check" + when;
                 };
             case "would-force" ->
-                "nothing, for the policy is observe; holdfast heal guarded lets it act, holdfast heal now orders it";
-            case "force" -> "the engine's answer, then the state is read again";
+                "nothing, because the policy is observe; holdfast heal guarded turns healing on, holdfast heal now heals once";
+            case "force" -> "the agent waits for Docker's answer, then reads the state again";
             case "refuse" -> afterRefusal(reason);
-            default -> "the engine is asked again in 2 s";
+            default -> "the agent polls Docker again in 2 s";
         };
     }
 
     private static String afterRefusal(String reason) {
         return switch (reason) {
             case "election-running", "manager-starting" ->
-                "asked again every 2 s until the engine says something certain";
-            case "engine-down" -> "asked again every 2 s; start Docker on this host";
-            case "socket-not-permitted" -> "nothing, until this process may use the engine's socket";
+                "the agent checks every 2 s until Docker reports a clear state";
+            case "engine-down" -> "the agent checks every 2 s; start Docker on this host";
+            case "socket-not-permitted" -> "nothing, until this process may use Docker's socket";
             case "quorum-still-possible", "quorum-without-us" ->
-                "a leader is expected without a force; if the managers that answer are beyond help, stop Docker on them,"
-                        + " and they count as dead after the hold";
+                "a leader is expected without a force; if the managers that answer can't recover, stop Docker on "
+                + "them, and they count as dead after the hold";
             case "other-master" -> "nothing here, as long as that host is MASTER and has no leader";
             case "agent-not-asked" ->
-                "asked again every 2 s: open port 9651 of that host to this one, or set up the channel between the agents. If no agent"
-                        + " runs there: holdfast heal now";
+                "the agent checks every 2 s: open port 9651 of that host to this one, or set up the channel between "
+                + "the agents. If no agent runs there: holdfast heal now";
             case "manager-hidden" ->
-                "asked again every 2 s: open port 2377 (TCP) between the hosts, also in this host's own firewall. If their engines are dead:"
-                        + " holdfast heal now";
+                "the agent checks every 2 s: open port 2377 (TCP) between the hosts, also in this host's own "
+                + "firewall. If their engines are dead: holdfast heal now";
             case "witness-elsewhere" ->
-                "nothing, until swarm.heal.witnesses names a host on the network of the Swarm (a reload heeds it). If you know that"
-                        + " it is not this host that is cut off: holdfast heal now";
+                "nothing, until swarm.heal.witnesses names a host on the network of the Swarm (reload after the "
+                + "change). If you know that this host is not cut off: holdfast heal now";
             case "witness-silent", "no-witness", "witness-is-self" ->
-                "asked again every 2 s; with the witness in order it heals by itself. If you know that it is not this host"
-                        + " that is cut off: holdfast heal now";
+                "the agent checks every 2 s, and heals when a usable witness answers. If you know that this host is "
+                + "not cut off: holdfast heal now";
             case "advertise-address-unknown",
                     "advertise-address-is-vip",
                     "advertise-address-not-local",
                     "advertise-address-unusable" ->
-                "nothing, until swarm.advertise-address is right (a reload heeds it)";
+                "nothing, until swarm.advertise-address is right (reload after the change)";
             case "swarm-locked" -> "nothing: unlock the Swarm with its key (docker swarm unlock)";
             case "autolock" -> "nothing: a Swarm with autolock can't be forced, so other managers have to come back";
-            case "not-in-swarm", "not-a-manager" -> "nothing: this host is no manager of a Swarm";
+            case "not-in-swarm", "not-a-manager" -> "nothing: this host is not a manager of a Swarm";
             case "node-broken" -> "nothing by itself: see Docker's log (journalctl -u docker)";
             case "certificate-expired", "clock-wrong", "address-changed", "engine-stuck", "copy-damaged" ->
-                "nothing, until somebody does what stands below";
-            case "state-not-saved" -> "asked again every 2 s; make room in the state directory";
-            default -> "asked again every 2 s, and decided anew";
+                "nothing, until you follow the steps below";
+            case "state-not-saved" -> "the agent checks every 2 s; free some space in the state directory";
+            default -> "the agent checks again every 2 s";
         };
     }
 
@@ -152,18 +152,18 @@ public final class HealText {
     /** What is wrong with this host's part in the Swarm, and the commands that help. */
     private static void diagnosis(StringBuilder text, JsonNode diagnosis) {
         if (diagnosis.isObject()) {
-            text.append("Wrong here [")
+            text.append("Problem on this host [")
                     .append(diagnosis.path("reason").asText())
                     .append("]: ")
                     .append(diagnosis.path("text").asText())
-                    .append(". What helps, in this order:\n");
+                    .append(". To fix it, in this order:\n");
             diagnosis
                     .path("steps")
                     .forEach(step -> text.append("  ").append(step.asText()).append('\n'));
         }
     }
 
-    /** What must hold before a force, in the order in which it is asked. */
+    /** The conditions for a force, in the order of the checks. */
     private static void conditions(StringBuilder text, JsonNode conditions) {
         if (!conditions.isEmpty()) {
             text.append("A force needs all of this:\n");
@@ -214,11 +214,11 @@ public final class HealText {
         return second(line.path("at").asText()) + " " + what + (detail.isEmpty() ? "" : ": " + detail);
     }
 
-    /** What an order would do, before anybody says yes. */
+    /** What {@code heal now} would do, shown before the user confirms. */
     public static String preview(JsonNode preview) {
         StringBuilder text = new StringBuilder();
         text.append("Swarm: ")
-                .append(preview.path("state").asText("not looked at yet"))
+                .append(preview.path("state").asText("not checked yet"))
                 .append(": ")
                 .append(preview.path("detail").asText())
                 .append('\n');
@@ -235,20 +235,20 @@ public final class HealText {
                     .append('\n');
         }
         for (JsonNode gate : preview.path("overruled")) {
-            text.append("Gate [")
+            text.append("Condition [")
                     .append(gate.path("reason").asText())
                     .append("]: ")
                     .append(gate.path("text").asText())
-                    .append("; the order overrules it\n");
+                    .append("; heal now overrides it\n");
         }
         if (preview.path("wouldForce").asBoolean()) {
-            text.append("\nThe order makes this host the one manager of the Swarm, advertising ")
+            text.append("\nThis command makes this host the only manager of the Swarm, advertising ")
                     .append(preview.path("advertise").asText())
                     .append(". Services, secrets, configs and networks stay as this host knows them.\n")
-                    .append("If a majority of managers lives where this host can't see it, the order destroys what it")
-                    .append(" does from now on.\n");
+                    .append("If a majority of managers still runs where this host can't reach it, all changes that it")
+                    .append(" makes from now on will be lost.\n");
         } else {
-            text.append("\nNot even an order heals here [")
+            text.append("\nThis command can't heal here [")
                     .append(preview.path("reason").asText())
                     .append("]: ")
                     .append(preview.path("explanation").asText())
@@ -257,7 +257,7 @@ public final class HealText {
         return text.toString();
     }
 
-    /** What the order did, in one line. */
+    /** What {@code heal now} did, in one line. */
     public static String outcome(JsonNode outcome) {
         return switch (outcome.path("result").asText("")) {
             case "success" ->

@@ -24,7 +24,7 @@ import java.util.stream.Stream;
 public final class HostProblems {
     private static final String DOCTOR = "sudo holdfast doctor";
 
-    /** Of what {@code check} warns of; the rest are notes on a file that works as it is meant. */
+    /** The warnings of {@code check} that count as problems. The others are only notes. */
     private static final Set<WarningReason> SHOWN = EnumSet.of(
             WarningReason.NODE_WITHOUT_PRIORITY,
             WarningReason.EQUAL_PRIORITIES,
@@ -38,7 +38,7 @@ public final class HostProblems {
             WarningReason.KEY_MISSING,
             WarningReason.USER_MISSING);
 
-    /** What it may find. */
+    /** The kinds that this class can find. */
     public static final Set<ProblemKind> KINDS = EnumSet.of(
             ProblemKind.ADVERTS_REFUSED,
             ProblemKind.ADDRESS_CONFLICT,
@@ -110,7 +110,7 @@ public final class HostProblems {
                 .forEach(sender -> add(
                         ProblemKind.ADVERTS_REFUSED,
                         sender.host().toString(),
-                        said(sender, name) + ", so that " + status.node() + " does not hear it and both may hold "
+                        said(sender, name) + ", so " + status.node() + " does not hear it and both may hold "
                                 + some(vrrp.spec().addresses()),
                         "holdfast check   # on both hosts: the two configurations differ"));
         vrrp.clock()
@@ -124,11 +124,11 @@ public final class HostProblems {
     private static String said(RefusedSender sender, String instance) {
         String host = sender.host() + " ";
         return switch (sender.reason()) {
-            case AUTH_TYPE, AUTH_DATA -> host + "has another password for " + instance;
+            case AUTH_TYPE, AUTH_DATA -> host + "uses another password for " + instance;
             case HMAC_MISSING -> host + "does not sign its adverts for " + instance;
             case HMAC_BAD, HMAC_UNKNOWN_KEY, HMAC_MALFORMED -> host + "signs with another key for " + instance;
             case HMAC_REPLAY -> host + "sends adverts of " + instance + " that were heard before";
-            case VERSION -> host + "speaks another version of VRRP for " + instance;
+            case VERSION -> host + "uses another version of VRRP for " + instance;
             case ADVERT_INTERVAL, ZERO_INTERVAL -> host + "has another advert interval for " + instance;
             case UNKNOWN_PEER -> host + "is not among the unicast peers of " + instance;
             case ADDRESS_LIST -> host + "has other virtual addresses for " + instance;
@@ -161,7 +161,7 @@ public final class HostProblems {
         problems.addAll(ofWarnings(configuration.warnings(), configuration.file()));
     }
 
-    /** {@return what {@code check} warns of and does harm; the rest are notes} */
+    /** {@return the warnings of {@code check} that count as problems} */
     public static List<Problem> ofWarnings(List<ConfigWarning> warnings, String file) {
         return warnings.stream()
                 .filter(warning -> SHOWN.contains(warning.reason()))
@@ -189,7 +189,7 @@ public final class HostProblems {
             add(
                     ProblemKind.SWARM_NO_LEADER,
                     "swarm",
-                    "the Swarm has no leader, so that nothing can be started or moved"
+                    "the Swarm has no leader, so nothing can be started or moved"
                             + (swarm.master() ? "; healing: " + swarm.explanation() : ""),
                     "holdfast heal status");
         } else if (state == SwarmState.DOCKER_DOWN && !swarm.managers().isEmpty()) {
@@ -212,7 +212,7 @@ public final class HostProblems {
         managers(swarm);
     }
 
-    /** A majority of them has to live. With a single one there is nothing to warn of that its user does not know. */
+    /** Warns if one more failure loses the quorum. A Swarm with a single manager gets no warning, because that is obvious. */
     private void managers(HealStatus swarm) {
         List<Manager> managers = swarm.managers();
         if (swarm.leader() == null || managers.size() < 2) {
@@ -225,7 +225,7 @@ public final class HostProblems {
                     ProblemKind.NO_MANAGER_MAY_FAIL,
                     "swarm",
                     "no manager of the Swarm may fail now: " + (managers.size() / 2 + 1) + " of " + managers.size()
-                            + " are needed, and no more are there",
+                            + " are needed, and no more are reachable",
                     "docker node ls");
         }
     }

@@ -6,7 +6,7 @@ import com.fasterxml.jackson.databind.node.ObjectNode;
 import dev.holdfast.swarm.Action;
 import dev.holdfast.swarm.managers.ManagersStatus;
 
-/** What is done for the managers of the Swarm, as JSON. */
+/** The maintenance of the Swarm's managers, as JSON. */
 final class ManagersJson {
     private ManagersJson() {}
 

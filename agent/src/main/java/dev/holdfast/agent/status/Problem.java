@@ -10,11 +10,11 @@ import java.util.List;
  * @param kind what kind of thing
  * @param subject the address, instance, host, file or program that it is about
  * @param text what is wrong, as a sentence
- * @param remedy the command that helps; empty if it passes by itself
+ * @param remedy the command that fixes it; empty if it goes away by itself
  */
 public record Problem(ProblemKind kind, String subject, String text, String remedy) {
 
-    /** {@return those that {@link ClusterProblems} has written, of other hosts with their names} */
+    /** {@return the problems that {@link ClusterProblems} wrote, with the host's name in the text} */
     public static List<Problem> read(JsonNode problems) {
         return problems.valueStream()
                 .map(problem -> {

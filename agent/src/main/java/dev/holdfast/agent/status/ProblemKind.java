@@ -43,27 +43,27 @@ public enum ProblemKind {
     SWARM_NO_LEADER(Severity.ERROR),
     /** Docker does not run or can't be asked. */
     DOCKER_DOWN(Severity.WARNING),
-    /** Something about a host's part in the Swarm that it can't mend by itself. */
+    /** A Swarm node has a problem that it can't fix by itself. */
     SWARM_NODE_SICK(Severity.ERROR),
     /** Services lack tasks, or clients can't reach them. */
     SERVICES_NOT_WHOLE(Severity.ERROR),
-    /** There is no configuration where one is looked for. */
+    /** The configuration file does not exist. */
     CONFIGURATION_MISSING(Severity.ERROR),
     /** The configuration holds a password, and others may read it. */
     PASSWORD_READABLE(Severity.ERROR),
     /** A packet filter drops what must pass. */
     FIREWALL_DROPS(Severity.ERROR),
-    /** A packet filter may drop it: a condition can't be judged, or holds for some of it alone. */
+    /** A packet filter may drop required traffic: a rule can't be evaluated, or matches only some packets. */
     FIREWALL_MAY_DROP(Severity.WARNING),
     /** An instance's interface does not exist. */
     INTERFACE_MISSING(Severity.ERROR),
-    /** It is a port of a bridge or bond, which takes in what arrives there. */
+    /** The interface is a port of a bridge or bond, which receives all its packets. */
     INTERFACE_IS_PORT(Severity.ERROR),
-    /** It is a Wi-Fi card, and the instance has settings that need a cable. */
+    /** The interface is a Wi-Fi card, and the instance has settings that need a cable. */
     WIFI_SETTINGS(Severity.WARNING),
-    /** It is set down. */
+    /** The interface is set down. */
     INTERFACE_DOWN(Severity.ERROR),
-    /** It is up and has no link. */
+    /** The interface is up but has no link. */
     NO_CARRIER(Severity.ERROR),
     /** The virtual address is in no network of the interface. */
     NO_ADDRESS_IN_PREFIX(Severity.WARNING),
@@ -91,11 +91,11 @@ public enum ProblemKind {
     DOCKER_SOCKET_REFUSED(Severity.ERROR),
     /** A capability is missing without which the agent can't run. */
     CAPABILITY_MISSING(Severity.ERROR),
-    /** The event loop is to be scheduled in real time, which is not permitted. */
+    /** Real-time scheduling is configured but not permitted. */
     REAL_TIME_REFUSED(Severity.WARNING),
-    /** Something that only a newer version knows by name. */
+    /** A kind that only a newer version knows. */
     OTHER(Severity.WARNING),
-    /** The next manager that is lost costs the Swarm its leader. */
+    /** If one more manager fails, the Swarm loses its leader. */
     NO_MANAGER_MAY_FAIL(Severity.WARNING);
 
     /** How bad it is. */

@@ -22,7 +22,7 @@ import java.util.stream.Stream;
  */
 public record SharedAddresses(List<String> addresses, List<Member> members) {
 
-    /** So many addresses are compared, this host's first: another host can make up any number. */
+    /** The maximum number of addresses to compare, this host's first. Another host could send any number. */
     private static final int MOST = 2048;
 
     /** IPv4 before IPv6, each in numeric order. Text that is no address comes last. */

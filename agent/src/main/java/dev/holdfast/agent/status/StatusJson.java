@@ -179,7 +179,7 @@ public final class StatusJson {
                 .put("fault", contribution.fault());
     }
 
-    /** What healing sees and means to do; empty where the watch over Swarm is off. */
+    /** The state and plan of healing. Has only {@code enabled} if the Swarm is not watched. */
     public static ObjectNode swarm(Optional<HealStatus> heal) {
         return heal.map(StatusJson::swarm).orElseGet(() -> NODES.objectNode().put("enabled", false));
     }

@@ -15,9 +15,9 @@ import java.util.List;
 import java.util.stream.Collectors;
 import java.util.stream.StreamSupport;
 
-/** The status for people: a table of the instances, what is wrong with them, and the Swarm. */
+/** One host's status as text: a table of the instances, what is wrong with them, and the Swarm. */
 public final class StatusTable {
-    /** What an agent said so long ago need not be true any more. */
+    /** An agent's report is out of date after this time. */
     private static final long STALE_SECONDS = 10;
 
     private StatusTable() {}
@@ -25,7 +25,7 @@ public final class StatusTable {
     /**
      * Lays out what {@link StatusJson} made.
      *
-     * @return lines, each ended
+     * @return lines that end with a newline
      */
     public static String of(JsonNode status) {
         Clock clock = Clock.system(ZoneId.systemDefault());
@@ -128,7 +128,7 @@ public final class StatusTable {
         });
     }
 
-    /** Counts of refused adverts by reason, the answer to why two hosts don't hear each other; nothing if there are none. */
+    /** Counts of refused adverts by reason; empty if there are none. */
     private static String refusals(JsonNode counts) {
         return counts.properties().stream()
                 .filter(entry -> entry.getValue().asLong() > 0)
@@ -142,7 +142,7 @@ public final class StatusTable {
             if (!refused.isEmpty()) {
                 text.append('\n')
                         .append(entry.getKey())
-                        .append(": refused adverts of no instance here: ")
+                        .append(": refused adverts that belong to no instance here: ")
                         .append(refused)
                         .append('\n');
             }
@@ -155,7 +155,7 @@ public final class StatusTable {
         Problem.read(problems).forEach(problem -> text.append(problem.lines()));
     }
 
-    /** How long ago, and when by the clock of whoever reads it. */
+    /** The age, and the time in the reader's time zone. */
     static String ago(String instant, long clockSkewSeconds, Clock clock) {
         String local = local(instant, clockSkewSeconds, clock);
         if (local.equals(instant)) {
@@ -176,7 +176,7 @@ public final class StatusTable {
         return seconds < 172_800 ? seconds / 3_600 + " h" : seconds / 86_400 + " days";
     }
 
-    /** The time, with the date if that was another day; what is no instant stays as it is. */
+    /** The time, with the date unless it is today. Returns invalid input unchanged. */
     private static String local(String instant, long clockSkewSeconds, Clock clock) {
         try {
             ZonedDateTime time =
@@ -188,13 +188,13 @@ public final class StatusTable {
         }
     }
 
-    /** Who leads, or why nobody does; what is done about it, and how much may still fail. */
+    /** The leader or the Swarm's state, what healing does, and how many managers may fail. */
     static void swarmInShort(StringBuilder text, JsonNode swarm) {
         text.append("Swarm: ")
                 .append(
                         swarm.path("leader").isTextual()
                                 ? "leader " + swarm.path("leader").asText()
-                                : swarm.path("state").asText("not looked at yet"))
+                                : swarm.path("state").asText("not checked yet"))
                 .append('\n');
         if (!swarm.path("plan").asText("nothing-to-do").equals("nothing-to-do")) {
             text.append("  now: ").append(swarm.path("explanation").asText()).append("; more: holdfast heal status\n");
@@ -208,7 +208,7 @@ public final class StatusTable {
             return;
         }
         text.append("\nSwarm: ")
-                .append(swarm.path("state").asText("not looked at yet"))
+                .append(swarm.path("state").asText("not checked yet"))
                 .append(suffix(swarm.path("detail").asText()))
                 .append('\n');
         text.append("  ").append(HealText.policy(swarm));
@@ -220,9 +220,9 @@ public final class StatusTable {
                 .append("]\n");
         services(text, swarm.path("services"), "  services: ");
         if (swarm.path("diagnosis").isObject()) {
-            text.append("  wrong here: ")
+            text.append("  problem on this host: ")
                     .append(swarm.path("diagnosis").path("text").asText())
-                    .append("; what helps: holdfast heal status\n");
+                    .append("; for the fix, see: holdfast heal status\n");
         }
         if (swarm.path("waitingUntil").isTextual()) {
             text.append("  waits until: ")
@@ -243,7 +243,7 @@ public final class StatusTable {
         spare(text, swarm);
     }
 
-    /** How many managers may still fail; a majority of them has to live. */
+    /** How many managers may still fail; a majority of them must stay up. */
     private static void spare(StringBuilder text, JsonNode swarm) {
         JsonNode managers = swarm.path("managers");
         if (!swarm.path("leader").isTextual() || managers.isEmpty()) {
@@ -259,7 +259,7 @@ public final class StatusTable {
                         : "  no manager may fail: the next loss stops the Swarm\n");
     }
 
-    /** What clients get, and what is done about it. */
+    /** The health of the services, and the planned repair. */
     static void services(StringBuilder text, JsonNode services, String title) {
         if (services.isObject()) {
             JsonNode faults = services.path("faults");
@@ -273,7 +273,7 @@ public final class StatusTable {
         }
     }
 
-    /** What is done for the managers, a line each; what is as it should be, or nobody asked for, is not told. */
+    /** One line for each maintenance task that has something to do. */
     static String tasks(JsonNode managers) {
         StringBuilder text = new StringBuilder();
         for (JsonNode task : managers.path("tasks")) {
@@ -299,7 +299,6 @@ public final class StatusTable {
 
     private static void peers(StringBuilder text, JsonNode peers) {
         if (!peers.path("enabled").asBoolean()) {
-            // Most do without; then there is nothing to tell.
             return;
         }
         text.append("\nPeers: ").append(peers.path("detail").asText());

@@ -11,12 +11,12 @@ import java.util.Locale;
 import java.util.function.LongSupplier;
 import java.util.stream.Collectors;
 
-/** What happened lately on this host, as far as a person may ask why: a bounded memory, lost with the process. */
+/** Recent events on this host. The list is bounded and only in memory. */
 public final class Timeline {
-    /** How many entries are kept; the oldest give way. */
+    /** The maximum number of entries. The oldest are dropped first. */
     public static final int CAPACITY = 200;
 
-    /** Less is no clock that was set, but what lies between two readings. */
+    /** A smaller difference is only the delay between reading the two clocks. */
     private static final Duration STEP = Duration.ofSeconds(1);
 
     private final InstantSource clock;
@@ -34,7 +34,7 @@ public final class Timeline {
         CONFLICT,
         /** This node sees the Swarm in another state. */
         SWARM,
-        /** Healing decided otherwise, or made a force call. */
+        /** Healing changed its plan, or made a force call. */
         HEALING;
 
         /** The name in the status, for example {@code instance}. */
@@ -59,7 +59,7 @@ public final class Timeline {
         }
     }
 
-    /** Empty, by the wall clock. The other one goes on while the host is suspended, as that does. */
+    /** Creates an empty timeline. Its monotonic clock keeps counting while the host is suspended, like the wall clock. */
     public Timeline() {
         this(InstantSource.system(), BootClock::nanos);
     }
@@ -70,12 +70,12 @@ public final class Timeline {
         this.origin = originNow();
     }
 
-    /** What the wall clock showed, as it is set now, when the monotonic one began. */
+    /** The wall clock time at which the monotonic clock was zero. */
     private Instant originNow() {
         return clock.instant().minusNanos(monotonic.getAsLong());
     }
 
-    /** If the wall clock was set, what happened before moves with it: a host without a clock chip boots in the past. */
+    /** Shifts all entries when the wall clock is set. A host without a hardware clock boots with an old time. */
     private void followClock() {
         Duration moved = Duration.between(origin, originNow());
         if (moved.abs().compareTo(STEP) >= 0) {

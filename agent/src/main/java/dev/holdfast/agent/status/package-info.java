@@ -1,6 +1,4 @@
-/**
- * What can be known of a running agent at one moment, and its form for machines and for people.
- */
+/** The status of a running agent, as JSON and as text. */
 @NullMarked
 package dev.holdfast.agent.status;
 

@@ -20,7 +20,7 @@ import java.util.concurrent.TimeUnit;
  */
 record HealingForecast(String host, String plan, String reason, long afterSeconds, String text) {
 
-    /** More than there are conditions that wait. */
+    /** Larger than the number of conditions that can wait. */
     private static final int MOST_WAITS = 10;
 
     /** Asks the real {@link Conditions} for each host that is MASTER after the loss. */
@@ -46,7 +46,7 @@ record HealingForecast(String host, String plan, String reason, long afterSecond
             nanos = wait.untilNanos();
             waited = wait.reason() == Reason.HOLD
                     ? ""
-                    : " Why so late: " + wait.reason().text() + ".";
+                    : " Reason for the delay: " + wait.reason().text() + ".";
             plan = Conditions.decide(outage.seenBy(status, nanos));
         }
         if (plan instanceof Plan.Act) {

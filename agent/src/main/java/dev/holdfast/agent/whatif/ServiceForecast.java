@@ -16,7 +16,7 @@ import java.util.TreeSet;
 record ServiceForecast(String name, String outcome, String text) {
 
     /**
-     * Looks at each service that loses a task.
+     * Makes a forecast for each service that loses a task.
      *
      * @param keepsQuorum whether the Swarm goes on without healing
      * @param healed whether healing gives it a leader again

@@ -21,7 +21,7 @@ record SwarmForecast(boolean keepsQuorum, int managers, int left, String text) {
         // A manager without a network still reaches itself.
         int count = Math.max(left.size(), anyRuns ? 1 : 0);
         int quorum = managers.size() / 2 + 1;
-        String numbers = "Managers in touch: %d of %d; needed: %d.".formatted(count, managers.size(), quorum);
+        String numbers = "Reachable managers: %d of %d; needed: %d.".formatted(count, managers.size(), quorum);
         if (count < quorum) {
             return new SwarmForecast(false, managers.size(), count, "The Swarm loses its quorum. " + numbers);
         }

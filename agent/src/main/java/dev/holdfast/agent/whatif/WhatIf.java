@@ -62,7 +62,7 @@ public final class WhatIf {
         return JSON.valueToTree(answer);
     }
 
-    /** {@return the forecast for people, as lines} */
+    /** {@return the forecast as readable lines} */
     public static String text(JsonNode forecast) {
         String lost = forecast.path("lost").valueStream().map(JsonNode::asText).collect(Collectors.joining(" and "));
         JsonNode services = forecast.path("services");

@@ -60,13 +60,13 @@ class CliTest {
                     check -c a --keepalived-conf b  | mutually exclusive
                     check -c a -c b                 | expected only one match
                     check -c a b                    | one file at a time
-                    check -c a --config-id b        | goes with --keepalived-conf alone
+                    check -c a --config-id b        | only works with --keepalived-conf
                     status --yaml                   | --yaml
                     import                          | FILE
                     heal                            | a command is missing
                     heal force                      | force
                     heal eager                      | eager
-                    status --watch --json           | --watch is for people
+                    status --watch --json           | --watch does not work with --json
                     completion                      | a command is missing
                     init                            | --vip ADDRESS[/PREFIX] is missing
                     init --vip 10.0.0               | is not an IPv4 or IPv6 address

@@ -156,7 +156,7 @@ class OperatorTest {
         assertThat(asked).containsOnly("heal-preview");
         assertThat(err.toString()).contains("nothing was done");
         assertThat(out.toString())
-                .contains("10.0.0.1", "b (10.0.0.2:2377): does not answer", "[hold]", "the order overrules it");
+                .contains("10.0.0.1", "b (10.0.0.2:2377): does not answer", "[hold]", "heal now overrides it");
 
         assertThat(run(says("yes"), "heal", "now")).isEqualTo(ExitCode.DONE);
         assertThat(run(Terminal.NONE, "heal", "now", "--yes")).isEqualTo(ExitCode.DONE);
@@ -169,7 +169,7 @@ class OperatorTest {
         preview = REFUSED;
         assertThat(run(says("yes"), "heal", "now", "--yes")).isEqualTo(ExitCode.FAILED);
         assertThat(asked).containsExactly("heal-preview");
-        assertThat(out.toString()).contains("Not even an order heals here [has-leader]");
+        assertThat(out.toString()).contains("This command can't heal here [has-leader]");
     }
 
     @Test
@@ -188,11 +188,11 @@ class OperatorTest {
                         "This host: MASTER\n",
                         "Policy: observe (set by an operator at 2020-01-01T00:00:01Z; configured: guarded)\n",
                         "Now: would force [quorum-lost]: new cluster\n",
-                        "Next: nothing, for the policy is observe",
-                        "Wrong here [engine-stuck]: it is stuck. What helps, in this order:\n  systemctl restart docker\n",
+                        "Next: nothing, because the policy is observe",
+                        "Problem on this host [engine-stuck]: it is stuck. To fix it, in this order:\n  systemctl restart docker\n",
                         "Forces: 1 that count towards max-attempts; the last one ",
                         "Refused since the start: witness-silent 2\n",
-                        "What the agents keep in order:\n  rejoin: wait, two minutes [grace]\n    until: 2020-01-01T00:02:00Z\n",
+                        "Maintenance tasks:\n  rejoin: wait, two minutes [grace]\n    until: 2020-01-01T00:02:00Z\n",
                         "  2020-01-01T00:00:00Z wait [hold]: d\n");
         assertThat(run(Terminal.NONE, "heal", "observe")).isEqualTo(ExitCode.DONE);
         assertThat(asked).contains("heal-policy observe");
@@ -279,7 +279,7 @@ class OperatorTest {
         assertThat(run(Terminal.NONE, "status", "d")).isEqualTo(ExitCode.FAILED);
         assertThat(err.toString())
                 .contains(
-                        "10.0.0.3 does not answer: connection refused", "no host d is known here, but a, b, 10.0.0.3");
+                        "10.0.0.3 does not answer: connection refused", "no host d is known here. Known hosts: a, b, 10.0.0.3");
     }
 
     @Test
