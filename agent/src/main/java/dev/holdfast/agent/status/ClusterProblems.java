@@ -31,6 +31,7 @@ public final class ClusterProblems {
             ProblemKind.HOST_SILENT,
             ProblemKind.DUPLICATE_PRIORITY,
             ProblemKind.DUPLICATE_NAME,
+            ProblemKind.CONFIGURATION,
             ProblemKind.CLOCK_SKEW,
             ProblemKind.WEIGHT_TOO_SMALL,
             ProblemKind.HEALING_BLOCKED);
@@ -134,6 +135,7 @@ public final class ClusterProblems {
         checkNames();
         for (SharedAddresses each : shared) {
             checkHolders(each);
+            checkTransports(each);
             checkPriorities(each);
             checkWeights(each);
         }
@@ -294,6 +296,22 @@ public final class ClusterProblems {
                         + members.stream().map(m -> m.text(field.getKey())).collect(Collectors.joining(" and ")))
                 .findFirst()
                 .orElse("");
+    }
+
+    /** A multicast BACKUP hears a unicast MASTER, so this mistake stays hidden until the roles change. */
+    private void checkTransports(SharedAddresses shared) {
+        Map<Boolean, List<Member>> unicast = shared.members().stream()
+                .collect(Collectors.partitioningBy(m -> m.text("transport").equals("unicast")));
+        if (shared.in("MASTER").size() < 2 && unicast.values().stream().noneMatch(List::isEmpty)) {
+            add(
+                    ProblemKind.CONFIGURATION,
+                    "the hosts of ",
+                    shared,
+                    " may not hear each other after a take-over: unicast on "
+                            + hosts(unicast.getOrDefault(true, List.of())) + ", multicast on "
+                            + hosts(unicast.getOrDefault(false, List.of())),
+                    edit("use unicast on all hosts or on none"));
+        }
     }
 
     private void checkPriorities(SharedAddresses shared) {

@@ -148,4 +148,15 @@ class ClusterProblemsTest {
         assertThat(ClusterProblems.addTo(all, NOW).toString().length()).isLessThan(1 << 20);
         assertThat(ClusterTable.of(all, Clock.systemUTC()).length()).isLessThan(2 << 20);
     }
+
+    @Test
+    void mixedTransportsAreReportedWhileThereIsStillOneMaster() throws Exception {
+        ObjectNode all = cluster("a MASTER 51 100 60, b BACKUP 51 90 60");
+        all.withObject("/agents/0/status/instances/0").put("transport", "unicast");
+        all.withObject("/agents/1/status/instances/0").put("transport", "multicast");
+
+        assertThat(ClusterProblems.between(all, NOW))
+                .extracting(Problem::text)
+                .anyMatch(text -> text.endsWith("unicast on a, multicast on b"));
+    }
 }
