@@ -162,6 +162,8 @@ public final class ClusterProblems {
     private void addSilent(JsonNode agent) {
         String host = SharedAddresses.hostName(agent);
         String address = agent.path("address").asText();
+        // Only a host with a name is in the list that "holdfast forget" changes.
+        String forget = agent.has("node") ? "   # if it is gone for good: sudo holdfast forget " + address : "";
         silent.add(host);
         problems.add(new Problem(
                 ProblemKind.HOST_SILENT,
@@ -170,8 +172,7 @@ public final class ClusterProblems {
                         + ": it is down, Holdfast does not run there, or a firewall blocks its port 9651",
                 address.isEmpty()
                         ? "sudo holdfast doctor   # on that host; if it is gone for good, remove it from priorities"
-                        : "ssh " + address + " sudo holdfast doctor   # if it is gone for good: sudo holdfast forget "
-                                + address));
+                        : "ssh " + address + " sudo holdfast doctor" + forget));
     }
 
     /** {@return "not responding", with the time if that is known and a minute or more} */

@@ -159,4 +159,15 @@ class ClusterProblemsTest {
                 .extracting(Problem::text)
                 .anyMatch(text -> text.endsWith("unicast on a, multicast on b"));
     }
+
+    @Test
+    void forgetIsOnlyOfferedForAHostThatCanBeForgotten() throws Exception {
+        ObjectNode all = cluster("a MASTER 51 100 60, 10.0.0.2 -, 10.0.0.3 -");
+        all.withObject("/agents/1").put("node", "b");
+
+        assertThat(ClusterProblems.between(all, NOW))
+                .extracting(Problem::remedy)
+                .anyMatch(remedy -> remedy.endsWith("forget 10.0.0.2"))
+                .noneMatch(remedy -> remedy.endsWith("forget 10.0.0.3"));
+    }
 }
