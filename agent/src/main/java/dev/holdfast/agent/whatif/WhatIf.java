@@ -111,6 +111,10 @@ public final class WhatIf {
             if (!agent.has("status") && !loss.has(host)) {
                 notes.add(host + " is not responding, so it does not count as a host that can take an address.");
             }
+            if (agent.at("/status/problems").findValuesAsText("code").stream()
+                    .anyMatch(Set.of("address-conflict", "adverts-refused")::contains)) {
+                notes.add("Some hosts don't hear each other now, so this forecast may be wrong. See: holdfast status");
+            }
             if (managers.isEmpty() && !agent.at("/status/swarm/nodeId").asText().isEmpty()) {
                 notes.add("No agent sees a leader of the Swarm now. Ask a manager: sudo holdfast heal status");
             }

@@ -152,4 +152,12 @@ class WhatIfTest {
     void anUnknownNameGetsTheKnownOnes() {
         assertThatThrownBy(() -> lose("d")).hasMessageContainingAll("'d'", "a, b, c", "gateway", "10.0.1.0/24", "eth1");
     }
+
+    @Test
+    void aForecastDuringASplitBrainSaysThatItMayBeWrong() {
+        assertThat(WhatIf.text(lose("a"))).doesNotContain("may be wrong");
+        cluster.withArray("/agents/0/status/problems").addObject().put("code", "adverts-refused");
+
+        assertThat(WhatIf.text(lose("a"))).contains("may be wrong");
+    }
 }
