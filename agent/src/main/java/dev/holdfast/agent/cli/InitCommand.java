@@ -256,8 +256,7 @@ record InitCommand(Output output, Path keepalivedConf) implements Subcommand {
                 file,
                 "Wrote " + file + ". To start Holdfast: sudo systemctl start holdfast\n"
                         + (master.isPresent()
-                                ? "It waits until " + master.get().source() + " is gone, and takes over " + address
-                                        + " then."
+                                ? "This host will be a standby for " + address + ", unless you gave it the highest priority."
                                 : first.isForAll()
                                         ? "Then copy the file to the other nodes and start it there too."
                                         : "Then run holdfast init on the next host: it finds this one and joins it."));

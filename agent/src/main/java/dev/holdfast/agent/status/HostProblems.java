@@ -112,7 +112,7 @@ public final class HostProblems {
                         sender.host().toString(),
                         said(sender, name) + ", so " + status.node() + " does not hear it and both may hold "
                                 + some(vrrp.spec().addresses()),
-                        "holdfast check   # on both hosts: the two configurations differ"));
+                        "sudoedit " + status.configuration().file() + "   # use the same settings on both hosts"));
         vrrp.clock()
                 .ifPresent(clock -> add(
                         ProblemKind.CLOCK_SKEW,
@@ -182,7 +182,7 @@ public final class HostProblems {
                     ProblemKind.SWARM_NODE_SICK,
                     status.node(),
                     diagnosis.text(),
-                    diagnosis.steps().isEmpty() ? "holdfast heal status" : String.join("\n", diagnosis.steps()));
+                    diagnosis.steps().isEmpty() ? "sudo holdfast heal status" : String.join("\n", diagnosis.steps()));
         }
         SwarmState state = swarm.state();
         if (state == SwarmState.NO_LEADER) {
@@ -191,7 +191,7 @@ public final class HostProblems {
                     "swarm",
                     "the Swarm has no leader, so nothing can be started or moved"
                             + (swarm.master() ? "; healing: " + swarm.explanation() : ""),
-                    "holdfast heal status");
+                    "sudo holdfast heal status");
         } else if (state == SwarmState.DOCKER_DOWN && !swarm.managers().isEmpty()) {
             add(
                     ProblemKind.DOCKER_DOWN,
@@ -207,7 +207,7 @@ public final class HostProblems {
                     services.faults().stream()
                             .map(fault -> fault.check().text())
                             .collect(Collectors.joining("; ")),
-                    "holdfast test");
+                    "sudo holdfast test");
         }
         managers(swarm);
     }

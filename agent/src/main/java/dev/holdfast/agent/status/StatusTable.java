@@ -197,7 +197,7 @@ public final class StatusTable {
                                 : swarm.path("state").asText("not checked yet"))
                 .append('\n');
         if (!swarm.path("plan").asText("nothing-to-do").equals("nothing-to-do")) {
-            text.append("  now: ").append(swarm.path("explanation").asText()).append("; more: holdfast heal status\n");
+            text.append("  now: ").append(swarm.path("explanation").asText()).append("; more: sudo holdfast heal status\n");
         }
         spare(text, swarm);
     }
@@ -222,7 +222,7 @@ public final class StatusTable {
         if (swarm.path("diagnosis").isObject()) {
             text.append("  problem on this host: ")
                     .append(swarm.path("diagnosis").path("text").asText())
-                    .append("; for the fix, see: holdfast heal status\n");
+                    .append("; for the fix, see: sudo holdfast heal status\n");
         }
         if (swarm.path("waitingUntil").isTextual()) {
             text.append("  waits until: ")
