@@ -31,6 +31,7 @@ public final class ClusterProblems {
             ProblemKind.HOST_SILENT,
             ProblemKind.DUPLICATE_PRIORITY,
             ProblemKind.DUPLICATE_NAME,
+            ProblemKind.CONFIGURATION,
             ProblemKind.CLOCK_SKEW,
             ProblemKind.WEIGHT_TOO_SMALL,
             ProblemKind.HEALING_BLOCKED);
@@ -41,7 +42,7 @@ public final class ClusterProblems {
     /** HTTP's dates have whole seconds, and an answer may take two. */
     private static final long TOLERATED_SKEW_SECONDS = 5;
 
-    /** So many problems of one host are shown, and as many about addresses. */
+    /** The maximum number of problems shown for one host, and also for all addresses. */
     public static final int MOST_OF_A_HOST = 50;
 
     private static final int LONGEST_TEXT = 1_000;
@@ -96,7 +97,7 @@ public final class ClusterProblems {
                         for (String field : List.of("code", "severity", "subject", "text")) {
                             told.put(field, problem.path(field).asText());
                         }
-                        // Only this host's own word is good enough to be pasted into a shell.
+                        // Users paste the remedy into a shell, so it must come from this host.
                         told.put(
                                 "remedy",
                                 isHere ? problem.path("remedy").asText() : "sudo holdfast doctor   # on " + host);
@@ -134,6 +135,7 @@ public final class ClusterProblems {
         checkNames();
         for (SharedAddresses each : shared) {
             checkHolders(each);
+            checkTransports(each);
             checkPriorities(each);
             checkWeights(each);
         }
@@ -152,7 +154,7 @@ public final class ClusterProblems {
         }
     }
 
-    /** The text repeats what other hosts say. */
+    /** Limits the length, because the text contains input from other hosts. */
     private static String cut(String text) {
         return text.length() <= LONGEST_TEXT ? text : text.substring(0, LONGEST_TEXT) + "... ";
     }
@@ -160,6 +162,8 @@ public final class ClusterProblems {
     private void addSilent(JsonNode agent) {
         String host = SharedAddresses.hostName(agent);
         String address = agent.path("address").asText();
+        // Only a host with a name is in the list that "holdfast forget" changes.
+        String forget = agent.has("node") ? "   # if it is gone for good: sudo holdfast forget " + address : "";
         silent.add(host);
         problems.add(new Problem(
                 ProblemKind.HOST_SILENT,
@@ -168,8 +172,7 @@ public final class ClusterProblems {
                         + ": it is down, Holdfast does not run there, or a firewall blocks its port 9651",
                 address.isEmpty()
                         ? "sudo holdfast doctor   # on that host; if it is gone for good, remove it from priorities"
-                        : "ssh " + address + " sudo holdfast doctor   # if it is gone for good: sudo holdfast forget "
-                                + address));
+                        : "ssh " + address + " sudo holdfast doctor" + forget));
     }
 
     /** {@return "not responding", with the time if that is known and a minute or more} */
@@ -191,7 +194,7 @@ public final class ClusterProblems {
         }
     }
 
-    /** A witness that is useless today will be useless on the night when it is needed. */
+    /** Reports an unusable witness before healing needs it. */
     private void checkWitnesses(JsonNode status) {
         if (status.at("/swarm/managers").size() < 2
                 || !Set.of("guarded", "quorum")
@@ -296,6 +299,22 @@ public final class ClusterProblems {
                 .orElse("");
     }
 
+    /** A multicast BACKUP hears a unicast MASTER, so this mistake stays hidden until the roles change. */
+    private void checkTransports(SharedAddresses shared) {
+        Map<Boolean, List<Member>> unicast = shared.members().stream()
+                .collect(Collectors.partitioningBy(m -> m.text("transport").equals("unicast")));
+        if (shared.in("MASTER").size() < 2 && unicast.values().stream().noneMatch(List::isEmpty)) {
+            add(
+                    ProblemKind.CONFIGURATION,
+                    "the hosts of ",
+                    shared,
+                    " may not hear each other after a take-over: unicast on "
+                            + hosts(unicast.getOrDefault(true, List.of())) + ", multicast on "
+                            + hosts(unicast.getOrDefault(false, List.of())),
+                    edit("use unicast on all hosts or on none"));
+        }
+    }
+
     private void checkPriorities(SharedAddresses shared) {
         shared.members().stream()
                 .collect(Collectors.groupingBy(m -> m.text("priority"), TreeMap::new, Collectors.toList()))
@@ -346,7 +365,7 @@ public final class ClusterProblems {
                         .toList());
     }
 
-    /** The first agent is this host's, so its word is safe in a command. */
+    /** The first agent is this host, so its file name is safe in a command. */
     private String edit(String what) {
         return "sudoedit " + all.at("/agents/0/status/config/file").asText("/etc/holdfast/holdfast.conf") + "   # "
                 + what;

@@ -62,7 +62,7 @@ public final class WhatIf {
         return JSON.valueToTree(answer);
     }
 
-    /** {@return the forecast for people, as lines} */
+    /** {@return the forecast as readable lines} */
     public static String text(JsonNode forecast) {
         String lost = forecast.path("lost").valueStream().map(JsonNode::asText).collect(Collectors.joining(" and "));
         JsonNode services = forecast.path("services");
@@ -110,6 +110,10 @@ public final class WhatIf {
             String host = SharedAddresses.hostName(agent);
             if (!agent.has("status") && !loss.has(host)) {
                 notes.add(host + " is not responding, so it does not count as a host that can take an address.");
+            }
+            if (agent.at("/status/problems").findValuesAsText("code").stream()
+                    .anyMatch(Set.of("address-conflict", "adverts-refused")::contains)) {
+                notes.add("Some hosts don't hear each other now, so this forecast may be wrong. See: holdfast status");
             }
             if (managers.isEmpty() && !agent.at("/status/swarm/nodeId").asText().isEmpty()) {
                 notes.add("No agent sees a leader of the Swarm now. Ask a manager: sudo holdfast heal status");

@@ -148,4 +148,26 @@ class ClusterProblemsTest {
         assertThat(ClusterProblems.addTo(all, NOW).toString().length()).isLessThan(1 << 20);
         assertThat(ClusterTable.of(all, Clock.systemUTC()).length()).isLessThan(2 << 20);
     }
+
+    @Test
+    void mixedTransportsAreReportedWhileThereIsStillOneMaster() throws Exception {
+        ObjectNode all = cluster("a MASTER 51 100 60, b BACKUP 51 90 60");
+        all.withObject("/agents/0/status/instances/0").put("transport", "unicast");
+        all.withObject("/agents/1/status/instances/0").put("transport", "multicast");
+
+        assertThat(ClusterProblems.between(all, NOW))
+                .extracting(Problem::text)
+                .anyMatch(text -> text.endsWith("unicast on a, multicast on b"));
+    }
+
+    @Test
+    void forgetIsOnlyOfferedForAHostThatCanBeForgotten() throws Exception {
+        ObjectNode all = cluster("a MASTER 51 100 60, 10.0.0.2 -, 10.0.0.3 -");
+        all.withObject("/agents/1").put("node", "b");
+
+        assertThat(ClusterProblems.between(all, NOW))
+                .extracting(Problem::remedy)
+                .anyMatch(remedy -> remedy.endsWith("forget 10.0.0.2"))
+                .noneMatch(remedy -> remedy.endsWith("forget 10.0.0.3"));
+    }
 }
