@@ -75,7 +75,7 @@ class RoutingReaderTest {
     @ParameterizedTest
     @CsvSource(delimiter = '|', quoteCharacter = '`', textBlock = """
             routes = ["default"]                  | routes[0] | OUT_OF_RANGE | needs via ADDRESS or dev INTERFACE
-            routes = ["10.0.0.1/8 dev eth0"]      | routes[0] | OUT_OF_RANGE | bits set behind its prefix
+            routes = ["10.0.0.1/8 dev eth0"]      | routes[0] | OUT_OF_RANGE | bits set after its prefix
             routes = [{ via = "10.0.0.1" }]       | routes[0] | WRONG_TYPE   | a list of routes
             routes = "default via 10.0.0.1"       | routes    | WRONG_TYPE   | a list of routes
             rules = ["from 10.0.0.70"]            | rules[0]  | OUT_OF_RANGE | needs table TABLE

@@ -1,20 +1,20 @@
 package dev.holdfast.vrrp.fsm;
 
 /**
- * How far a planned hand-over has got. Its MASTER has first resigned: it says no more, and goes on answering for the
- * addresses, because nobody else does yet. Then it has been followed: it is MASTER no more, and lingers on the addresses
- * until its neighbours have learned where they are now.
+ * The progress of a planned hand-over. First the MASTER resigns: it stops advertising but still answers for the
+ * addresses. When a successor takes over, it leaves MASTER and keeps the addresses until the neighbours have learned
+ * their new place.
  */
 final class HandOver {
     /** No release planned. */
     static final long NONE = Long.MAX_VALUE;
 
-    /** How long a successor and the way to it may take beyond the longest Skew_Time. */
+    /** Extra time for the successor and the network, on top of the longest Skew_Time. */
     private static final long MARGIN_NANOS = 250_000_000;
 
     /**
-     * One more than necessary where nothing is lost. The other one repeats what the network lost: a backup that missed the
-     * first resignation follows the second, and a successor whose advert was lost answers it with another.
+     * The second resignation covers packet loss: a backup that missed the first resignation follows the second, and a
+     * successor whose advert was lost answers it with another.
      */
     private static final int RESIGNATIONS = 2;
 
@@ -31,8 +31,8 @@ final class HandOver {
     private long releaseAtNanos = NONE;
 
     /**
-     * It begins, or goes on with a stronger will to leave: INIT for good, BACKUP even if nobody follows, MASTER only if
-     * somebody does.
+     * Starts a hand-over, or makes a running one stricter. The state to enter if nobody takes over is, from weakest to
+     * strictest: MASTER, BACKUP, INIT.
      */
     void begin(VrrpState whenNobodyFollows) {
         if (phase != Phase.RESIGNED) {
@@ -57,17 +57,17 @@ final class HandOver {
         return phase == Phase.FOLLOWED;
     }
 
-    /** Whether the router leaves for good. */
+    /** Whether the router is stopping. */
     boolean isForGood() {
         return otherwise == VrrpState.INIT;
     }
 
-    /** What it is to be if nobody follows. */
+    /** The state to enter if nobody takes over. */
     VrrpState otherwise() {
         return otherwise;
     }
 
-    /** Whether another resignation is left; takes it. */
+    /** Uses up one resignation; false if none is left. */
     boolean takeResignation() {
         return resignations-- > 0;
     }
@@ -91,12 +91,11 @@ final class HandOver {
         announced = true;
     }
 
-    /** When the addresses are to go; {@link #NONE}: not because of this. */
+    /** When to release the addresses; {@link #NONE} if no release is planned. */
     long releaseAtNanos() {
         return releaseAtNanos;
     }
 
-    /** It is over. */
     void end() {
         phase = Phase.NONE;
         releaseAtNanos = NONE;

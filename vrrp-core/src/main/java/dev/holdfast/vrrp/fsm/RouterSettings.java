@@ -8,24 +8,25 @@ import dev.holdfast.vrrp.wire.VrrpVersion;
  * What a virtual router needs to know (RFC 9568 section 6.1).
  *
  * @param version the protocol's version; IPv6 implies 3
- * @param source the address that its advertisements come from, which settles equal priorities
+ * @param source the address that its advertisements come from, which breaks a tie between equal priorities
  * @param priority 1..255; 255 is the owner of the addresses
  * @param advertIntervalNanos version 2: whole seconds, 1..255; version 3: 10 ms..40.95 s in steps of 10 ms
- * @param preempt whether a higher priority takes the role from a living MASTER; see {@link #preempts(int)}
- * @param preemptDelayNanos how long to leave the role with a living MASTER before that, 0..1000 s
- * @param initialState BACKUP or MASTER. Every router but an owner starts by listening for Master_Down_Interval, also with
- *     MASTER: so does keepalived, and a host that comes back must not take the role before it has heard who has it. MASTER
- *     only says that this is the preferred holder: {@code preempt = false} and the delay don't apply to it, as in keepalived
+ * @param preempt whether a higher priority takes the role from a running MASTER; see {@link #preempts(int)}
+ * @param preemptDelayNanos how long to leave the role with a running MASTER before that, 0..1000 s
+ * @param initialState BACKUP or MASTER. Every router but an owner starts by listening for Master_Down_Interval, also
+ *     with MASTER: so does keepalived, and a host that comes back must not take the role before it has heard who has
+ *     it. MASTER only says that this is the preferred holder: {@code preempt = false} and the delay don't apply to it,
+ *     as in keepalived
  * @param lowerPriorityNoAdvert keepalived's {@code lower_prio_no_advert}: as MASTER don't answer an advert that loses
- *     against this router with one of its own; the rival hears the next one that is due. The addresses are announced again
- *     all the same. False is what RFC 9568 section 6.4.3 asks for
- * @param higherPrioritySendAdvert keepalived's {@code higher_prio_send_advert}: as MASTER answer an advert that wins with a
- *     last one before becoming BACKUP. It makes the other MASTER announce its addresses anew, so that the neighbours don't
- *     go on with what this router announced last. False is the RFC, and keepalived's default
- * @param phaseNanos when a MASTER advertises: at this time of the callers' clock and whole intervals before and after it. Any
- *     number. Routers of one host that have the same share a wake-up of the host
- * @param downTimerAdverts keepalived's {@code down_timer_adverts}, 1..100: after how many missed adverts, and the skew, a BACKUP
- *     takes over. 3 is the RFC's; more is for links that lose many
+ *     against this router with one of its own; the rival hears the next one that is due. The addresses are announced
+ *     again anyway. False is what RFC 9568 section 6.4.3 asks for
+ * @param higherPrioritySendAdvert keepalived's {@code higher_prio_send_advert}: as MASTER answer an advert that wins
+ *     with a last one before becoming BACKUP. It makes the other MASTER announce its addresses again, so that the
+ *     neighbours don't keep what this router announced last. False is the RFC, and keepalived's default
+ * @param phaseNanos when a MASTER advertises: at this time of the callers' clock and whole intervals before and after
+ *     it. Any number. Routers of one host that have the same phase share a wake-up of the host
+ * @param downTimerAdverts keepalived's {@code down_timer_adverts}, 1..100: after how many missed adverts, and the skew,
+ *     a BACKUP takes over. 3 is the RFC's; more is for links that lose many
  */
 public record RouterSettings(
         VrrpVersion version,
@@ -76,7 +77,7 @@ public record RouterSettings(
         }
     }
 
-    /** With the patience of RFC 9568. */
+    /** Uses the three missed adverts of RFC 9568. */
     public RouterSettings(
             VrrpVersion version,
             IpAddress source,
@@ -102,7 +103,7 @@ public record RouterSettings(
                 USUAL_DOWN_TIMER_ADVERTS);
     }
 
-    /** The usual answers to other MASTERs: each one is answered, a better one for the last time. No phase. */
+    /** Uses the defaults: answers every other MASTER, also one that wins, and has phase 0. */
     public RouterSettings(
             VrrpVersion version,
             IpAddress source,
@@ -115,7 +116,7 @@ public record RouterSettings(
     }
 
     /**
-     * Whether the role is taken from a living MASTER of lower priority: with {@link #preempt}, as the preferred holder
+     * Whether the role is taken from a running MASTER of lower priority: with {@link #preempt}, as the preferred holder
      * (initial state MASTER), and always as the owner (RFC 9568 section 6.1, Preempt_Mode).
      *
      * @param effectivePriority 1..255, after trackers

@@ -3,8 +3,8 @@ package dev.holdfast.vrrp.fsm;
 import dev.holdfast.vrrp.wire.VrrpVersion;
 
 /**
- * The intervals of RFC 9568 section 6.1 and RFC 3768 section 6.1, in whole nanoseconds. Rounded to less, neighbouring
- * priorities would fall due together at short intervals, and the skew could no longer keep them apart.
+ * The intervals of RFC 9568 section 6.1 and RFC 3768 section 6.1, in whole nanoseconds. With a coarser unit, close
+ * priorities would get the same deadline at short intervals.
  */
 public final class TimerMath {
     private static final long SECOND_NANOS = 1_000_000_000L;
@@ -16,7 +16,7 @@ public final class TimerMath {
      * Version 3: (256 - priority) / 256 of the interval.
      *
      * @param priority 1..255
-     * @param intervalNanos the MASTER's advertisement interval; no matter in version 2
+     * @param intervalNanos the MASTER's advertisement interval; ignored in version 2
      */
     public static long skewNanos(VrrpVersion version, int priority, long intervalNanos) {
         long unit = switch (version) {

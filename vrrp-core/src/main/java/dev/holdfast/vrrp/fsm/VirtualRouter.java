@@ -12,29 +12,26 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The state machine of one virtual router (RFC 9568 section 6.4; RFC 3768 section 6.4 for version 2), with a FAULT state
- * beside it. Pure: it has no clock, no thread and does no I/O. Every method takes the time in nanoseconds of a clock that
- * never steps back (its origin does not matter), and answers by handing actions to the consumer before it returns.
+ * The state machine of one virtual router (RFC 9568 section 6.4; RFC 3768 section 6.4 for version 2), plus a FAULT
+ * state. It has no clock, no thread and no I/O. Methods take the time in nanoseconds of a monotonic clock with any
+ * origin, and pass actions to the consumer before they return.
  *
- * <p>Not for more than one thread. The consumer must not call back into the router: what it finds out while it carries out
- * an action, it tells afterwards. A steady state ({@link #advertReceived} as BACKUP, {@link #timerExpired} as MASTER) does
- * not allocate.
+ * <p>Not thread-safe. The consumer must not call back into the router; it reports its findings after the call. The
+ * steady state ({@link #advertReceived} as BACKUP, {@link #timerExpired} as MASTER) does not allocate.
  *
- * <p>The order of actions: a resignation goes out first, while the addresses are still here; then {@link StateChanged};
- * then what the new state asks for. A new MASTER sends its advertisement before anything else, because every moment without
- * it is one in which the next BACKUP's timer may run out too.
+ * <p>The order of actions is: the resignation, while the addresses are still here; then {@link StateChanged}; then the
+ * actions of the new state. A new MASTER advertises first, because the timer of the next BACKUP may expire at any
+ * moment.
  *
- * <p>It knows that it slept. A MASTER that has been silent for longer than Master_Down_Interval (its host was stopped,
- * paused or overloaded) may have a successor by now. Whatever it is told next, it first gives up the addresses and listens
- * for Master_Down_Interval as after a start, the owner too. It does not resign then: its successor would only be disturbed,
- * because the other backups would take the resignation for the successor's and stand for election after Skew_Time; and
- * where there is no successor, no backup is waiting for it either.
+ * <p>The router detects stalls. A MASTER that was silent for longer than Master_Down_Interval (its host was stopped,
+ * paused or overloaded) may have a successor. On the next event it releases the addresses and listens for
+ * Master_Down_Interval, even as the owner. It does not resign: the other backups would think that the successor had
+ * resigned, and would take over after Skew_Time.
  *
- * <p>A planned hand-over ({@link #handOver}, {@link #leave}) is beside the RFC, which has a MASTER release with its
- * resignation and leaves the addresses to nobody for Skew_Time. Here the resigned MASTER goes on holding them, and is called
- * MASTER, until it hears its successor. Then it is MASTER no more, and lingers on the addresses until
- * {@value #LINGER_NANOS} ns after the successor has announced them ({@link #successorAnnounced}), at most
- * {@value #ANNOUNCEMENT_NANOS} ns. In all that time it neither advertises nor announces.
+ * <p>A planned hand-over ({@link #handOver}, {@link #leave}) extends the RFC, in which nobody holds the addresses for
+ * Skew_Time after a resignation. Here the router stays MASTER until it hears its successor. It then keeps the addresses
+ * until {@value #LINGER_NANOS} ns after the successor has announced them ({@link #successorAnnounced}), at most {@value
+ * #ANNOUNCEMENT_NANOS} ns. During this time it neither advertises nor announces.
  */
 public final class VirtualRouter {
     /**
@@ -70,41 +67,41 @@ public final class VirtualRouter {
     /** None of its adverts leaves this host. */
     private boolean unheard;
 
-    /** BACKUP in a group: the wait for a MASTER is over, the wait for the other members is not. */
+    /** BACKUP in a group: its timer has expired, but it waits for the other members. */
     private boolean ready;
 
     /** BACKUP: the interval that Skew_Time and Master_Down_Interval are made of, Active_Adver_Interval in the RFC. */
     private long activeIntervalNanos;
 
-    /** BACKUP: from when on adverts of a lower priority no longer hold us back; NONE until the first one is heard. */
+    /** BACKUP: when the preemption delay ends; NONE until the first advert of a lower priority arrives. */
     private long preemptAtNanos = NONE;
 
     /** BACKUP: why the MASTER counts as gone when the running timer expires. */
     private TransitionReason takeoverReason = TransitionReason.MASTER_DOWN;
 
-    /** BACKUP: the wait was started afresh after a stall of this host, and nobody has been heard since. */
+    /** BACKUP: the wait was restarted after a stall of this host, and nobody has been heard since. */
     private boolean listeningAfresh;
 
-    /** MASTER: when it last advertised; what the others' patience is measured from. */
+    /** MASTER: when it last advertised. The timers of the other routers run from this time. */
     private long advertisedAtNanos;
 
     /**
-     * MASTER: from when on a rival is answered at once again. Two routers that both believe to win, by a mistake in either,
-     * would else answer each other's answers as fast as the link allows.
+     * MASTER: the earliest time for the next immediate answer to a rival. Without this limit, two routers that both
+     * think they win would answer each other as fast as the link allows.
      */
     private long answerAgainAtNanos;
 
-    /** In a group, for another member than the one that settles ties. */
+    /** Set for group members other than the one that breaks ties. */
     private boolean waitsWithTies;
 
     /** MASTER: when a rival of the same priority and a higher address was heard first; NONE if none was. */
     private long tiedSinceNanos = NONE;
 
     /**
-     * A router in INIT.
+     * Creates a router in INIT.
      *
-     * @param settings what it is to be
-     * @param actions takes each action at once
+     * @param settings its configuration
+     * @param actions receives each action at once
      */
     public VirtualRouter(RouterSettings settings, Consumer<? super VrrpAction> actions) {
         this.settings = settings;
@@ -113,17 +110,17 @@ public final class VirtualRouter {
         this.activeIntervalNanos = settings.advertIntervalNanos();
     }
 
-    /** The state it is in. */
+    /** The current state. */
     public VrrpState state() {
         return state;
     }
 
-    /** The settings it works by. */
+    /** The current settings. */
     public RouterSettings settings() {
         return settings;
     }
 
-    /** When {@link #timerExpired} is due, on the clock of the callers' {@code now}; {@link Long#MAX_VALUE}: not at all. */
+    /** When {@link #timerExpired} is due, on the clock of the callers' {@code now}; {@link Long#MAX_VALUE}: never. */
     public long deadlineNanos() {
         long release = handOver.releaseAtNanos();
         if (release == NONE || deadlineNanos == NONE) {
@@ -168,19 +165,20 @@ public final class VirtualRouter {
     }
 
     /**
-     * Takes in an advertisement that has passed all checks. As BACKUP: 0 shortens the wait to Skew_Time; one that is to be
-     * obeyed restarts Master_Down_Interval (version 3 adopts its interval); one of a lower priority is ignored when it is to
-     * be preempted, so that the timer runs out. As MASTER: a higher priority, or the same from a higher address, ends the
-     * role; everything else is contradicted at once with an advert of our own (a rival twice per interval at most), and
-     * after a rival also with an announcement, since its gratuitous ARP has pointed the neighbours at it. Our own address
-     * (a reflected packet) is ignored.
+     * Handles an advertisement that has passed all checks. As BACKUP: 0 shortens the wait to Skew_Time; one that is to
+     * be obeyed restarts Master_Down_Interval (version 3 adopts its interval); one of a lower priority is ignored when
+     * it is to be preempted, so that the timer runs out. As MASTER: a higher priority, or the same from a higher
+     * address, ends the role; everything else is answered at once with an advert of our own (a rival twice per interval
+     * at most), and after a rival also with an announcement, since its gratuitous ARP has pointed the neighbours at it.
+     * Our own address (a reflected packet) is ignored.
      *
      * @param now the time
      * @param priority 0..255
      * @param family the family of the sender's address
      * @param sourceHigh the sender's address, as in {@link IpAddress#high()}
      * @param sourceLow as in {@link IpAddress#low()}
-     * @param intervalNanos the interval it carries, more than 0; version 2 ignores it, because a mismatch is refused earlier
+     * @param intervalNanos the interval it carries, more than 0; version 2 ignores it, because a mismatch is refused
+     *     earlier
      */
     public void advertReceived(
             long now, int priority, IpFamily family, long sourceHigh, long sourceLow, long intervalNanos) {
@@ -203,14 +201,13 @@ public final class VirtualRouter {
     }
 
     /**
-     * The time has come: a MASTER advertises, a BACKUP takes over. Calls that come early, or without a deadline, do nothing.
-     * Hand over the adverts that have already arrived before this, or a stall of this host looks like a silent MASTER.
+     * Handles the deadline: a MASTER advertises, a BACKUP takes over. Does nothing if called early or without a
+     * deadline. Pass in waiting adverts first, or a stall of this host looks like a silent MASTER.
      *
-     * <p>A BACKUP that is told later than one advertisement interval after its deadline did not listen in a time in which a
-     * living MASTER must have spoken. Of a stopped process the kernel keeps the adverts, of a paused host nobody does. So it
-     * listens for Master_Down_Interval again. Where the MASTER did die meanwhile, the gap grows by that much; a wrong
-     * take-over would have pointed the neighbours at the wrong host. It does so once until it hears somebody: a host that is
-     * always this late must not leave the addresses without a MASTER for ever.
+     * <p>A BACKUP that is called more than one advertisement interval late may have missed an advert: the kernel queues
+     * adverts for a stopped process, but a paused host loses them. So it listens for Master_Down_Interval again. This
+     * makes a real outage longer, but avoids a wrong take-over. It waits again only once until it hears an advert, so a
+     * host that is always late still takes over.
      */
     public void timerExpired(long now) {
         long due = deadlineNanos();
@@ -235,11 +232,11 @@ public final class VirtualRouter {
     }
 
     /**
-     * Trackers or an operator changed the priority. A MASTER says so at once instead of with the next advert: backups that
-     * now outrank it stop obeying with the first advert they hear, and a delay of theirs starts to run sooner. It does not
-     * resign: without a better backup that would only interrupt the service. A BACKUP's timer moves by the difference in
-     * skew; one that now outranks the MASTER takes over when it runs out, at the latest one Master_Down_Interval after the
-     * last advert it obeyed.
+     * Trackers or an operator changed the priority. A MASTER advertises it at once: backups that now outrank it stop
+     * obeying with the first advert they hear, and their preemption delay starts sooner. It does not resign: without a
+     * better backup that would only interrupt the service. A BACKUP's timer moves by the difference in skew; one that
+     * now outranks the MASTER takes over when it runs out, at the latest one Master_Down_Interval after the last advert
+     * it obeyed.
      *
      * @param priority 1..255; 255 makes it the owner, which is MASTER at once
      */
@@ -262,8 +259,8 @@ public final class VirtualRouter {
     }
 
     /**
-     * This host can't serve: a MASTER resigns and releases, everybody stays out until {@link #faultCleared}. A fault raised
-     * in INIT is remembered for the start; of several faults the first one is the reason.
+     * Enters FAULT until {@link #faultCleared}; a MASTER resigns and releases the addresses. A fault raised in INIT
+     * applies at the start. With several faults, the first is the reason.
      *
      * @param reason what failed
      */
@@ -277,8 +274,8 @@ public final class VirtualRouter {
     }
 
     /**
-     * All faults of its own are gone: as after a start, the owner becomes MASTER, everybody else listens first. With a fault
-     * in its group it stays out.
+     * Clears this router's own faults. As after a start, the owner becomes MASTER and any other router listens first.
+     * It stays in FAULT while its group has a fault.
      */
     public void faultCleared(long now) {
         giveUpIfStalled(now);
@@ -287,7 +284,7 @@ public final class VirtualRouter {
     }
 
     /**
-     * Leaves for good and at once, to INIT: a MASTER sends priority 0, so that the next one need not wait, and releases the
+     * Stops at once and enters INIT: a MASTER sends priority 0, so that the next one need not wait, and releases the
      * addresses.
      */
     public void stop(long now) {
@@ -301,8 +298,8 @@ public final class VirtualRouter {
     }
 
     /**
-     * Leaves for good, to INIT, with a hand-over: a MASTER is gone when its addresses are ({@link #holdsAddresses}), which is
-     * when a successor has them or none has come. Everybody else leaves at once.
+     * Stops with a hand-over and enters INIT. A MASTER is done when it has released its addresses ({@link
+     * #holdsAddresses}): a successor has them, or none came. In other states the router stops at once.
      */
     public void leave(long now) {
         giveUpIfStalled(now);
@@ -325,7 +322,7 @@ public final class VirtualRouter {
         if (state == VrrpState.MASTER) {
             beginHandOver(now, VrrpState.MASTER);
         } else if (wasMaster) {
-            // It slept, and somebody else has taken over: the order is that this stays so.
+            // The host stalled and another router took over. Leave the role there, as requested.
             obeysAnyMaster = true;
         }
     }
@@ -339,14 +336,14 @@ public final class VirtualRouter {
     }
 
     /**
-     * Tells whether adverts leave this host. Nobody obeys a MASTER that is not heard, so it gives way to any other one, whatever
-     * the priorities say, and obeys that one until it is gone or until {@link #standForElection}.
+     * Sets whether adverts leave this host. A MASTER that can't send gives way to any other MASTER, regardless of
+     * priority, and obeys that one until it is gone or until {@link #standForElection}.
      */
     public void heardByOthers(boolean heard) {
         unheard = !heard;
     }
 
-    /** Leaves the role with whoever has it, as after a hand-over: this host does not know yet whether it is well. */
+    /** Turns preemption off, as after a hand-over, because this host does not know yet whether it is healthy. */
     public void obeyAnyMaster() {
         obeysAnyMaster |= state != VrrpState.MASTER;
     }
@@ -362,7 +359,7 @@ public final class VirtualRouter {
         return handOver.hasResigned();
     }
 
-    /** Whether the addresses belong on this host: it is MASTER, or was until just now and lingers beside its successor. */
+    /** Whether the addresses belong on this host: it is MASTER, or is finishing a hand-over. */
     public boolean holdsAddresses() {
         return state == VrrpState.MASTER || handOver.lingers();
     }
@@ -373,9 +370,9 @@ public final class VirtualRouter {
     }
 
     /**
-     * Other settings, without leaving the state. The effective priority follows only where the configured one has changed,
-     * so that a tracker's weight outlives a reload. A MASTER advertises changes at once; a BACKUP whose timing changes
-     * starts its wait anew, because the old deadline may be too early for the new interval.
+     * Applies new settings without leaving the state. The effective priority follows only where the configured one has
+     * changed, so that a tracker's weight survives a reload. A MASTER advertises changes at once; a BACKUP whose timing
+     * changes restarts its timer, because the old deadline may be too early for the new interval.
      */
     public void reconfigure(long now, RouterSettings settings) {
         giveUpIfStalled(now);
@@ -395,7 +392,7 @@ public final class VirtualRouter {
                 preemptAtNanos = NONE;
                 if (settings.version() != old.version()
                         || settings.advertIntervalNanos() != old.advertIntervalNanos()) {
-                    // The MASTER may still keep to the longer interval; its next advert tells.
+                    // The MASTER may still use the longer interval. Its next advert will show that.
                     adopt(Math.max(activeIntervalNanos, settings.advertIntervalNanos()));
                     awaitMaster(now);
                 } else {
@@ -410,18 +407,19 @@ public final class VirtualRouter {
     }
 
     /**
-     * From now on the members of a group decide together who takes over. Where this router would become MASTER by itself, it
-     * stays BACKUP and {@link #isReady}, until {@link #becomeMaster}. A MASTER stays one.
+     * From now on the members of a group decide together who takes over. Where this router would become MASTER by
+     * itself, it stays BACKUP and {@link #isReady}, until {@link #becomeMaster}. A MASTER stays one.
      *
-     * @param settlesTies whether this member of the group gives way to a higher address at once. The others wait for the rival's next
-     *     advert: two hosts of which each has the higher address on one link would else both give up the role, again and again
+     * @param settlesTies whether this member gives way to a higher address at once. The others wait for the rival's
+     *     next advert. Otherwise two hosts that each have the higher address on one link would both give up the role,
+     *     again and again
      */
     public void joinGroup(boolean settlesTies) {
         inGroup = true;
         waitsWithTies = !settlesTies;
     }
 
-    /** On its own again: what the group held back takes its usual course, after a wait of Master_Down_Interval. */
+    /** Leaves the group. A take-over that the group held back happens after another Master_Down_Interval. */
     public void leaveGroup(long now) {
         inGroup = false;
         waitsWithTies = false;
@@ -450,13 +448,13 @@ public final class VirtualRouter {
     }
 
     /**
-     * The group gives up the role: a MASTER becomes BACKUP. Nobody was heard who would follow it on this link, so it resigns,
-     * and its successor need not wait for Master_Down_Interval.
+     * The group gives up the role: a MASTER becomes BACKUP. No successor was heard on this link, so it resigns. Then
+     * its successor need not wait for Master_Down_Interval.
      */
     public void becomeBackup(long now) {
         giveUpIfStalled(now);
         if (handOver.hasResigned()) {
-            // The others were followed before; this one need not leave the addresses to nobody either.
+            // The other members already have a successor. This one keeps its addresses until it has one too.
             handOver.begin(VrrpState.BACKUP);
         } else if (state == VrrpState.MASTER) {
             transition(now, VrrpState.BACKUP, TransitionReason.SYNC_GROUP);
@@ -570,7 +568,7 @@ public final class VirtualRouter {
         }
     }
 
-    /** The least after which another router takes over: not all need be as patient as this one. */
+    /** The shortest time after which another router takes over. Others may wait for fewer adverts than this one. */
     private long patienceOfOthersNanos() {
         return silenceNanos(Math.min(settings.downTimerAdverts(), RouterSettings.USUAL_DOWN_TIMER_ADVERTS));
     }
@@ -692,12 +690,12 @@ public final class VirtualRouter {
     }
 
     /**
-     * Leaves the role to a better MASTER, with one last advert unless the settings say otherwise. After a cut link was
-     * mended the better one may never have heard of us, and then it has no reason to announce again what our gratuitous ARP
-     * has taken from it: our advert is that reason.
+     * Leaves the role to a better MASTER, with one last advert unless the settings say otherwise. After a network
+     * split, the better MASTER may never have heard this router. The last advert makes it announce its addresses again,
+     * which corrects the neighbours' caches.
      */
     private void giveWay(long now, long intervalNanos, TransitionReason reason) {
-        // Where nobody has heard us, this one could be the first that arrives, and the other would give way to it.
+        // If no advert got out so far, this could be the first that arrives, and the other MASTER would give way.
         if (settings.higherPrioritySendAdvert() && reason != TransitionReason.NOT_HEARD) {
             sendAdvert(now);
         }
@@ -706,15 +704,15 @@ public final class VirtualRouter {
     }
 
     /**
-     * A MASTER's advert is due. The next one is at the first beat after it, at most an interval later: a late advert does not
-     * put off the ones after it, and the first ones of a MASTER may come closer together, until it is in step.
+     * Sends a MASTER's periodic advert. The next one is due at the next time given by the phase, at most an interval
+     * later. So a late advert does not delay later ones, and the first adverts may be closer together.
      */
     private void masterTimerExpired(long now) {
         sendAdvert(now);
         deadlineNanos -= Math.floorMod(now - settings.phaseNanos(), settings.advertIntervalNanos());
     }
 
-    /** A MASTER has other values to advertise. One that has resigned must not take that back. */
+    /** Advertises changed values, unless the MASTER has resigned. */
     private void sayWhatChanged(long now) {
         if (!handOver.hasResigned()) {
             sendAdvert(now);
@@ -750,7 +748,7 @@ public final class VirtualRouter {
         return TimerMath.skewNanos(settings.version(), effectivePriority(), activeIntervalNanos);
     }
 
-    /** The one place where the state changes, with what leaving the old and entering the new one takes. */
+    /** The only place that changes the state. It emits the actions for leaving and entering. */
     private void transition(long now, VrrpState to, TransitionReason reason) {
         VrrpState from = state;
         boolean resigns = to != VrrpState.BACKUP || reason == TransitionReason.SYNC_GROUP;

@@ -15,7 +15,7 @@ public sealed interface VrrpAction {
      */
     record AcquireAddresses() implements VrrpAction {}
 
-    /** The addresses belong on this host no more. After a hand-over it comes later than the change of state. */
+    /** Remove the addresses from this host. After a hand-over it comes later than the change of state. */
     record ReleaseAddresses() implements VrrpAction {}
 
     /**
@@ -25,7 +25,7 @@ public sealed interface VrrpAction {
     record Announce() implements VrrpAction {}
 
     /**
-     * The state is another one; comes before the actions that the new state asks for.
+     * The state changed; comes before the actions that the new state asks for.
      *
      * @param from the state left
      * @param to the state entered

@@ -3,9 +3,8 @@ package dev.holdfast.vrrp.fsm;
 import dev.holdfast.vrrp.wire.IpAddress;
 
 /**
- * What can happen to a virtual router. Times are not part of an event: they are handed over beside it, in nanoseconds of a
- * clock that never steps back. The engine calls the router's methods directly; events are how tests, recordings and the
- * simulator say the same.
+ * An event for a virtual router. The time is passed separately, in nanoseconds of a monotonic clock. The engine calls
+ * the router's methods directly; tests, recordings and the simulator use events.
  */
 public sealed interface VrrpEvent {
     /** Leave INIT. */
@@ -37,7 +36,7 @@ public sealed interface VrrpEvent {
      */
     record FaultRaised(TransitionReason reason) implements VrrpEvent {}
 
-    /** Nothing stands in the way any more. */
+    /** All faults are cleared. */
     record FaultCleared() implements VrrpEvent {}
 
     /**
@@ -47,10 +46,10 @@ public sealed interface VrrpEvent {
      */
     record Reconfigured(RouterSettings settings) implements VrrpEvent {}
 
-    /** Leave for good and at once: resign and release. */
+    /** Stop at once: resign and release. */
     record Stop() implements VrrpEvent {}
 
-    /** Leave for good, with a hand-over. */
+    /** Stop with a hand-over. */
     record Leave() implements VrrpEvent {}
 
     /** An operator wants another router to be MASTER. */

@@ -6,9 +6,9 @@ public enum VrrpState {
     INIT(0),
     /** Listens, and takes over when the MASTER falls silent. */
     BACKUP(1),
-    /** Holds the addresses and says so. */
+    /** Holds the addresses and sends adverts. */
     MASTER(2),
-    /** A tracker or the link says that this host can't serve; neither holds nor stands for election. */
+    /** A tracker or the link has failed. The router holds no addresses and does not take over. */
     FAULT(3);
 
     private final int code;

@@ -4,11 +4,11 @@ import java.util.Collection;
 import java.util.List;
 
 /**
- * What an instance's trackers make of it.
+ * The combined result of an instance's trackers.
  *
  * @param priority 1..255, what its adverts carry
- * @param faults what keeps it in FAULT, in words, such as a tracker's name; empty: it takes part
- * @param settled whether that is known: until all trackers have a first result, a host that has just started takes the role from nobody
+ * @param faults what keeps it in FAULT, as text, such as a tracker's name; empty: it takes part
+ * @param settled whether all trackers have a first result; until then, a host that has just started does not preempt
  */
 public record EffectivePriority(int priority, List<String> faults, boolean settled) {
     private static final int OWNER = 255;

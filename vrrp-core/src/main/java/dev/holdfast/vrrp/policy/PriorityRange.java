@@ -5,14 +5,14 @@ import java.util.Optional;
 import java.util.function.IntPredicate;
 
 /**
- * The priorities that an instance can have, from all trackers failed to all trackers well.
+ * The priorities that an instance can have, from all trackers failed to all trackers healthy.
  *
  * @param base the configured priority, 1..255
  * @param weights of its trackers, each -254..254
  */
 public record PriorityRange(int base, List<Integer> weights) {
 
-    /** {@return the priority while all trackers are well} */
+    /** {@return the priority while all trackers are healthy} */
     public int highest() {
         return with(weight -> weight > 0);
     }

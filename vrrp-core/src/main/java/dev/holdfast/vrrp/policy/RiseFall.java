@@ -1,16 +1,16 @@
 package dev.holdfast.vrrp.policy;
 
 /**
- * Turns single results of a check into a state that does not flap: so many successes in a row make it UP, so many failures in
- * a row DOWN. The very first result counts at once, as in keepalived, so that a start does not wait for {@code rise}
- * intervals. Not for more than one thread.
+ * Turns single results of a check into a state that does not flap: a set number of successes in a row make it UP, a set
+ * number of failures in a row DOWN. The very first result counts at once, as in keepalived, so that a start does not
+ * wait for {@code rise} intervals. Not thread-safe.
  */
 public final class RiseFall {
     /** What the results so far mean. */
     public enum State {
         /** No result yet. */
         UNKNOWN,
-        /** Well. */
+        /** Healthy. */
         UP,
         /** Failed. */
         DOWN
@@ -41,10 +41,10 @@ public final class RiseFall {
     }
 
     /**
-     * Takes in one result.
+     * Records one result.
      *
      * @param success whether the check succeeded; a time-out is a failure
-     * @return whether the state is another one now
+     * @return whether the state changed
      */
     public boolean record(boolean success) {
         State said = success ? State.UP : State.DOWN;

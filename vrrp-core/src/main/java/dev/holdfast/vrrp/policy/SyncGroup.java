@@ -6,22 +6,23 @@ import java.util.Arrays;
 import java.util.List;
 
 /**
- * Virtual routers that move together, as keepalived's {@code vrrp_sync_group}: typically the inner and the outer address of
- * one gateway, of which neither is of use alone.
- * <ul>
- *   <li>A fault of one member is a FAULT of all; when the last fault is mended, all listen first.
- *   <li>A member leaves MASTER: all leave it. The others resign, because on their links nobody has been heard who follows.
- *   <li>The group becomes MASTER when each member would: none of them hears a MASTER that it obeys. One that still hears
- *       such a MASTER holds all back: what belongs together is not torn apart, and two hosts whose links fail in different
- *       places don't take the role from each other in turns. The price: where a MASTER is lost on one link alone, and its
- *       own group does not notice, nobody follows it there.
- *   <li>The members hand over together; one that nobody follows in time leaves MASTER all the same when another was followed.
- *   <li>A member that joins a group that is MASTER (after a reload) listens first, and doesn't pull the others down.
- * </ul>
- * Give the members of one host the same priority: hosts of which each outranks the other in one member can only agree that
- * the one that is MASTER stays it.
+ * Virtual routers that move together, like keepalived's {@code vrrp_sync_group}. A typical group is the inner and the
+ * outer address of a gateway.
  *
- * <p>Not for more than one thread, and no caller of the routers: after each event of a member comes one {@link #settle}.
+ * <p>A fault of one member puts all in FAULT. When the last fault clears, all listen first. When one member leaves
+ * MASTER, the others resign.
+ *
+ * <p>The group becomes MASTER only when no member hears a MASTER that it obeys. So the addresses stay together, and two
+ * hosts with different broken links don't take the role from each other in turns. The drawback: if a MASTER is lost on
+ * only one link and its group does not notice, nobody takes over there.
+ *
+ * <p>Members hand over together. If one finds a successor, all leave MASTER. A member that joins a MASTER group in a
+ * reload listens first and does not affect the others.
+ *
+ * <p>Give all members on a host the same priority. If each host wins in a different member, the current MASTER keeps
+ * the role.
+ *
+ * <p>Not thread-safe. Call {@link #settle} after each event of a member.
  */
 public final class SyncGroup {
     private final String name;
@@ -32,8 +33,8 @@ public final class SyncGroup {
      * Joins the routers, which stay in the state they are in.
      *
      * @param name for logs and hooks
-     * @param members one at least, each in this group alone; in the same order on all hosts, for of hosts with the same priority the
-     *     address of the first member settles who gives way
+     * @param members at least one, each only in this group; in the same order on all hosts, because the address of the
+     *     first member breaks a tie between equal priorities
      * @param torn whether a member that is BACKUP was not in the group before: one host is to get all of them then
      */
     public SyncGroup(String name, List<VirtualRouter> members, boolean torn) {
@@ -53,14 +54,14 @@ public final class SyncGroup {
         }
     }
 
-    /** What the configuration calls it. */
+    /** The configured name. */
     public String name() {
         return name;
     }
 
     /**
-     * The state of the whole, as hooks are told it: the first of FAULT, MASTER, BACKUP and INIT that a member is in. One that has just joined
-     * a MASTER changes nothing. Asking does not allocate.
+     * The state of the group, as hooks see it: the first of FAULT, MASTER, BACKUP and INIT that a member is in. One
+     * that has just joined a MASTER changes nothing. Does not allocate.
      */
     public VrrpState state() {
         if (isAny(VrrpState.FAULT)) {
@@ -73,8 +74,8 @@ public final class SyncGroup {
     }
 
     /**
-     * Compares what the members are with what they should be, and makes it so. To be called after each event of a member,
-     * with the same time, before the next event of any; without need it does nothing, and it does not allocate.
+     * Brings the members into a consistent state. Call it after each event of a member, with the same time, before the
+     * next event. Does not allocate.
      */
     public void settle(long now) {
         boolean faulty = false;

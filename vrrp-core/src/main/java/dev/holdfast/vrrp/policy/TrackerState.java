@@ -4,9 +4,10 @@ package dev.holdfast.vrrp.policy;
  * What one tracker (a script, an interface, a file) says now about an instance.
  *
  * @param name shown as the reason of a fault
- * @param weight -254..254; 0: it does not weigh, a failure is a fault
- * @param reverse as keepalived's: a fault when up instead of when down; a weight keeps its occasion and changes its sign
- * @param up whether the thing tracked is well
+ * @param weight -254..254; 0: a failure is a fault
+ * @param reverse as in keepalived: a fault when up instead of when down; a weight applies in the same case, with the
+ *     opposite sign
+ * @param up whether the tracked thing is healthy
  */
 public record TrackerState(String name, int weight, boolean reverse, boolean up) {
     /** The largest weight in either direction. */

@@ -1,7 +1,7 @@
 package dev.holdfast.vrrp.wire;
 
 /**
- * What a neighbour says of itself: that an address is at its Ethernet address.
+ * A neighbour's claim that an IP address is at its Ethernet address.
  *
  * @param address the IPv4 or IPv6 address
  * @param mac the hardware address in the lower 48 bits

@@ -3,14 +3,14 @@ package dev.holdfast.vrrp.wire;
 import java.util.List;
 
 /**
- * One VRRP ADVERTISEMENT (RFC 9568 section 5, RFC 3768 section 5). A value that can be made can be put on the wire.
+ * One VRRP ADVERTISEMENT (RFC 9568 section 5, RFC 3768 section 5). Every instance is valid and can be encoded.
  *
- * @param version the protocol's version; 2 carries IPv4 alone
+ * @param version the protocol's version; 2 carries IPv4 only
  * @param virtualRouterId 1..255
  * @param priority 0..255; 0 says that the MASTER resigns, 255 that it owns the addresses
  * @param intervalNanos version 2: whole seconds, 1..255; version 3: whole centiseconds, 1..4095
  * @param addresses the virtual addresses, at most 255, all of one family; version 3 needs at least one
- * @param authentication version 2 alone; {@link Authentication.None} for version 3
+ * @param authentication version 2 only; {@link Authentication.None} for version 3
  */
 public record Advertisement(
         VrrpVersion version,
@@ -20,7 +20,7 @@ public record Advertisement(
         List<IpAddress> addresses,
         Authentication authentication) {
 
-    /** The most addresses that the count field can say. */
+    /** The most addresses that the count field can hold. */
     public static final int MAX_ADDRESSES = 255;
 
     /** @throws IllegalArgumentException if a value is outside the ranges above; the message says which are accepted */
@@ -40,7 +40,7 @@ public record Advertisement(
             case V2 ->
                 require(
                         addresses.stream().allMatch(a -> a.family() == IpFamily.IPV4),
-                        "version 2 carries IPv4 addresses alone, not ",
+                        "version 2 carries only IPv4 addresses, not ",
                         addresses);
             case V3 -> {
                 require(!addresses.isEmpty(), "version 3 needs at least one address, not ", addresses);

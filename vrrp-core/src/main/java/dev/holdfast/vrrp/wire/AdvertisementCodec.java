@@ -43,7 +43,7 @@ public final class AdvertisementCodec {
     /** The IP protocol number of VRRP. */
     public static final int IP_PROTOCOL = 112;
 
-    /** The IPv4 TTL and IPv6 hop limit of every advertisement: what a router has passed on has less (RFC 5082). */
+    /** The IPv4 TTL and IPv6 hop limit of every advertisement: a forwarded packet has less (RFC 5082). */
     public static final int HOP_LIMIT = 255;
 
     /** 224.0.0.18, the group of all VRRP routers over IPv4. */
@@ -77,23 +77,23 @@ public final class AdvertisementCodec {
     /**
      * Writes the VRRP message, without an IP header, from the buffer's position on, and moves the position behind it.
      *
-     * @param advertisement what to say
+     * @param advertisement what to encode
      * @param source the IP source address, for the checksum of version 3
      * @param destination the IP destination address, a group or a unicast peer, for the checksum of version 3
      * @param out has at least {@link #length} bytes remaining; its byte order does not matter
      * @return the length in bytes
      * @throws IllegalArgumentException if source, destination and addresses are not of one family
-     * @throws java.nio.BufferOverflowException if the buffer is too small; nothing of it has moved then
+     * @throws java.nio.BufferOverflowException if the buffer is too small; it is unchanged then
      */
     public static int encode(Advertisement advertisement, IpAddress source, IpAddress destination, ByteBuffer out) {
         return encode(advertisement, source, destination, true, out);
     }
 
     /**
-     * The same, with a checksum that all receivers accept.
+     * Writes the VRRP message, with a choice of checksum.
      *
-     * @param pseudoHeader false: the checksum of version 3 over IPv4 covers the message alone, as some routers have it (RFC
-     *     9568 section 5.2.8)
+     * @param pseudoHeader false: the checksum of version 3 over IPv4 covers only the message, as some routers expect
+     *     (RFC 9568 section 5.2.8)
      */
     public static int encode(
             Advertisement advertisement,
@@ -141,8 +141,9 @@ public final class AdvertisementCodec {
     }
 
     /**
-     * Writes the checksum of a message that has just got an HMAC trailer. Over IPv6, where routers have the kernel reckon it,
-     * it covers the trailer; over IPv4 it is that of the message alone, which {@link #encode} has written. Does not allocate.
+     * Writes the checksum of a message that has just got an HMAC trailer. Over IPv6, where routers let the kernel
+     * compute it, it covers the trailer; over IPv4 it covers only the message, as {@link #encode} has written. Does not
+     * allocate.
      *
      * @param signed from position to limit: the VRRP message and its trailer
      */

@@ -6,11 +6,11 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Checks and reads one advertisement after another in place, without allocating. The formats stand at
- * {@link AdvertisementCodec}.
+ * Checks and reads one advertisement after another in place, without allocating. The formats are described in {@link
+ * AdvertisementCodec}.
  *
- * <p>The answers are those of the last {@link #read} that returned null. Addresses and authentication are looked up in the
- * buffer itself, so they hold only until the buffer is filled again. Not for more than one thread.
+ * <p>The getters describe the last {@link #read} that returned null. Addresses and authentication are looked up in the
+ * buffer itself, so they are valid only until the buffer is filled again. Not thread-safe.
  */
 public final class AdvertisementReader {
     private static final ByteBuffer NOTHING = ByteBuffer.allocate(0);
@@ -38,20 +38,20 @@ public final class AdvertisementReader {
     }
 
     /**
-     * Checks one message, in the order of {@link RejectReason} (RFC 9568 section 7.1), and takes it in if it is well-formed.
-     * Over IPv4 a version 3 checksum is accepted with and without the pseudo-header, because stacks differ, and also with the
-     * group in it where a peer was the destination, as keepalived had it up to 1.3.6. What depends on an instance's
-     * configuration (authentication, interval, addresses, peers) is asked afterwards.
+     * Checks one message (RFC 9568 section 7.1), and keeps it if it is well-formed. Over IPv4 a version 3 checksum is
+     * accepted with and without the pseudo-header, because stacks differ, and also with the group in it where a peer
+     * was the destination, as keepalived had it up to 1.3.6. What depends on an instance's configuration
+     * (authentication, interval, addresses, peers) is checked afterwards.
      *
-     * @param message position to limit: the VRRP message without the IP header; any kind of buffer, any byte order; neither
-     *     its position nor its contents change
+     * @param message position to limit: the VRRP message without the IP header; any kind of buffer, any byte order;
+     *     neither its position nor its contents change
      * @param family the family of the IP packet
      * @param srcHigh the packet's source, as in {@link IpAddress#high()}
      * @param srcLow as in {@link IpAddress#low()}
      * @param dstHigh the packet's destination, likewise
      * @param dstLow likewise
-     * @return null if well-formed, else TRUNCATED, UNKNOWN_VRID (0, which no router can have), VERSION, TYPE, LENGTH, CHECKSUM
-     *     or ZERO_INTERVAL
+     * @return null if well-formed, else TRUNCATED, UNKNOWN_VRID (0, which no router can have), VERSION, TYPE, LENGTH,
+     *     CHECKSUM or ZERO_INTERVAL
      */
     public @Nullable RejectReason read(
             ByteBuffer message, IpFamily family, long srcHigh, long srcLow, long dstHigh, long dstLow) {
@@ -59,11 +59,11 @@ public final class AdvertisementReader {
     }
 
     /**
-     * The same, with an HMAC trailer behind the message if the caller says so. Whether a trailer is there then and holds must
-     * be asked of the instance's {@link HmacAuthentication#verify}; an instance without one refuses {@link #hasTrailer} with
-     * LENGTH, as routers do that don't know trailers.
+     * Like the other overload, but can accept an HMAC trailer after the message. The caller must check the trailer with
+     * {@link HmacAuthentication#verify}. An instance without an HMAC refuses {@link #hasTrailer} with LENGTH, like
+     * routers that don't know trailers.
      *
-     * @param trailerAllowed whether 28 bytes more than the message has are a trailer instead of a wrong length
+     * @param trailerAllowed whether 28 extra bytes count as a trailer instead of a wrong length
      */
     public @Nullable RejectReason read(
             ByteBuffer message,
@@ -170,7 +170,7 @@ public final class AdvertisementReader {
                 == 0xFFFF;
     }
 
-    /** The version it speaks. */
+    /** The protocol version. */
     public VrrpVersion version() {
         return version;
     }
@@ -256,9 +256,9 @@ public final class AdvertisementReader {
     }
 
     /**
-     * Whether it comes from another virtual router that has the same id by chance: obeyed, it would leave our addresses to
-     * nobody. One address in common makes it ours, because lists are changed one host after the other, and some routers cut them;
-     * so does an empty list on either side.
+     * Whether it comes from a different virtual router with the same id. Obeying it would leave our addresses without a
+     * holder. One common address makes it ours, because lists are changed host by host and some routers truncate them.
+     * So does an empty list on either side.
      */
     public boolean namesNoneOf(List<IpAddress> addresses) {
         for (int i = 0; i < addresses.size(); i++) {
@@ -270,8 +270,8 @@ public final class AdvertisementReader {
     }
 
     /**
-     * Whether a version 2 message says what it is expected to (RFC 2338 section 7.1). Version 3 has no authentication, so it
-     * always passes.
+     * Whether a version 2 message has the expected authentication (RFC 2338 section 7.1). Version 3 has no
+     * authentication, so it always passes.
      *
      * @return null if it does, else AUTH_TYPE or AUTH_DATA
      */

@@ -41,8 +41,8 @@ public final class ArpFrame {
     }
 
     /**
-     * The same as an unasked reply, for those stacks that ignore the request form. The target MAC is the sender's own
-     * (RFC 5944 section 4.6): Linux takes a reply for gratuitous only then.
+     * The same as an unsolicited reply, for those stacks that ignore the request form. The target MAC is the sender's
+     * own (RFC 5944 section 4.6): Linux takes a reply for gratuitous only then.
      *
      * @param mac 6 bytes
      * @param vip an IPv4 address
@@ -53,8 +53,8 @@ public final class ArpFrame {
     }
 
     /**
-     * Asks whether somebody else holds the address, without spoiling anybody's cache: the sender address is 0.0.0.0
-     * (RFC 5227 section 2.1.1).
+     * Asks whether somebody else holds the address, without changing any ARP cache: the sender address is 0.0.0.0 (RFC
+     * 5227 section 2.1.1).
      *
      * @param mac 6 bytes
      * @param vip an IPv4 address
@@ -64,7 +64,7 @@ public final class ArpFrame {
     }
 
     /**
-     * The everyday question who has an address, which its holder answers (RFC 826).
+     * A normal ARP request (RFC 826).
      *
      * @param mac 6 bytes
      * @param sender the asking host's own IPv4 address

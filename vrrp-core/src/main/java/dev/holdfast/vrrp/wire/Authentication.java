@@ -4,7 +4,7 @@ import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
 
-/** How VRRPv2 advertisements say that they are friendly (RFC 2338 section 5.3.6); version 3 has none of it. */
+/** The authentication of VRRPv2 advertisements (RFC 2338 section 5.3.6). Version 3 has none. */
 public sealed interface Authentication {
 
     /** The number in the Auth Type field. */
@@ -13,7 +13,7 @@ public sealed interface Authentication {
     /** Appends the eight bytes of the Authentication Data field. */
     void writeTo(ByteBuffer buffer);
 
-    /** Type 0: nothing is claimed. */
+    /** Type 0: no authentication. */
     record None() implements Authentication {
         @Override
         public int type() {
@@ -84,7 +84,7 @@ public sealed interface Authentication {
             return Arrays.hashCode(data);
         }
 
-        /** Names the type alone, so that a log or a dump never shows the password. */
+        /** Shows only the type, so that a log or a dump never shows the password. */
         @Override
         public String toString() {
             return "Pass[********]";

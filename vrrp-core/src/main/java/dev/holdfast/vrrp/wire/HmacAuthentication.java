@@ -9,20 +9,20 @@ import javax.crypto.spec.SecretKeySpec;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Signs and verifies the advertisements of one virtual router with HMAC trailers; {@link HmacTrailer} has the format. It
- * keeps the sequence of its own adverts and the last one of each sender. Not for more than one thread.
+ * Signs and verifies the advertisements of one virtual router; {@link HmacTrailer} describes the format. It stores its
+ * own sequence and the last sequence of each sender. Not thread-safe.
  *
- * <p>An advert whose time does not fit may be a recording, or its sender's clock or ours may be wrong. Time can't tell which, so the
- * advert is refused and the caller asks ({@link #ask}): a question carries a random number, each MASTER that hears it says its advert
- * again with that number ({@link #answer}), and that is believed whatever the clocks show. No recording has the number.
+ * <p>An advert with a wrong time is either a replay or the result of a wrong clock. It is refused, and the caller sends
+ * a question with a random number ({@link #ask}). Each MASTER repeats its advert with that number ({@link #answer}). A
+ * replay can't contain the number, so the answer is accepted regardless of the clocks.
  *
- * <p>The time is UTC, as a parameter. A step back of the clock does not make the own sequence step back; where the receivers
- * compare it with their clocks it would be refused once it is ahead by more than the window, so then it starts again.
+ * <p>The time is a parameter, in UTC. The own sequence does not go back when the clock does. It restarts only when it
+ * is ahead by more than the window, because receivers would refuse it then.
  *
- * <p>What is left of allocation is the digest that {@link Mac#doFinal()} returns, 48 bytes for a packet sent or received.
+ * <p>The only allocation is the result of {@link Mac#doFinal()}: 48 bytes per packet.
  */
 public final class HmacAuthentication {
-    /** The bytes that a signed message is longer by. */
+    /** How many bytes signing adds to a message. */
     public static final int TRAILER_LENGTH = HmacTrailer.LENGTH;
 
     private static final String ALGORITHM = "HmacSHA256";
@@ -63,9 +63,9 @@ public final class HmacAuthentication {
     private long heardSequence;
     private int secondsAhead;
 
-    /** What somebody says with a message that {@link #verify} has let pass. */
+    /** The kind of a message that passed {@link #verify}. */
     public enum Word {
-        /** An advertisement, to be obeyed or not. */
+        /** A normal advertisement. */
         ADVERT,
         /** Another host asks whether a MASTER lives. */
         QUESTION,
@@ -96,8 +96,8 @@ public final class HmacAuthentication {
     }
 
     /**
-     * The same virtual router with other keys or rules. What was heard stays known, so that a rotation of keys opens no door
-     * to old packets, and the own sequence goes on growing. The old one must not be used any more.
+     * Returns a replacement with new keys or rules. It keeps all sequences, so a key rotation does not allow replays.
+     * Do not use the old object afterwards.
      */
     public HmacAuthentication with(HmacSettings changed, VrrpVersion changedVersion) {
         HmacAuthentication next = new HmacAuthentication(changed, family, changedVersion, virtualRouterId, replays);
@@ -173,10 +173,10 @@ public final class HmacAuthentication {
     }
 
     /**
-     * The next message signed asks whether a MASTER lives; what else it says does not matter. To be called when an advert was
-     * refused with HMAC_STALE or HMAC_REPLAY.
+     * The next message signed asks whether a MASTER is alive; what else it says does not matter. To be called when an
+     * advert was refused with HMAC_STALE or HMAC_REPLAY.
      *
-     * @param number any that was never asked before; it need not be secret, for only who holds a key can ask
+     * @param number any that was never asked before; it need not be secret, because only a key holder can ask
      * @return whether this router signs, so that it can ask
      */
     public boolean ask(long number) {
@@ -197,9 +197,9 @@ public final class HmacAuthentication {
     }
 
     /**
-     * The next message signed answers the question just heard ({@link #word}). For a MASTER alone.
+     * The next message signed answers the question just heard ({@link #word}). Only a MASTER may call it.
      *
-     * @return whether it may be answered: a recorded question is one too, and a flood of them must not become ours
+     * @return whether it may be answered: answers are limited, because questions can be replayed in a flood
      */
     public boolean answer() {
         if (!settings.signs() || word != Word.QUESTION || answers == ReplayGuard.SENDERS) {
@@ -211,26 +211,28 @@ public final class HmacAuthentication {
         return true;
     }
 
-    /** What the message was that {@link #verify} has let pass last. */
+    /** The kind of the last message that passed {@link #verify}. */
     public Word word() {
         return word;
     }
 
-    /** After HMAC_STALE: how far the time of the sender is ahead of ours; negative: behind. A holder of a key has said so. */
+    /**
+     * After HMAC_STALE: how far the time of the sender is ahead of ours; negative: behind. The value is authenticated.
+     */
     public int secondsAhead() {
         return secondsAhead;
     }
 
     /**
-     * Whether a well-formed message comes from a holder of a key, and for the first time. Nothing is remembered of a sender whose
-     * HMAC does not hold.
+     * Whether a well-formed message comes from a holder of a key, and is not a replay. Nothing is remembered of a
+     * sender whose HMAC is wrong.
      *
-     * @param advertisement what {@link AdvertisementReader#read} has taken in, trailers allowed
+     * @param advertisement what {@link AdvertisementReader#read} has accepted, trailers allowed
      * @param sourceHigh the packet's source, as in {@link IpAddress#high()}
      * @param sourceLow as in {@link IpAddress#low()}
      * @param utcSeconds seconds since 1970
-     * @return null if it is to be believed, and {@link #word} says as what; else HMAC_MISSING, HMAC_MALFORMED, HMAC_UNKNOWN_KEY,
-     *     HMAC_BAD, HMAC_STALE or HMAC_REPLAY
+     * @return null if it is valid, and {@link #word} gives its kind; else HMAC_MISSING, HMAC_MALFORMED,
+     *     HMAC_UNKNOWN_KEY, HMAC_BAD, HMAC_STALE or HMAC_REPLAY
      */
     public @Nullable RejectReason verify(
             AdvertisementReader advertisement, long sourceHigh, long sourceLow, long utcSeconds) {
@@ -256,7 +258,7 @@ public final class HmacAuthentication {
         byte[] hmac = hmac(macs[key], message, start, trailer - start, sourceHigh, sourceLow);
         int difference = 0;
         for (int i = 0; i < HmacTrailer.HMAC_LENGTH; i++) {
-            // All bytes in any case: the time it takes tells nothing about where the first difference is.
+            // Compare all bytes, so that the timing does not reveal the first difference.
             difference |= hmac[i] ^ message.get(trailer + HmacTrailer.HMAC_OFFSET + i);
         }
         if (difference != 0) {

@@ -5,12 +5,12 @@ import java.security.MessageDigest;
 import java.util.Arrays;
 import java.util.HexFormat;
 
-/** A secret that routers sign their advertisements with, and the number that a trailer calls it by. */
+/** A secret for signing advertisements, and its id in the trailer. */
 public final class HmacKey {
-    /** The fewest bytes of a key, so that guessing stays hopeless. */
+    /** The minimum key length in bytes, to prevent guessing. */
     public static final int MIN_LENGTH = 32;
 
-    /** The most bytes of a key: one block of SHA-256, what is longer would be hashed first. */
+    /** The maximum key length in bytes: one SHA-256 block. A longer key would be hashed first. */
     public static final int MAX_LENGTH = 64;
 
     /** What {@link #parse} accepts. */
@@ -38,7 +38,7 @@ public final class HmacKey {
     }
 
     /**
-     * The key that a configuration says: {@code hex:} and pairs of hexadecimal digits, or else the text's own bytes (UTF-8).
+     * Parses a configured key: {@code hex:} and pairs of hexadecimal digits, or else the text's own bytes (UTF-8).
      *
      * @throws IllegalArgumentException if it is no key; the message does not quote the text
      */
@@ -52,7 +52,7 @@ public final class HmacKey {
         } catch (IllegalArgumentException e) {
             // Without its cause, which quotes a piece of the text.
             throw new IllegalArgumentException(
-                    "HMAC key " + id + " has something else than pairs of hexadecimal digits");
+                    "HMAC key " + id + " must consist of pairs of hexadecimal digits");
         }
         return new HmacKey(id, secret);
     }
@@ -76,7 +76,7 @@ public final class HmacKey {
         return 31 * id + Arrays.hashCode(secret);
     }
 
-    /** Names the id alone, so that a log or a dump never shows the secret. */
+    /** Shows only the id, so that a log or a dump never shows the secret. */
     @Override
     public String toString() {
         return "HmacKey[" + id + ", ********]";

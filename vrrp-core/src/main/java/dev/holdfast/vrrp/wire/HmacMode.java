@@ -1,9 +1,6 @@
 package dev.holdfast.vrrp.wire;
 
-/**
- * What a router does about trailers. A group that is not signed yet gets there without a gap by setting all of its routers to
- * one mode after the other, in this order.
- */
+/** How a router handles trailers. To enable signing without an outage, set all routers to each mode in this order. */
 public enum HmacMode {
     /** Verifies trailers that come, sends none, accepts adverts without one. */
     RECEIVE_ONLY,

@@ -42,7 +42,10 @@ public record IpAddress(IpFamily family, long high, long low) implements Compara
         throw new IllegalArgumentException("\"" + text + "\" is not an IPv4 or IPv6 address");
     }
 
-    /** By hand: a record's own goes through method handles, which are slow without the second compiler that the agent lacks. */
+    /**
+     * Written by hand: the generated method uses method handles, which are slow because the agent runs without the C2
+     * compiler.
+     */
     @Override
     public boolean equals(Object other) {
         return other instanceof IpAddress(IpFamily otherFamily, long otherHigh, long otherLow)
@@ -82,7 +85,7 @@ public record IpAddress(IpFamily family, long high, long low) implements Compara
         }
     }
 
-    /** Whether the address is for one link alone: fe80::/10 or 169.254.0.0/16. */
+    /** Whether the address is link-local: fe80::/10 or 169.254.0.0/16. */
     public boolean isLinkLocal() {
         return switch (family) {
             case IPV4 -> low >>> 16 == 0xA9FE;
@@ -95,7 +98,7 @@ public record IpAddress(IpFamily family, long high, long low) implements Compara
         return isMulticast(family, high, low);
     }
 
-    /** The same of an address that is only numbers. */
+    /** Whether an address, given as numbers, is a multicast group. */
     public static boolean isMulticast(IpFamily family, long high, long low) {
         return switch (family) {
             case IPV4 -> low >>> 28 == 0xE;

@@ -6,7 +6,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The IPv4 header in front of the VRRP message (RFC 791 section 3.1): reads the one that a raw socket delivers, in place and
- * without allocating, and writes the one that it sends. Reusable; not for more than one thread.
+ * without allocating, and writes the one that it sends. Reusable; not thread-safe.
  * <pre>
  *    0                   1                   2                   3
  *    0 1 2 3 4 5 6 7 8 9 0 1 2 3 4 5 6 7 8 9 0 1 2 3 4 5 6 7 8 9 0 1
@@ -34,14 +34,14 @@ public final class Ipv4Header {
     private int ttl;
 
     /**
-     * Checks the header and, if it holds, narrows the buffer to the VRRP message behind it: position after the header and
-     * its options, limit where the total length ends. A refused datagram leaves position and limit alone. The addresses
-     * and the TTL can be asked for after every refusal but TRUNCATED and IP_HEADER. The header's own checksum is the
-     * kernel's to check.
+     * Checks the header and, if it is valid, narrows the buffer to the VRRP message behind it: position after the
+     * header and its options, limit where the total length ends. A refused datagram leaves position and limit
+     * unchanged. The addresses and the TTL can be asked for after every refusal but TRUNCATED and IP_HEADER. The kernel
+     * checks the header checksum.
      *
      * @param datagram position to limit: the IPv4 datagram
      * @param minimumTtl the least TTL accepted; 255 keeps out what came through a router (RFC 9568 section 5.1.1.3)
-     * @return null if it holds, else TRUNCATED, IP_HEADER, FRAGMENT or TTL
+     * @return null if it is valid, else TRUNCATED, IP_HEADER, FRAGMENT or TTL
      */
     public @Nullable RejectReason read(ByteBuffer datagram, int minimumTtl) {
         int at = datagram.position();
@@ -76,9 +76,9 @@ public final class Ipv4Header {
     }
 
     /**
-     * Writes one in front of a message, as a raw socket wants it that is to send it as it is (IP_HDRINCL, raw(7)): without
-     * options and never to be fragmented, as the kernel would have it. So the identification has no meaning (RFC 6864
-     * section 4.1). It is not 0, because the kernel would look for another one. The checksum stays 0: the kernel fills it in.
+     * Writes a header in front of a message, for a raw socket (IP_HDRINCL, raw(7)): without options and never to be
+     * fragmented, like the kernel's own. So the identification has no meaning (RFC 6864 section 4.1). It is not 0,
+     * because the kernel would replace it. The checksum stays 0: the kernel fills it in.
      *
      * @param datagram position: where the header goes; limit: the end of the message. Both stay
      * @param trafficClass 0..255

@@ -29,7 +29,7 @@ final class NeighborDiscovery {
 
     private NeighborDiscovery() {}
 
-    /** What is said, and about whom. */
+    /** The content of a message. */
     record Content(int type, int flags, IpAddress target, int option) {}
 
     static byte[] frame(byte[] mac, IpAddress source, IpAddress group, Content content) {

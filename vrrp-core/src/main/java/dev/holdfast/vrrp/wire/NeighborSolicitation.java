@@ -10,8 +10,8 @@ public final class NeighborSolicitation {
     private NeighborSolicitation() {}
 
     /**
-     * Asks who holds an address. Whoever does answers the sender alone: unlike a question from the unspecified address,
-     * which is answered to all nodes, it spoils nobody's cache.
+     * Asks who holds an address. The holder answers only the sender, so no other cache changes. A solicitation from the
+     * unspecified address would be answered to all nodes.
      *
      * @param mac 6 bytes
      * @param source a link-local address of this host

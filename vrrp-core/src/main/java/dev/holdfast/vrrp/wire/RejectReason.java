@@ -3,8 +3,8 @@ package dev.holdfast.vrrp.wire;
 import java.util.Locale;
 
 /**
- * Why a datagram of protocol 112 was refused. The same name serves the test, the log line and the metric's label.
- * Down to CHECKSUM the order of the constants is the order of the checks (RFC 9568 section 7.1, RFC 3768 section 7.1).
+ * Why a datagram of protocol 112 was refused (RFC 9568 section 7.1, RFC 3768 section 7.1). Tests, logs and metric
+ * labels use the same name.
  */
 public enum RejectReason {
     /** Shorter than its headers say, or than any advertisement is. */
@@ -33,13 +33,13 @@ public enum RejectReason {
     HMAC_MISSING,
     /** The HMAC trailer is of an unknown scheme, or its reserved bytes are not 0. */
     HMAC_MALFORMED,
-    /** The HMAC holds, and the time in its trailer is too far from ours: an old packet, or clocks that differ. */
+    /** The HMAC is valid, but the time in its trailer is too far from ours: an old packet, or clocks that differ. */
     HMAC_STALE,
     /** The HMAC trailer names a key that is not configured. */
     HMAC_UNKNOWN_KEY,
     /** The HMAC is wrong: another key under the same id, or a forgery. */
     HMAC_BAD,
-    /** The HMAC holds, and its sequence is not beyond the sender's last one: a packet heard before. */
+    /** The HMAC is valid, but the sequence is not later than the sender's last one: a replay. */
     HMAC_REPLAY,
     /** Version 2: another advertisement interval than the configured one. */
     ADVERT_INTERVAL,
@@ -53,7 +53,7 @@ public enum RejectReason {
     ADDRESS_LIST,
     /** None of its virtual addresses is configured here: another virtual router that has the same id. */
     FOREIGN_ROUTER,
-    /** The sender's address is one of ours: the datagram came back to us, or somebody copies us. */
+    /** The sender's address is one of ours: the datagram came back to us, or somebody forges our address. */
     OWN_ADDRESS;
 
     private final String label = name().toLowerCase(Locale.ROOT);

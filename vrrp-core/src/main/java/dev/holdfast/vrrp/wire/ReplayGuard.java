@@ -1,7 +1,7 @@
 package dev.holdfast.vrrp.wire;
 
 /**
- * The last sequence of each sender. Asked only after an HMAC has held, so that nobody without a key can fill it; when it is
+ * The last sequence of each sender. Used only after a valid HMAC, so that nobody without a key can fill it; when it is
  * full, the sender that has been silent for longest is forgotten. Does not allocate.
  */
 final class ReplayGuard {
@@ -17,11 +17,11 @@ final class ReplayGuard {
     private long uses;
 
     /**
-     * Whether a sender has come further than before; if so, remembers it.
+     * Whether the sequence is later than the sender's last one; if so, stores it.
      *
-     * @param windowSeconds a sequence remembered that is further away than this from now does not count, because the window
-     *     refuses it anyhow, and a sender whose clock was wrong must be heard again; {@link HmacSettings#MONOTONIC}: each
-     *     counts for ever
+     * @param windowSeconds a sequence remembered that is further away than this from now does not count, because the
+     *     window refuses it anyhow, and a sender whose clock was wrong must be heard again; {@link
+     *     HmacSettings#MONOTONIC}: each counts for ever
      */
     boolean advances(long senderHigh, long senderLow, long sequence, int windowSeconds, long utcSeconds) {
         int slot = 0;

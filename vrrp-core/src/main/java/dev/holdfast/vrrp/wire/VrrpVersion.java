@@ -1,6 +1,6 @@
 package dev.holdfast.vrrp.wire;
 
-/** The protocol's versions in use: 2 (RFC 3768, IPv4 alone) and 3 (RFC 9568, both families). */
+/** The protocol's versions in use: 2 (RFC 3768, IPv4 only) and 3 (RFC 9568, both families). */
 public enum VrrpVersion {
     V2(2, 1_000_000_000L, 255),
     V3(3, 10_000_000L, 4095);
@@ -30,7 +30,7 @@ public enum VrrpVersion {
         return maxIntervalUnits * intervalUnitNanos;
     }
 
-    /** Whether an advertisement of this version can say this interval: 1 up to the maximum of whole units. */
+    /** Whether an advertisement of this version can carry this interval: 1 up to the maximum of whole units. */
     public boolean canSayInterval(long nanos) {
         return nanos >= intervalUnitNanos && nanos <= maxIntervalNanos() && nanos % intervalUnitNanos == 0;
     }

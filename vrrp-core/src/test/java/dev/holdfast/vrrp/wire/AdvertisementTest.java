@@ -29,7 +29,7 @@ class AdvertisementTest {
             arguments(VrrpVersion.V3, 1, 100, 40_960_000_000L, ONE, NONE, "10..40950 ms"),
             arguments(VrrpVersion.V2, 1, 100, SECOND / 10, ONE, NONE, "1..255 whole seconds"),
             arguments(VrrpVersion.V2, 1, 100, 256 * SECOND, ONE, NONE, "1..255 whole seconds"),
-            arguments(VrrpVersion.V2, 1, 100, SECOND, ONE_IPV6, NONE, "version 2 carries IPv4 addresses alone"),
+            arguments(VrrpVersion.V2, 1, 100, SECOND, ONE_IPV6, NONE, "version 2 carries only IPv4 addresses"),
             arguments(VrrpVersion.V3, 1, 100, SECOND, List.of(), NONE, "version 3 needs at least one address"),
             arguments(
                     VrrpVersion.V3,

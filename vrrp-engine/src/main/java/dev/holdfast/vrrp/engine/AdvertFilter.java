@@ -65,15 +65,15 @@ final class AdvertFilter {
         return refused == null ? signer.verify(reader, high, low) : refused;
     }
 
-    /** What {@link #read} has just accepted. */
+    /** The advertisement that {@link #read} has just accepted. */
     AdvertisementReader advert() {
         return reader;
     }
 
     /**
-     * Checks the way that a datagram took.
+     * Checks the TTL and the destination of a datagram.
      *
-     * @return null if it may have come this way, else TTL or DESTINATION
+     * @return null if both are allowed, else TTL or DESTINATION
      */
     @Nullable
     RejectReason checkPath(
@@ -153,7 +153,7 @@ final class AdvertFilter {
         return null;
     }
 
-    /** Whether the addresses in an advertisement matter, by whether its sender sent the last one too. */
+    /** Whether to compare the address list. This depends on whether the sender also sent the last advert. */
     boolean comparesAddresses(boolean known) {
         return !(known && checks.skipKnownSender());
     }

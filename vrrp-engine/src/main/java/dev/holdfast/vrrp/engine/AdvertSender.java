@@ -11,7 +11,7 @@ import java.util.List;
 import java.util.function.IntConsumer;
 import org.jspecify.annotations.Nullable;
 
-/** Says an instance's advertisements: each is encoded once, before it is needed, and sent many times. */
+/** Sends an instance's advertisements: each is encoded once, before it is needed, and sent many times. */
 final class AdvertSender implements SendBatch.Sender {
     private final AdvertSigner signer;
     private final SendBatch outbox;
@@ -31,13 +31,13 @@ final class AdvertSender implements SendBatch.Sender {
     /** The group, or the peers, that the last one was for. */
     private int destinations;
 
-    /** For how many of them it could not be sent. */
+    /** The number of destinations for which sending failed. */
     private int failures;
 
-    /** So many before it, in a row, could be sent to nobody. */
+    /** The number of earlier adverts in a row that failed for all destinations. */
     private int unsent;
 
-    /** @param troubles told -errno of an advertisement that could not be sent */
+    /** @param troubles receives -errno of an advertisement that could not be sent */
     AdvertSender(AdvertSigner signer, SendBatch outbox, IntConsumer troubles) {
         this.signer = signer;
         this.outbox = outbox;
@@ -45,7 +45,7 @@ final class AdvertSender implements SendBatch.Sender {
     }
 
     /**
-     * What a spec makes an advert say.
+     * Builds the advertisement for a spec.
      *
      * @throws IllegalArgumentException if a value is out of range
      */
@@ -75,7 +75,7 @@ final class AdvertSender implements SendBatch.Sender {
         frames(spec, source, ifindex, 0);
     }
 
-    /** Has one to every destination leave with the next flush. */
+    /** Queues an advertisement to every destination for the next flush. */
     void post(InstanceSpec spec, RawSocket socket, IpAddress source, int ifindex, int priority) {
         AdvertFrames ready = frames(spec, source, ifindex, priority);
         lastPriority = priority;
@@ -95,7 +95,7 @@ final class AdvertSender implements SendBatch.Sender {
         troubles.accept(failure);
     }
 
-    /** Whether the others must take this MASTER for gone: none of its last adverts has left this host, the very last one included. */
+    /** Whether the other routers must consider this MASTER down, because none of its latest adverts left this host. */
     boolean isUnheard() {
         return unsent >= RouterSettings.USUAL_DOWN_TIMER_ADVERTS && reachedNobody();
     }
@@ -158,7 +158,7 @@ final class AdvertSender implements SendBatch.Sender {
         return new AdvertFrames(advertisement(spec, priority), way, signer.hmac(), this);
     }
 
-    /** Something that they say, or where they leave from, is another one now. */
+    /** Drops the encoded adverts, because their content or source changed. */
     void forget() {
         if (frames != null) {
             close(frames);

@@ -7,7 +7,7 @@ import dev.holdfast.vrrp.wire.RejectReason;
 import java.util.concurrent.ThreadLocalRandom;
 import org.jspecify.annotations.Nullable;
 
-/** The HMAC of one instance's advertisements, for those who have one; it outlives a reload, for sequences must grow. */
+/** The optional HMAC of one instance's advertisements. It survives a reload, because sequences must grow. */
 final class AdvertSigner {
     private @Nullable HmacAuthentication hmac;
 
@@ -37,7 +37,7 @@ final class AdvertSigner {
         return hmac != null;
     }
 
-    /** Judges what the reader has just read; null if it is to be believed. */
+    /** Verifies the message that the reader has just read; null if it is valid. */
     @Nullable
     RejectReason verify(AdvertisementReader advert, long sourceHigh, long sourceLow) {
         return hmac == null

@@ -9,17 +9,16 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Lets the announcements of all instances out on their links, no faster than the host's limit and the interfaces' intervals
- * allow. Those that have to wait go in their order, but what the neighbours don't know yet goes before what they have been
- * told; nothing is left out.
+ * Sends the announcements of all instances within the host's rate limit and the interfaces' intervals. Waiting
+ * announcements keep their order, but new ones go before repetitions. None is dropped.
  */
 final class AnnouncePacer extends DeadlineQueue.Entry {
-    /** Who announces; the results are how many frames it took, 0 if it is not true any more. */
+    /** Sends announcements. The methods return the number of frames, or 0 if the announcement is out of date. */
     interface Voice {
         /** Announces an address. */
         int say(VipAddress vip);
 
-        /** The same after a wait, in which much may have happened. */
+        /** Announces an address after a wait, during which the state may have changed. */
         int sayInTurn(VipAddress vip);
     }
 
@@ -39,7 +38,10 @@ final class AnnouncePacer extends DeadlineQueue.Entry {
         }
     }
 
-    /** Refreshes never end, so that hundreds of addresses must not burden each host of the segment with them. */
+    /**
+     * Refreshes never end, so they are spread out. Hundreds of addresses would otherwise load every host on the
+     * segment.
+     */
     private static final long REFRESH_NANOS = 20_000_000;
 
     private final DeadlineQueue deadlines;
@@ -61,7 +63,7 @@ final class AnnouncePacer extends DeadlineQueue.Entry {
         deadlines.update(this);
     }
 
-    /** Announces at once if nothing is in the way, else in its turn. The instance is in a turn of its own, and MASTER. */
+    /** Announces at once if the limits allow it, else queues. Call it during a turn of an instance that is MASTER. */
     void announce(long now, boolean news, String interfaceName, Waiting announcement) {
         Lane lane = lanes.computeIfAbsent(
                 new LaneKey(interfaceName, announcement.vip().address().family()), _ -> new Lane());
@@ -75,9 +77,9 @@ final class AnnouncePacer extends DeadlineQueue.Entry {
     }
 
     /**
-     * An instance wants to refresh what its neighbours know.
+     * Reserves a time for an instance's refresh.
      *
-     * @return when it may: now, or behind those that came before
+     * @return now, or a time after earlier reservations
      */
     long refreshTurn(long now, int addresses) {
         long turn = Math.max(now, refreshedUntilNanos);
@@ -92,7 +94,7 @@ final class AnnouncePacer extends DeadlineQueue.Entry {
         }
     }
 
-    /** Forgets what an instance still had to say. */
+    /** Drops the queued announcements of an instance. */
     void forget(Voice voice) {
         for (Lane lane : lanes.values()) {
             lane.news.removeIf(waiting -> waiting.voice().equals(voice));
@@ -100,7 +102,7 @@ final class AnnouncePacer extends DeadlineQueue.Entry {
         }
     }
 
-    /** Whether something of an instance waits. */
+    /** Whether an instance has queued announcements. */
     boolean isBehind(Voice voice) {
         return lanes.values().stream()
                 .anyMatch(lane -> contains(lane.news, voice) || contains(lane.repetitions, voice));

@@ -14,7 +14,7 @@ final class Announcer implements AnnouncePacer.Voice {
     private final Instance instance;
     private final AnnounceSchedule schedule;
 
-    /** When the refresh that is due has its turn. */
+    /** The time reserved for the due refresh. */
     private long refreshAtNanos = Long.MAX_VALUE;
 
     Announcer(EngineServices host, Instance instance) {
@@ -23,20 +23,20 @@ final class Announcer implements AnnouncePacer.Voice {
         this.schedule = new AnnounceSchedule(instance.spec().announcements());
     }
 
-    /** The instance's spec is another one. */
+    /** Applies the instance's new spec. */
     void configure() {
         schedule.configure(instance.spec().announcements());
     }
 
-    /** Addresses have come here: a burst begins now. */
+    /** Starts a burst for newly added addresses. */
     void start(long now) {
         schedule.start(now);
         announceDue(now);
     }
 
     /**
-     * Says it again, because somebody else has claimed the addresses; the first time since {@link #cancel}, a start. While
-     * it has to wait for its turn, what waits is enough: a rival that goes on for ever must not let the queue grow for ever.
+     * Announces again because another host claimed the addresses. The first call after {@link #cancel} acts as a start.
+     * Adds nothing while announcements are queued, so a rival can't make the queue grow without limit.
      */
     void again(long now) {
         if (host.pacer().isBehind(this)) {
@@ -46,14 +46,14 @@ final class Announcer implements AnnouncePacer.Voice {
         announceDue(now);
     }
 
-    /** The addresses are not here any more: not another word. */
+    /** Stops all announcements, because the addresses are gone. */
     void cancel() {
         schedule.cancel();
         refreshAtNanos = Long.MAX_VALUE;
         host.pacer().forget(this);
     }
 
-    /** When {@link #announceDue} has something to say; {@link Long#MAX_VALUE}: not at all. */
+    /** When {@link #announceDue} has something to send; {@link Long#MAX_VALUE}: never. */
     long deadlineNanos() {
         return Math.min(schedule.deadlineNanos(), refreshAtNanos);
     }
@@ -74,7 +74,7 @@ final class Announcer implements AnnouncePacer.Voice {
         }
         if (refreshAtNanos <= now) {
             refreshAtNanos = Long.MAX_VALUE;
-            // While somebody else holds the addresses too, a refresh would pull the neighbours to and fro.
+            // During a conflict, a refresh would make the neighbours switch between the two hosts.
             if (!instance.isContested() && !host.pacer().isBehind(this)) {
                 announce(now, false);
             }
@@ -93,7 +93,7 @@ final class Announcer implements AnnouncePacer.Voice {
         }
     }
 
-    /** The instance first looks whether it is MASTER still. */
+    /** The instance first checks that it is still MASTER. */
     @Override
     public int sayInTurn(VipAddress vip) {
         int[] frames = {0};
@@ -104,7 +104,7 @@ final class Announcer implements AnnouncePacer.Voice {
     @Override
     public int say(VipAddress vip) {
         Link link = host.network().link(instance.spec().deviceOf(vip));
-        // Announcing what is not here would point the neighbours at nobody.
+        // Never announce an address that this host does not hold.
         if (link == null || link.mac() == 0 || !host.network().has(link.index(), vip.address())) {
             return 0;
         }
@@ -122,7 +122,7 @@ final class Announcer implements AnnouncePacer.Voice {
         };
     }
 
-    /** Neighbours would forget it as their router if it announced itself as none. */
+    /** Without the router flag, neighbours would stop using this host as their router. */
     static boolean forwards(String interfaceName) {
         try {
             return Files.readString(Path.of("/proc/sys/net/ipv6/conf", interfaceName, "forwarding"))

@@ -9,9 +9,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Has interfaces below virtual MACs keep quiet about the virtual addresses, and gives them back their own settings after
- * the last one. Linux answers ARP on each link for all addresses of the host, and asks with any of them: without this the
- * neighbours would learn the interface's MAC for an address that is on a macvlan.
+ * Stops the parent interface of a virtual MAC from using the virtual addresses in ARP, and restores its settings after
+ * the last virtual MAC is gone. By default Linux uses all addresses of the host in ARP on every link. Neighbours would
+ * then learn the parent's MAC for an address on the macvlan.
  */
 final class ArpSettings {
     private static final Logger LOG = LoggerFactory.getLogger(ArpSettings.class);
@@ -23,7 +23,7 @@ final class ArpSettings {
      * @param announce arp_announce
      */
     record Values(int ignore, int announce) {
-        /** The least that keeps it quiet; what is stricter stays. */
+        /** Raises the settings to the minimum needed; stricter values stay. */
         private Values quiet() {
             return new Values(ignore == 0 ? 1 : ignore, Math.max(announce, 2));
         }
@@ -49,12 +49,12 @@ final class ArpSettings {
         this.requests = requests;
     }
 
-    /** What an interface had before an agent that is gone changed it. */
+    /** Records the settings that an interface had before an earlier agent changed them. */
     void inherit(int ifindex, Values own) {
         byInterface.putIfAbsent(ifindex, new Entry(own));
     }
 
-    /** What an interface has of its own, whether or not it is changed now. */
+    /** The original settings of an interface. */
     Values own(int ifindex, String interfaceName) {
         Entry entry = byInterface.get(ifindex);
         return entry != null
@@ -72,7 +72,7 @@ final class ArpSettings {
         }
     }
 
-    /** One less; the last gives the interface back what it had. */
+    /** Removes one virtual MAC; the last one restores the original settings. */
     void release(int ifindex) {
         Entry entry = byInterface.get(ifindex);
         if (entry != null) {
@@ -81,7 +81,7 @@ final class ArpSettings {
         }
     }
 
-    /** Interfaces without a virtual MAC get back what they had. */
+    /** Restores the settings of interfaces without a virtual MAC. */
     void restoreUnused() {
         byInterface.entrySet().removeIf(inherited -> {
             Entry entry = inherited.getValue();
@@ -98,7 +98,7 @@ final class ArpSettings {
     private void set(int ifindex, Values values) {
         int result = requests.setIpv4(ifindex, values.settings());
         if (result < 0 && !Errno.ENODEV.is(result)) {
-            LOG.warn("interface {} can't be given {}: {}", ifindex, values, requests.describe(result));
+            LOG.warn("interface {}: can't set {}: {}", ifindex, values, requests.describe(result));
         }
     }
 }

@@ -10,7 +10,10 @@ import java.util.List;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
-/** Hears on one interface who else claims the addresses that instances have on it. Follows the link, as their sockets do. */
+/**
+ * Listens on one interface for other hosts that claim the instances' addresses. Reopens its sockets when the link
+ * changes.
+ */
 final class ClaimPort {
     private final EngineServices host;
     private final String interfaceName;
@@ -20,7 +23,7 @@ final class ClaimPort {
     private @Nullable String refused;
     private int ifindex;
 
-    /** What hears the claims to the addresses of one family. */
+    /** The listener for one address family. */
     private final class Ear {
         private final IpFamily family;
         private @Nullable ClaimListener listener;
@@ -41,7 +44,7 @@ final class ClaimPort {
                     .toList();
         }
 
-        /** A flood is no reason to fail: refused, all goes on as it was. */
+        /** If the kernel refuses the filter, continue with the old one. */
         private void listenFor(List<IpAddress> addresses) {
             ClaimListener open = listener;
             if (open != null) {
@@ -105,12 +108,12 @@ final class ClaimPort {
         changed = true;
     }
 
-    /** The addresses of an instance are others now. */
+    /** Notes that the addresses of an instance changed. */
     void addressesChanged() {
         changed = true;
     }
 
-    /** Opens, keeps or reopens the sockets, and has them hear what the instances want. Without them the protocol works all the same. */
+    /** Opens, keeps or reopens the sockets and updates their filters. VRRP also works without them. */
     void follow(@Nullable Link link) {
         int index = link == null ? 0 : link.index();
         if (index != ifindex) {
@@ -127,10 +130,10 @@ final class ClaimPort {
             changed = false;
             refused = null;
         } catch (SystemCallException e) {
-            // Tried again, but not told again.
+            // Retry, but report only once.
             if (!Objects.equals(refused, e.getMessage())) {
                 refused = e.getMessage();
-                String message = "other holders of its addresses can't be looked for: " + refused;
+                String message = "can't check for address conflicts: " + refused;
                 instances.forEach(
                         instance -> host.listener().trouble(instance.spec().name(), message));
             }

@@ -8,7 +8,7 @@ import dev.holdfast.vrrp.wire.IpFamily;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** Asks, while an instance is MASTER, whether somebody else holds its addresses, and tells of who does. */
+/** Probes for other holders of a MASTER's addresses and reports them. */
 final class ConflictProbe {
     private final EngineServices host;
     private final ConflictWatch watch = new ConflictWatch();
@@ -18,17 +18,17 @@ final class ConflictProbe {
         this.host = host;
     }
 
-    /** When {@link #probe} is due; {@link Long#MAX_VALUE}: not at all. */
+    /** When {@link #probe} is due; {@link Long#MAX_VALUE}: never. */
     long probeAtNanos() {
         return probeAtNanos;
     }
 
-    /** The role is here: the first probe goes out when a take-over is over. */
+    /** Starts probing. The first probe waits until the take-over is complete. */
     void start(long now) {
         probeAtNanos = now + ConflictWatch.PROBE_NANOS;
     }
 
-    /** The role is gone, and with it every conflict. */
+    /** Stops probing and ends all conflicts. */
     void stop(InstanceSpec spec) {
         probeAtNanos = Long.MAX_VALUE;
         for (VipConflict over : watch.leave()) {
@@ -37,9 +37,9 @@ final class ConflictProbe {
     }
 
     /**
-     * Asks for another holder of each address, and looks who has not been heard for long.
+     * Probes each address and ends conflicts with hosts that no longer answer.
      *
-     * @return whether a conflict is over, so that the neighbours should be told who is left
+     * @return whether a conflict ended, so that the addresses should be announced again
      */
     boolean probe(long now, InstanceSpec spec, List<VipAddress> addresses) {
         probeAtNanos = now + ConflictWatch.PROBE_NANOS;
@@ -47,7 +47,7 @@ final class ConflictProbe {
         for (VipConflict over : ended) {
             host.listener().vipConflictEnded(spec, over);
         }
-        // One that can't be sent is made up for by the next; a link that is down tells of itself.
+        // Ignore send errors: another probe follows, and a link that is down is reported elsewhere.
         for (VipAddress vip : addresses) {
             Link link = host.network().link(spec.claimsDeviceOf(vip));
             if (link != null && link.mac() != 0) {
@@ -65,7 +65,7 @@ final class ConflictProbe {
         return !ended.isEmpty();
     }
 
-    /** Where answers may come to: an address that is this host's alone. */
+    /** The address for answers; only this host has it. */
     private @Nullable IpAddress linkLocal(Link link) {
         for (HostAddress entry : host.network().addresses(link.index(), IpFamily.IPV6)) {
             IpAddress address = entry.address();
@@ -79,8 +79,8 @@ final class ConflictProbe {
     /**
      * Somebody claims one of the addresses.
      *
-     * @return whether it is to be contradicted (RFC 5227 section 2.4): the first claim after a while, and no more, for two
-     *     that contradict each other for ever leave the neighbours worse off than one that is quiet
+     * @return whether to defend the address (RFC 5227 section 2.4). Only the first claim after a pause is answered,
+     *     because an endless exchange would harm the neighbours more
      */
     boolean heard(long now, InstanceSpec spec, AddressClaim claim) {
         IpAddress address = claim.address();

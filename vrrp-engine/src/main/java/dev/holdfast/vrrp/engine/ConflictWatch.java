@@ -8,27 +8,28 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Judges the claims that others make to an instance's addresses while it is MASTER (RFC 5227 section 2.4). In a take-over
- * two hosts claim them for a moment, so one claim says nothing: it is a conflict when the claims go on for longer than the
- * protocol leaves two MASTERs side by side. It is over when none has come for some probes. Pure; times in nanoseconds.
+ * Evaluates the claims that others make to an instance's addresses while it is MASTER (RFC 5227 section 2.4). In a
+ * take-over two hosts claim them for a moment, so one claim proves nothing: it is a conflict when the claims go on for
+ * longer than the protocol leaves two MASTERs side by side. It is over when none has come for some probes. Pure; times
+ * in nanoseconds.
  */
 final class ConflictWatch {
     /** Between two probes for another holder. */
     static final long PROBE_NANOS = 3_000_000_000L;
 
-    /** No claim for so long, although each probe asks for one: the other is gone. */
+    /** After this time without an answer to the probes, the other holder counts as gone. */
     static final long QUIET_NANOS = 3 * PROBE_NANOS + PROBE_NANOS / 2;
 
     /** How long the answer to a probe may take. */
     private static final long ANSWER_NANOS = 250_000_000L;
 
-    /** After so many advertisement intervals two routers that hear each other have settled who is MASTER. */
+    /** Two routers that hear each other agree on the MASTER within this many advertisement intervals. */
     private static final int SETTLING_ADVERTS = 3;
 
-    /** So long at least: a host that hands over goes on answering for a moment beside its successor. */
+    /** The minimum time, because in a hand-over both hosts answer for a moment. */
     private static final long SETTLING_NANOS = 1_000_000_000L;
 
-    /** So many hosts are told of in one conflict: whoever makes up MACs has no end of them. */
+    /** The maximum number of hosts reported per conflict, as a limit against forged MACs. */
     private static final int MOST_TOLD = 8;
 
     private static final class Claims {
@@ -53,9 +54,9 @@ final class ConflictWatch {
      * Another host claimed an address.
      *
      * @param mac its Ethernet address in the lower 48 bits
-     * @param macText the same for people
+     * @param macText the Ethernet address as text
      * @param intervalNanos the instance's advertisement interval
-     * @return the conflict, if this claim makes it one that was not known and should be told
+     * @return the conflict, if it is new and should be reported
      */
     @Nullable
     VipConflict claimed(long now, IpAddress address, long mac, String macText, long intervalNanos) {
@@ -78,7 +79,7 @@ final class ConflictWatch {
         return known.told <= MOST_TOLD ? conflict : null;
     }
 
-    /** Whether a claim to the address has been heard of late. */
+    /** Whether a claim to the address has been heard recently. */
     boolean isClaimed(long now, IpAddress address) {
         Claims known = claims.get(address);
         return known != null && now - known.lastNanos <= QUIET_NANOS;
@@ -107,14 +108,14 @@ final class ConflictWatch {
         return over;
     }
 
-    /** Forgets every claim, for the role is gone; gives the conflicts that end with it. */
+    /** Forgets all claims when the instance leaves MASTER, and returns the conflicts that end. */
     List<VipConflict> leave() {
         List<VipConflict> over = current();
         claims.clear();
         return over;
     }
 
-    /** Those that go on. */
+    /** The current conflicts. */
     List<VipConflict> current() {
         List<VipConflict> current = new ArrayList<>();
         for (Claims known : claims.values()) {

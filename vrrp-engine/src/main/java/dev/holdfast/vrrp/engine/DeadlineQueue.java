@@ -14,40 +14,40 @@ final class DeadlineQueue {
 
         private int index = NOT_QUEUED;
 
-        /** Not before this time, whoever updates it: entries that update each other must not keep each other going. */
+        /** The earliest time for the next expiry. It stops entries that update each other from looping. */
         private long retryAtNanos = Long.MIN_VALUE;
 
-        /** When {@link #expire} is due; {@link Long#MAX_VALUE}: not at all. */
+        /** When {@link #expire} is due; {@link Long#MAX_VALUE}: never. */
         abstract long deadlineNanos();
 
-        /** Whether it is worth a little CPU time that {@link #expire} comes at the very moment. */
+        /** Whether {@link #expire} must run exactly on time, at the cost of a little CPU time. */
         boolean isPressing() {
             return false;
         }
 
-        /** Whether others may go first once much has been done at one go. */
+        /** Whether the entry may be postponed when a pass takes long. */
         boolean canWait() {
             return true;
         }
 
-        /** Told shortly before a pressing deadline. */
+        /** Called shortly before a pressing deadline. */
         void approach(long now) {}
 
         /** The deadline has come; must not throw. */
         abstract void expire(long now);
     }
 
-    /** A deadline that still lies in the past after its expiry is looked at again after this time, not at once. */
+    /** A deadline that still lies in the past after its expiry is checked again after this time, not at once. */
     private static final long RETRY_NANOS = 1_000_000;
 
     /**
-     * What can wait may take so long at one go. What is left of it comes after all that is due by then: hundreds of instances that
-     * take over must not silence the first of them, which are MASTER already and have their next adverts to say. Less than the
-     * shortest advertisement interval: a BACKUP that is later than that listens anew.
+     * The time limit per pass for entries that can wait. The rest runs after everything that is due by then, so
+     * hundreds of take-overs don't delay the adverts of the first new MASTERs. It is below the shortest advertisement
+     * interval, because a BACKUP that is later than that restarts its timer.
      */
     static final long GO_NANOS = 8_000_000;
 
-    /** So many below each: a flat heap moves fewer entries. */
+    /** Children per node: a flat heap moves fewer entries. */
     private static final int WIDTH = 4;
 
     private final long leadNanos;
@@ -55,16 +55,13 @@ final class DeadlineQueue {
 
     private Entry[] heap = new Entry[16];
 
-    /**
-     * The heap's order: never later than what {@link #key} says. Beside the entries, so that comparing stays in a few lines
-     * of the cache.
-     */
+    /** The sort keys, never later than {@link #key}. A separate array keeps comparisons within a few cache lines. */
     private long[] keys = new long[16];
 
     private int size;
 
     /**
-     * @param leadNanos so long before its deadline a pressing entry is approached; 0 or more
+     * @param leadNanos how long before its deadline a pressing entry is notified; 0 or more
      * @param clock what the callers' {@code now} comes from
      */
     DeadlineQueue(long leadNanos, LongSupplier clock) {
@@ -72,7 +69,7 @@ final class DeadlineQueue {
         this.clock = clock;
     }
 
-    /** Takes notice that an entry's deadline may be an earlier one, or the first, or that it is pressing now. */
+    /** Adds or moves an entry whose deadline is new, earlier, or now pressing. */
     void update(Entry entry) {
         long key = key(entry, entry.deadlineNanos());
         if (entry.index == Entry.NOT_QUEUED) {
@@ -89,7 +86,7 @@ final class DeadlineQueue {
         }
     }
 
-    /** When it wants something: a pressing one that it is approached, the others that they expire. */
+    /** When the entry is next due: the advance notice for a pressing entry, else its expiry. */
     private long key(Entry entry, long deadline) {
         long wanted = deadline != Long.MAX_VALUE && entry.isPressing() ? deadline - leadNanos : deadline;
         return Math.max(wanted, entry.retryAtNanos);
@@ -112,14 +109,13 @@ final class DeadlineQueue {
         }
     }
 
-    /** When to look at it again, or a little before; {@link Long#MAX_VALUE} if nothing waits. */
+    /** When to check the queue again, or a little before; {@link Long#MAX_VALUE} if nothing waits. */
     long earliest() {
         return size == 0 ? Long.MAX_VALUE : keys[0];
     }
 
     /**
-     * Looks whether it is a pressing entry's turn, and tells it so if its deadline is still to come. Deadlines that have
-     * moved are looked up, none expires.
+     * Notifies the next entry if it is pressing and its deadline is near. Updates moved deadlines, but expires none.
      *
      * @return its deadline; not after {@code now}: there is none to wait for
      */
@@ -144,7 +140,7 @@ final class DeadlineQueue {
             Entry entry = heap[0];
             if (entry.canWait()) {
                 long at = clock.getAsLong();
-                // It begins with the first one, however long the others took: something is done each time.
+                // The time limit starts with the first such entry, so every pass makes progress.
                 goEnds = Math.min(goEnds, at + GO_NANOS);
                 if (at > goEnds) {
                     entry.retryAtNanos = at;
@@ -165,7 +161,7 @@ final class DeadlineQueue {
         }
     }
 
-    /** Whether it wants nothing yet; then it has its new place. */
+    /** Whether the entry is not due yet; if so, moves it to its new position. */
     private boolean moved(Entry entry, long now) {
         long key = key(entry, entry.deadlineNanos());
         if (key <= now) {

@@ -6,7 +6,7 @@ import java.util.Set;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
-/** Hears who else claims the addresses of one instance that go on other interfaces than its own. */
+/** Listens for claims to those addresses of an instance that are on other interfaces than its own. */
 final class DeviceClaims {
     private final EngineServices host;
     private final Instance instance;
@@ -18,7 +18,7 @@ final class DeviceClaims {
         this.instance = instance;
     }
 
-    /** Opens, keeps or closes its sockets, as the spec and the links want it. */
+    /** Opens, keeps or closes its sockets, as the spec and the links require. */
     void follow(InstanceSpec spec) {
         if (!spec.equals(seen)) {
             seen = spec;

@@ -4,11 +4,11 @@ import dev.holdfast.vrrp.fsm.TransitionReason;
 import dev.holdfast.vrrp.fsm.VrrpState;
 import dev.holdfast.vrrp.wire.RejectReason;
 
-/** What the engine tells the rest of the agent. Called on the event loop: must return at once and never block. */
+/** Receives the engine's events. Called on the event loop: must return at once and never block. */
 public interface EngineListener {
     /**
-     * An instance changed its state. What belongs to that is done by then: the advertisement is sent, the addresses are
-     * added or removed.
+     * An instance changed its state. The actions are already done: the advertisement is sent, the addresses are added
+     * or removed.
      *
      * @param instance the instance as it is now
      * @param from the state left
@@ -23,12 +23,12 @@ public interface EngineListener {
      *
      * @param group the group's name
      * @param from the state left
-     * @param to the state entered; INIT if it is no more
+     * @param to the state entered; INIT if it was removed
      */
     void groupChanged(String group, VrrpState from, VrrpState to);
 
     /**
-     * A datagram was refused. The engine limits how often it tells (counters stay exact).
+     * A datagram was refused. The engine limits how often it reports this (counters stay exact).
      *
      * @param instance the instance's name, or the interface's where no instance matches
      * @param reason why it was refused
@@ -37,7 +37,7 @@ public interface EngineListener {
     void rejected(String instance, RejectReason reason, String detail);
 
     /**
-     * Another host holds a virtual address of an instance that is MASTER here, and not for a moment only.
+     * Another host holds a virtual address of an instance that is MASTER here, for more than a moment.
      *
      * @param instance the instance
      * @param conflict the address, and who else holds it
@@ -48,13 +48,13 @@ public interface EngineListener {
      * A conflict is over: the other no longer answers, or this host is no longer MASTER.
      *
      * @param instance the instance
-     * @param conflict what was told before
+     * @param conflict the conflict reported earlier
      */
     void vipConflictEnded(InstanceSpec instance, VipConflict conflict);
 
     /**
-     * A network interface of this host, used by an instance or not, is in another state. The first calls, from within the
-     * engine's constructor, tell of those that are there.
+     * A network interface of this host, used by an instance or not, changed its state. The first calls, from within the
+     * engine's constructor, report the existing interfaces.
      *
      * @param interfaceName its name
      * @param state what it is now

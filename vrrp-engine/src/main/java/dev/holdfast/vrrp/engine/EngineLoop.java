@@ -35,10 +35,10 @@ final class EngineLoop implements Watches {
     private static final long STOP_LIMIT_SECONDS = 5;
 
     /**
-     * So long before a pressing deadline the loop wakes up, rehearses, and then watches the clock instead of sleeping. A
-     * timer's interrupt and the way through the scheduler and back from epoll_wait take some 50 to 150 us, and code and
-     * data that have left the CPU's caches another 50, by which every take-over would be late. It is no busy loop: a
-     * BACKUP's deadline moves with each advert that it hears, and comes this close only when there will be a take-over.
+     * The loop wakes up this long before a pressing deadline, rehearses, and then spins on the clock. Otherwise every
+     * take-over would be late: by 50 to 150 us for the interrupt, the scheduler and epoll_wait, and another 50 for cold
+     * CPU caches. Spinning is rare, because each advert moves a BACKUP's deadline. It comes this close only before a
+     * take-over.
      */
     private static final long LEAD_NANOS = 1_000_000;
 
@@ -65,22 +65,22 @@ final class EngineLoop implements Watches {
         return Epoll.unavailabilityCause();
     }
 
-    /** The time that everything here goes by, in nanoseconds; it goes on while the host is suspended. */
+    /** The engine's clock, in nanoseconds. It keeps running while the host is suspended. */
     static long now() {
         return BootClock.nanos();
     }
 
-    /** What waits for a time; to be touched on the loop alone. */
+    /** The deadline queue; use it only on the loop. */
     DeadlineQueue deadlines() {
         return deadlines;
     }
 
-    /** What every turn ends with; on the loop. */
+    /** Sets the action that ends every turn; call it on the loop. */
     void atEndOfTurn(Runnable work) {
         atEndOfTurn = work;
     }
 
-    /** Makes the timer work; once, on the loop. */
+    /** Starts the timer; call it once, on the loop. */
     void openTimer(Libc libc, Arena arena) {
         timer = new Timer(libc, arena);
         timer.watch = watch(timer.fd, timer::fired);
@@ -110,7 +110,7 @@ final class EngineLoop implements Watches {
         return future;
     }
 
-    /** On the loop alone. */
+    /** Call it only on the loop. */
     @Override
     public Watch watch(int fd, Runnable onReadable) {
         Watched watch = new Watched(fd, onReadable);
@@ -180,8 +180,8 @@ final class EngineLoop implements Watches {
             try {
                 onReadable.run();
             } catch (RuntimeException e) {
-                // One bad turn must not end the loop; what it was about has been told where it happened.
-                LOG.error("a turn of the event loop failed", e);
+                // A failed turn must not end the loop. The details were reported where it failed.
+                LOG.error("an event loop task failed", e);
             }
             endTurn();
         }
@@ -215,7 +215,7 @@ final class EngineLoop implements Watches {
             this.libc = libc;
             this.setting = arena.allocate(Layouts.ITIMERSPEC);
             this.fd = SystemCallException.check(
-                    "a timer cannot be made", libc.timerfdCreate(BootClock.ID, Linux.TFD_NONBLOCK | Linux.TFD_CLOEXEC));
+                    "a timer cannot be created", libc.timerfdCreate(BootClock.ID, Linux.TFD_NONBLOCK | Linux.TFD_CLOEXEC));
         }
 
         void fired() {

@@ -10,25 +10,24 @@ import java.util.function.BiPredicate;
 import java.util.function.ObjLongConsumer;
 
 /**
- * What all instances share; for the event loop alone.
+ * The services that all instances share. Use them only on the event loop.
  *
  * @param libc system calls
- * @param deadlines what waits for a time
+ * @param deadlines the deadline queue
  * @param watches watches descriptors for input
- * @param sockets opens what hears on a link
- * @param outbox what instances say at the same moment; flushed at the end of each turn of the loop
+ * @param sockets opens listening sockets
+ * @param outbox queued adverts; flushed at the end of each turn of the loop
  * @param network links and addresses as they are
  * @param vips changes addresses
  * @param routing changes routes and rules
  * @param promotion sets promote_secondaries
  * @param arp announces addresses and asks for other holders
- * @param pacer lets announcements out in good order
+ * @param pacer limits the rate of announcements
  * @param requests asks the kernel for links and changes them
  * @param arpSettings keeps interfaces below virtual MACs quiet
  * @param listener the rest of the agent
- * @param isVirtual whether an address of the interface of that name moves with some instance, so that it is nobody's source
- *     address
- * @param lastRehearsal told of a take-over's family and of the time a moment before it comes
+ * @param isVirtual whether an address on the named interface is virtual, and so not usable as a source address
+ * @param lastRehearsal called with the family and the time just before a take-over
  */
 record EngineServices(
         Libc libc,

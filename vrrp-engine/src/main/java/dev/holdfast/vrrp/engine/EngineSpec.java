@@ -8,7 +8,7 @@ import java.util.List;
  *
  * @param instances names are unique, and so are (interface, family, virtual router id)
  * @param groups which of them move together
- * @param startupDelay how long after the first {@link VrrpEngine#apply} all instances only listen, 0 or more; no matter
+ * @param startupDelay how long after the first {@link VrrpEngine#apply} all instances only listen, 0 or more; ignored
  *     afterwards
  */
 public record EngineSpec(List<InstanceSpec> instances, List<GroupSpec> groups, Duration startupDelay) {
@@ -17,7 +17,7 @@ public record EngineSpec(List<InstanceSpec> instances, List<GroupSpec> groups, D
         groups = List.copyOf(groups);
     }
 
-    /** Instances alone, which start at once. */
+    /** Instances without groups or a start-up delay. */
     public static EngineSpec of(List<InstanceSpec> instances) {
         return new EngineSpec(instances, List.of(), Duration.ZERO);
     }

@@ -5,7 +5,7 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * What is true of all instances together.
+ * The status of the engine as a whole.
  *
  * @param groups in the order of the configuration
  * @param startsAt when the start-up delay ends, while it lasts (wall clock)

@@ -6,11 +6,11 @@ import java.time.InstantSource;
 import java.util.function.LongSupplier;
 
 /**
- * When something happened, for people. The wall clock may be set afterwards: a host without a clock chip boots in the past, until it
- * hears from a time server.
+ * When something happened, for display. The wall clock may be set afterwards: a host without a clock chip boots in the
+ * past, until it hears from a time server.
  */
 final class EventTime {
-    /** Less is what lies between two readings of two clocks: two answers about one moment should be equal. */
+    /** Smaller differences come from reading two clocks. Ignoring them keeps the reported time stable. */
     private static final Duration STEP = Duration.ofSeconds(1);
 
     private final InstantSource wall;

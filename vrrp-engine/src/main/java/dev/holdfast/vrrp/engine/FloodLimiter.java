@@ -1,8 +1,8 @@
 package dev.holdfast.vrrp.engine;
 
 /**
- * Notices when a socket is given more in a second than any honest network sends, and shuts it for a moment: then the kernel drops what comes,
- * for a small part of what it costs to take it in. What goes on for longer is heard of often enough. Belongs to the event loop.
+ * Detects a packet flood on a socket and makes the kernel drop the packets for a moment, which costs much less than
+ * reading them. Lasting traffic is still seen between the pauses. Use it only on the event loop.
  */
 final class FloodLimiter extends DeadlineQueue.Entry {
     /** Several times what 255 instances announce at a take-over. */
@@ -19,7 +19,7 @@ final class FloodLimiter extends DeadlineQueue.Entry {
     private long opensAt = Long.MAX_VALUE;
 
     /**
-     * @param shut has the kernel drop what comes too often; again if as many still come
+     * @param shut makes the kernel drop the flood; called again if the flood continues
      * @param open undoes it
      */
     FloodLimiter(DeadlineQueue deadlines, Runnable shut, Runnable open) {
@@ -28,7 +28,7 @@ final class FloodLimiter extends DeadlineQueue.Entry {
         this.open = open;
     }
 
-    /** Counts one of those that can come too often. */
+    /** Counts one packet towards the limit. */
     void passed(long now) {
         if (now >= secondEnds) {
             secondEnds = now + SECOND;

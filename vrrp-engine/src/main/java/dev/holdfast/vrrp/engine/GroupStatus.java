@@ -9,7 +9,7 @@ import java.util.List;
  *
  * @param name its name
  * @param members the names of its instances
- * @param state of the whole: FAULT and INIT if one member is in it, MASTER if all are, else BACKUP
+ * @param state the first of FAULT, MASTER, BACKUP and INIT that a member is in
  * @param since when it entered that state (wall clock)
  */
 public record GroupStatus(String name, List<String> members, VrrpState state, Instant since) {

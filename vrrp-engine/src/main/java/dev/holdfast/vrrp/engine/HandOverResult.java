@@ -6,13 +6,13 @@ import java.time.Duration;
 import java.util.Optional;
 
 /**
- * What came of a hand-over.
+ * The result of a hand-over.
  *
  * @param instance the instance's name
  * @param outcome how it ended
  * @param state what the instance is now
  * @param successor who is MASTER now; empty unless handed over
- * @param took from the order until the successor was heard, or until it ended otherwise
+ * @param took from the request until the successor was heard, or until it ended otherwise
  */
 public record HandOverResult(
         String instance, Outcome outcome, VrrpState state, Optional<IpAddress> successor, Duration took) {

@@ -14,8 +14,8 @@ import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Follows one instance's hand-over from the order to the release: hears when the successor has announced the addresses, all
- * of them, and tells those who wait what came of it. For the event loop alone.
+ * Tracks one instance's hand-over from the request to the release. It detects when the successor has announced all
+ * addresses, and reports the result. Use it only on the event loop.
  */
 final class HandOverWatch {
     private final VirtualRouter router;
@@ -75,7 +75,7 @@ final class HandOverWatch {
             return;
         }
         boolean master = router.state() == VrrpState.MASTER;
-        // A host that slept gives way before it can hand over. Who has taken over shows with the next advert.
+        // A stalled host leaves MASTER before it can hand over. The next advert shows who took over.
         boolean gaveWay = !master && !router.holdsAddresses() && router.obeysAnyMaster() && !router.isReady();
         if (successor == null && gaveWay && heard.count() == heardBefore) {
             return;

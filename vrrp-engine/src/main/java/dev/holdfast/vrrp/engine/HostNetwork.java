@@ -33,9 +33,9 @@ final class HostNetwork {
     }
 
     /**
-     * Takes in what the kernel says.
+     * Applies a kernel message.
      *
-     * @return whether something is different now
+     * @return whether something changed
      */
     boolean accept(NetlinkMessage message) {
         return switch (message) {
@@ -181,10 +181,10 @@ final class HostNetwork {
     }
 
     /**
-     * Whether this host has an address by itself, and not as a virtual one, on whatever interface; the numbers as in
+     * Whether this host has an address as its own, and not as a virtual one, on whatever interface; the numbers as in
      * {@link IpAddress}.
      *
-     * @param ifindex the link that is asked about: a link-local address is another one on each
+     * @param ifindex the link that is asked about: a link-local address is valid only on its link
      */
     boolean isOwn(int ifindex, IpFamily family, long high, long low) {
         for (int i = 0; i < addresses.size(); i++) {

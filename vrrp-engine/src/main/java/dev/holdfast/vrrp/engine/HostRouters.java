@@ -33,7 +33,7 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** All instances of this host and the sockets they share. For the event loop alone. */
+/** All instances of this host and the sockets they share. Use it only on the event loop. */
 final class HostRouters {
     private static final Logger LOG = LoggerFactory.getLogger(HostRouters.class);
 
@@ -85,7 +85,7 @@ final class HostRouters {
             public int add(AddressRequest address) {
                 int result = requests.addAddress(address);
                 if (Errno.EEXIST.is(result)) {
-                    // A renewal may have put it back, of which no event tells: only a look says whose it is.
+                    // A renewal may have put it back without an event. Only a new dump shows who owns it.
                     requests.addresses(entry -> network.accept(new NetlinkMessage.AddressIs(entry)));
                 }
                 return result;
@@ -177,7 +177,10 @@ final class HostRouters {
         }
     }
 
-    /** A change that the kernel can't carry out, but refuses for another reason where the right to do it is missing. */
+    /**
+     * Tests the permission with an impossible change: the kernel returns a different error if the permission is
+     * missing.
+     */
     private void requireRights() {
         IpAddress documentation = IpAddress.parse("192.0.2.1");
         int result = requests.removeAddress(Integer.MAX_VALUE, documentation, 32);
@@ -186,7 +189,7 @@ final class HostRouters {
         }
     }
 
-    // ---- What the host has
+    // ---- Host state
 
     private void takeEvents() {
         boolean[] changed = {false};
@@ -213,7 +216,7 @@ final class HostRouters {
         linkWatch.look(network, host.listener());
     }
 
-    /** A new look at everything after messages were lost; again after a while for as long as the kernel refuses it. */
+    /** Reads everything again after messages were lost, and retries while the kernel refuses. */
     private final class LookAgain extends DeadlineQueue.Entry {
         private long at = Long.MAX_VALUE;
 
@@ -246,7 +249,10 @@ final class HostRouters {
         }
     }
 
-    /** Of a killed run with another configuration: nobody would ever remove them, and another host may have them. */
+    /**
+     * Removes addresses left by a killed run with a different configuration. Nothing else would remove them, and
+     * another host may hold them.
+     */
     private void removeLeftAddresses() {
         for (int i = network.size() - 1; i >= 0; i--) {
             HostAddress entry = network.entry(i);
@@ -264,7 +270,7 @@ final class HostRouters {
         }
     }
 
-    // ---- What is wanted
+    // ---- Configuration and commands
 
     /** See {@link VrrpEngine#apply}. */
     void apply(EngineSpec all) {
@@ -290,7 +296,7 @@ final class HostRouters {
             removeLeftAddresses();
         }
 
-        // Who leaves goes first, so that what it held is free for the others.
+        // Stop removed instances first, so that the others can use what they held.
         for (Instance instance : List.copyOf(instances.values())) {
             InstanceSpec changed = wanted.get(instance.spec().id());
             if (changed == null || !isSameRouter(changed, instance.spec())) {
@@ -322,11 +328,11 @@ final class HostRouters {
         });
         groups.form(all.groups(), instances);
         boolean begun = startUpDelay.set(all.startupDelay(), EngineLoop.now());
-        // Until then they hear who is there, and say nothing.
+        // Until then the instances only listen.
         fresh.forEach(begun ? Instance::start : Instance::hostChanged);
     }
 
-    /** Whether it is the same virtual router of the protocol, which then goes on with the other values. */
+    /** Whether both specs describe the same virtual router, which then continues with the new values. */
     private static boolean isSameRouter(InstanceSpec one, InstanceSpec other) {
         return one.id().equals(other.id())
                 && one.virtualMac().equals(other.virtualMac())
@@ -334,8 +340,8 @@ final class HostRouters {
     }
 
     /**
-     * With quite other addresses it is another virtual router to its neighbours, see {@link RejectReason#FOREIGN_ROUTER}: one of them may hold the new
-     * ones already, so it listens first. The same with quite other peers.
+     * With completely different addresses or peers, neighbours see a different virtual router; see {@link
+     * RejectReason#FOREIGN_ROUTER}. One of them may already hold the new addresses, so the instance listens first.
      */
     private static boolean haveSomethingInCommon(InstanceSpec one, InstanceSpec other) {
         if (one.transport() instanceof Transport.Unicast before && other.transport() instanceof Transport.Unicast) {
@@ -416,7 +422,7 @@ final class HostRouters {
         return all(instance.together().stream().map(Instance::handOver));
     }
 
-    /** Every instance leaves for good, those that are MASTER with a hand-over; completes when the last one is gone. */
+    /** Stops every instance, each MASTER with a hand-over. Completes when the last one has stopped. */
     CompletableFuture<List<HandOverResult>> leave() {
         return all(instances.values().stream().map(Instance::leave));
     }
@@ -427,7 +433,7 @@ final class HostRouters {
                 .thenApply(_ -> results.stream().map(CompletableFuture::join).toList());
     }
 
-    // ---- What is
+    // ---- Status
 
     List<InstanceStatus> status() {
         return instances.values().stream().map(Instance::status).toList();

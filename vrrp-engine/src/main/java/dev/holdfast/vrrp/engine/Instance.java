@@ -27,22 +27,22 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * One virtual router on this host: feeds its state machine with datagrams, deadlines and faults, and carries out what it
- * answers. For the event loop alone. Nothing that goes wrong here leaves it: it is told as trouble, and the loop goes on.
+ * One virtual router on this host. It feeds datagrams, deadlines and faults to its state machine and runs the resulting
+ * actions. Errors are reported to the listener and never stop the loop. Use it only on the event loop.
  */
 final class Instance {
     private static final Logger LOG = LoggerFactory.getLogger(Instance.class);
-    /** A loop that is this late has not been running. */
+    /** A loop that is this late has stalled. */
     private static final long LATE_NANOS = 5_000_000;
 
     /**
-     * In so many groups, spread over an interval, the MASTERs of one interval advertise. To wake up costs this host as much
-     * as several adverts. All at once would be worse: 255 of them fill the socket of a receiver that keeps the kernel's
-     * default for its size, and a take-over that comes meanwhile waits for them.
+     * MASTERs with the same interval advertise in this many batches, spread over the interval. A wake-up costs as much
+     * as several adverts. A single batch would be worse: 255 adverts fill a receive buffer of the default size, and
+     * would delay a take-over.
      */
     private static final int BEATS = 2;
 
-    /** An old packet is a reason to ask whether a MASTER lives, a flood of them is none for a flood of questions. */
+    /** Limits how often old packets trigger the question whether a MASTER is alive. */
     private static final int QUESTIONS_PER_INTERVAL = 8;
 
     private static final long SPEAK_AGAIN_NANOS = 2_000_000_000;
@@ -79,17 +79,17 @@ final class Instance {
 
     private long now;
 
-    /** When to try again whether adverts leave this host, which has given way because they did not. */
+    /** When to test sending again, after this host gave way because it could not send. */
     private long speakAgainAtNanos = Long.MAX_VALUE;
 
     private long askAgainAtNanos = Long.MIN_VALUE;
     private @Nullable ClockDifference clock;
     private long clockAtNanos;
 
-    /** Whether anything but adverts came of it since the role's timer expired. */
+    /** Whether there was any action besides adverts since the router's timer expired. */
     private boolean changed;
 
-    /** Whether what it says is a MASTER's next advert, which leaves together with those of others. */
+    /** Whether the current advert is a periodic one, which is sent in a batch. */
     private boolean onBeat;
 
     private VrrpAction.@Nullable StateChanged untold;
@@ -143,7 +143,7 @@ final class Instance {
                 spec.downTimerAdverts());
     }
 
-    /** Those that share a beat differ by nanoseconds, so that they always come in the same order ({@link SendBatch}). */
+    /** Instances in one batch differ by nanoseconds, so that they always come in the same order ({@link SendBatch}). */
     private static long phaseNanos(InstanceSpec spec) {
         int vrid = spec.virtualRouterId();
         return spec.advertInterval().toNanos() / BEATS * (vrid % BEATS) + vrid;
@@ -153,12 +153,12 @@ final class Instance {
         return spec;
     }
 
-    /** Its state machine, for its sync group alone. */
+    /** The state machine; only the sync group may use it. */
     VirtualRouter router() {
         return router;
     }
 
-    /** Whether it is MASTER and wants to stay it: one that hands over says and asks nothing more. */
+    /** Whether it is MASTER and not handing over. */
     boolean isMaster() {
         return hasRole() && !router.isHandingOver();
     }
@@ -167,9 +167,9 @@ final class Instance {
         return router.state() == VrrpState.MASTER;
     }
 
-    // ---- What happens to it
+    // ---- Events
 
-    /** Looks at the link first, so that an instance that can't serve starts in FAULT. */
+    /** Checks the link first, so that an instance that can't serve starts in FAULT. */
     void start() {
         turn(() -> {
             followLink();
@@ -178,7 +178,7 @@ final class Instance {
         });
     }
 
-    /** Link or addresses of this host changed: compares what is with what should be. */
+    /** Handles a change of this host's links or addresses. */
     void hostChanged() {
         turn(this::lookAgain);
     }
@@ -197,11 +197,11 @@ final class Instance {
         turn(() -> addresses.giveUp(now, next));
     }
 
-    /** Another spec for the same virtual router, after {@link #giveUp}: what stays is not touched. */
+    /** Applies a new spec for the same virtual router, after {@link #giveUp}. Unchanged parts are not touched. */
     void reconfigure(InstanceSpec changed) {
         turn(() -> {
             if (changed.priority() != spec.priority() && trackers != null) {
-                // It was reckoned from the old priority; the trackers' owner will tell anew.
+                // It was computed from the old priority. The trackers will report again.
                 trackers = new EffectivePriority(changed.priority(), trackers.faults(), trackers.settled());
             }
             List<VipAddress> before = addresses.all();
@@ -229,7 +229,7 @@ final class Instance {
         });
     }
 
-    /** What the trackers make of it. */
+    /** Applies the result of the trackers. */
     void track(EffectivePriority outcome) {
         turn(() -> {
             boolean settles = trackers != null && !trackers.settled() && outcome.settled();
@@ -250,7 +250,7 @@ final class Instance {
         group = joined;
     }
 
-    /** Goes on alone, if it was in a group. */
+    /** Leaves its group, if it has one. */
     void leaveGroup() {
         if (group != null) {
             group = null;
@@ -263,12 +263,12 @@ final class Instance {
         return group == null ? List.of(this) : group.members();
     }
 
-    /** Whatever its state machine is told next comes from its group. */
+    /** Starts a turn in which the group drives the state machine. */
     void groupActs(long at) {
         now = at;
     }
 
-    /** Its group has told it what it had to. */
+    /** Ends the group's turn. */
     void groupActed() {
         tellAndUpdate();
     }
@@ -277,14 +277,16 @@ final class Instance {
         port.drain();
     }
 
-    /** This host loses it: its group must not see that as a MASTER that is gone, so those who stay form another one. */
+    /**
+     * Prepares its removal. The group must not treat this as a lost MASTER, so the remaining members form a new group.
+     */
     void takeGroupApart() {
         if (group != null) {
             group.takeApart();
         }
     }
 
-    /** A reload that changes nothing here but one thing: after a hand-over it stands for election again. */
+    /** Handles a reload with an unchanged spec: after a hand-over, the instance may preempt again. */
     void reloaded() {
         if (router.obeysAnyMaster()) {
             turn(() -> router.standForElection(now));
@@ -292,7 +294,7 @@ final class Instance {
     }
 
     /**
-     * Has another host take over, if it is MASTER. The instances of {@link #together} are to be told in the same turn.
+     * Hands over if it is MASTER. Call it for all instances of {@link #together} in the same turn.
      *
      * @return completes on the loop when it is over
      */
@@ -308,7 +310,7 @@ final class Instance {
         return handOver(() -> router.handOver(now));
     }
 
-    /** Leaves for good: with a hand-over if it is MASTER, and only done when that is over. */
+    /** Stops the instance; a MASTER completes a hand-over first. */
     CompletableFuture<HandOverResult> leave() {
         return handOver(() -> router.leave(now));
     }
@@ -319,7 +321,7 @@ final class Instance {
         return result;
     }
 
-    /** Leaves for good and at once: resigns, releases and forgets its timers. */
+    /** Stops at once: resigns, releases the addresses and cancels the timers. */
     void stop() {
         turn(() -> router.stop(now));
         claims.close();
@@ -382,7 +384,7 @@ final class Instance {
         clockAtNanos = now;
     }
 
-    /** An advert may be a recording, or a clock is wrong: only an answer to a question of just now tells. */
+    /** Asks whether a MASTER is alive. Only a fresh answer distinguishes a wrong clock from a replay. */
     private void askWhetherMasterLives() {
         RawSocket socket = port.socket();
         IpAddress from = footing.source();
@@ -399,7 +401,10 @@ final class Instance {
         }
     }
 
-    /** Somebody asks whether a MASTER lives. One that has resigned says so again, unless it has seen a sign of its successor. */
+    /**
+     * Answers the question whether a MASTER is alive. A MASTER that has resigned repeats the resignation, unless it has
+     * seen its successor.
+     */
     private void answer() {
         boolean resigned = router.isHandingOver();
         if (hasRole() && !(resigned && signer.hasDoubts()) && signer.answer()) {
@@ -407,12 +412,12 @@ final class Instance {
         }
     }
 
-    /** Just now one was asked, or a MASTER heard; some networks deliver each advert twice. */
+    /** Whether a question was just sent or a MASTER just heard. Some networks deliver each advert twice. */
     private void pauseQuestions() {
         askAgainAtNanos = now + router.activeIntervalNanos() / QUESTIONS_PER_INTERVAL;
     }
 
-    /** The addresses that it announces, and whose claims by others it wants to hear of. */
+    /** The addresses that it announces and watches for conflicts. */
     List<VipAddress> addresses() {
         return addresses.all();
     }
@@ -449,14 +454,16 @@ final class Instance {
         };
     }
 
-    /** Whether that address may not be shut out: it was heard last or is a peer. With signed adverts none may be. */
+    /**
+     * Whether the flood filter must let this sender pass: the last sender, a peer, or anybody if adverts are signed.
+     */
     boolean mustHear(long sourceHigh, long sourceLow) {
         return spec.hmac().isPresent()
                 || heard.isFrom(sourceHigh, sourceLow)
                 || filter.isPeer(spec.family(), sourceHigh, sourceLow);
     }
 
-    /** Counts a refused datagram, and tells of it now and then. */
+    /** Counts a refused datagram and reports it, with a rate limit. */
     private void reject(long at, RejectReason refused, long sourceHigh, long sourceLow, int ttl) {
         if (refused == RejectReason.HMAC_STALE) {
             clockDiffers(sourceHigh, sourceLow);
@@ -491,7 +498,7 @@ final class Instance {
         }
     }
 
-    /** Does something in a turn of this instance's: the state machine first, and what moved is told afterwards. */
+    /** Runs work in a turn of this instance. The state machine runs first, and changes are reported afterwards. */
     void turn(Runnable work) {
         now = EngineLoop.now();
         try {
@@ -505,11 +512,11 @@ final class Instance {
     }
 
     private void failed(RuntimeException e) {
-        LOG.error("({}) a turn failed", spec.name(), e);
+        LOG.error("({}) handling an event failed", spec.name(), e);
         trouble("an unexpected " + e);
     }
 
-    /** The end of a turn: deadlines have moved, what happened is told when it is all done, and the group follows. */
+    /** Ends a turn: updates the deadlines, reports what happened and notifies the group. */
     private void settle() {
         tellAndUpdate();
         RunningGroup members = group;
@@ -526,7 +533,7 @@ final class Instance {
         tellTransition();
         handOvers.settle(now, spec.name(), heard);
         DeadlineQueue deadlines = host.deadlines();
-        // By index: an iterator would be garbage for each packet.
+        // An iterator would allocate for each packet.
         for (int i = 0; i < timers.size(); i++) {
             deadlines.update(timers.get(i));
         }
@@ -597,11 +604,11 @@ final class Instance {
 
     private void carryOut(VrrpAction action) {
         if (action instanceof VrrpAction.SendAdvert advert) {
-            // Apart from the rest: a switch over types is slow without the second compiler, which this process has not.
+            // Handled separately: a switch over types is slow, because this process runs without the C2 compiler.
             sendAdvert(advert.priority());
         } else {
             changed = true;
-            // What it said before goes out before.
+            // Send queued adverts first, to keep the order.
             host.outbox().flush();
             change(action);
         }
@@ -625,11 +632,11 @@ final class Instance {
             case VrrpAction.Announce _ -> announcer.again(now);
             case VrrpAction.StateChanged changed -> {
                 if (changed.to() == VrrpState.MASTER) {
-                    // It may have the addresses still, from before a hand-over; the neighbours were told otherwise
+                    // It may still hold the addresses from before a hand-over, but another host has announced them
                     // since.
                     announcer.cancel();
                 }
-                // From a virtual MAC it would draw the switch's attention away from the MASTER.
+                // Sending from the virtual MAC would make the switch learn the wrong port.
                 speakAgainAtNanos = changed.reason() == TransitionReason.NOT_HEARD
                                 && spec.virtualMac().isEmpty()
                         ? now + SPEAK_AGAIN_NANOS
@@ -653,7 +660,7 @@ final class Instance {
         if (onBeat) {
             sender.post(spec, socket, from, footing.sendIfindex(), priority);
         } else {
-            // At once, and apart from what may wait of this instance: the same bytes, which are signed anew.
+            // Send at once, separately from queued adverts: they share a buffer, which is signed again.
             host.outbox().flush();
             sender.post(spec, socket, from, footing.sendIfindex(), priority);
             host.outbox().flush();
@@ -661,7 +668,8 @@ final class Instance {
     }
 
     /**
-     * Says something that no MASTER minds, an advert of the lowest priority. As soon as that leaves this host, it may have the role again.
+     * Tests sending with an advert of the lowest priority, which displaces no MASTER. If it works, the instance may
+     * take the role again.
      */
     private void speakAgain() {
         speakAgainAtNanos = Long.MAX_VALUE;
@@ -689,7 +697,7 @@ final class Instance {
         trouble("an advertisement could not be sent on " + spec.interfaceName() + ": " + cause);
     }
 
-    /** Has them ready before they are needed: a take-over must not wait for them. */
+    /** Encodes the adverts in advance, so that a take-over does not wait for that. */
     private void prepareAdverts() {
         IpAddress from = footing.source();
         if (from != null && footing.canSpeak() && router.state() != VrrpState.INIT) {
@@ -699,12 +707,12 @@ final class Instance {
 
     private void keepAddresses() {
         if (router.holdsAddresses() && !hasRole()) {
-            // Beside a successor: what is there stays for a moment, and nothing is put back.
+            // During a hand-over, existing addresses stay for a moment, but none is put back.
             addresses.leaveAsTheyAre();
             return;
         }
         if (!router.holdsAddresses()) {
-            // Somebody else may have set it up: it must not speak while another host has the role.
+            // Somebody else may have set it up: it must not send while another host has the role.
             footing.lower();
         }
         if (addresses.mend(now, hasRole())) {
@@ -724,7 +732,7 @@ final class Instance {
             // In a hand-over it is no conflict that another one has them too.
             conflicts.start(now);
         } else if (isMaster() && conflicts.probe(now, spec, addresses.all())) {
-            // Some neighbours still go by what the other one said last.
+            // Some neighbours still have the other host's MAC in their cache.
             announcer.start(now);
         }
     }
@@ -739,7 +747,7 @@ final class Instance {
         trouble("its addresses could not be announced on " + spec.deviceOf(vip) + ": " + Errno.describe(failure));
     }
 
-    // ---- What it tells
+    // ---- Reporting
 
     private void tellTransition() {
         VrrpAction.StateChanged changed = untold;
@@ -788,7 +796,7 @@ final class Instance {
                 sender.resignations(),
                 heard.resignations(),
                 rejections.counts(),
-                // Whoever is silent for longer is gone.
+                // A host that is silent for longer counts as gone.
                 refusedSenders.within(router.masterDownNanos(), EngineLoop.now(), spec.family()),
                 conflicts.current(),
                 conflicts.found(),
@@ -799,9 +807,8 @@ final class Instance {
     // ---- Its deadlines
 
     /**
-     * The state machine comes first in each turn: after a stall of this host another router may have the role, and then
-     * nothing may be announced, renewed or put back before the state machine has noticed. What others said meanwhile waits
-     * in the socket and is heard before anybody is judged silent.
+     * Runs the state machine first in each turn. After a stall another router may be MASTER, so nothing may be
+     * announced, renewed or put back before this check. Waiting adverts are read before any router counts as silent.
      */
     private void catchUp() {
         long at = now;
@@ -831,7 +838,7 @@ final class Instance {
         }
     }
 
-    /** The state machine's own. A MASTER's advert may be a moment late; a BACKUP that takes over is waited for by everybody. */
+    /** The state machine's timer. A MASTER's advert may be slightly late; a take-over must be on time. */
     private final class RoleTimer extends Timer {
         @Override
         long deadlineNanos() {
@@ -854,8 +861,8 @@ final class Instance {
         }
 
         /**
-         * Mostly it is a MASTER's next advert, which moves this deadline alone, and the queue asks for that anyway: to look
-         * at all the others would cost more than the advert.
+         * Usually this was a periodic advert. It moves only this deadline, which the queue reads anyway. Checking all
+         * other deadlines would cost more than the advert.
          */
         @Override
         void expire(long at) {
@@ -867,12 +874,12 @@ final class Instance {
             }
         }
 
-        /** The state machine has had its turn, and that is all. */
+        /** The state machine has already run; nothing else to do. */
         @Override
         void work() {}
     }
 
-    /** What else waits for a time, and what to do when it comes. */
+    /** The other deadlines and their actions. */
     private final class WorkTimer extends Timer {
         private final LongSupplier deadline;
         private final Runnable work;

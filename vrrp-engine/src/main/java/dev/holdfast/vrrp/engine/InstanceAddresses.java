@@ -12,10 +12,10 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * The addresses of one instance, on their interfaces if and only if it is MASTER. What goes wrong is told and tried again.
+ * The addresses of one instance, on their interfaces if and only if it is MASTER. Failures are reported and retried.
  *
- * <p>They have a lifetime and are renewed while MASTER, so that the kernel removes them from a host whose agent was killed,
- * stopped or hangs. It is renewed when a third of it has passed: two renewals may fail before the address is lost.
+ * <p>They have a lifetime and are renewed while MASTER, so that the kernel removes them from a host whose agent was
+ * killed, stopped or hangs. Renewal happens after one third to two thirds of the lifetime.
  */
 final class InstanceAddresses implements VipKeeper.Devices {
     private static final long RETRY_NANOS = 1_000_000_000;
@@ -32,10 +32,10 @@ final class InstanceAddresses implements VipKeeper.Devices {
     private long renewAtNanos = Long.MAX_VALUE;
     private long renewedAtNanos;
 
-    /** Of the interfaces that they are on; what the neighbours were told. */
+    /** The MACs of their interfaces, as announced to the neighbours. */
     private List<Long> macs = List.of();
 
-    /** The link that they were put on last: where they are still, if it has another name now. */
+    /** The link that they were last added to. They are still there if it was renamed. */
     private int placedOn;
 
     InstanceAddresses(EngineServices host, SendingInterface footing, InstanceErrorLog troubles, InstanceSpec spec) {
@@ -78,12 +78,12 @@ final class InstanceAddresses implements VipKeeper.Devices {
         return link == null ? 0 : link.index();
     }
 
-    /** When {@link #mend} is to try again; {@link Long#MAX_VALUE}: it need not. */
+    /** When {@link #mend} is to try again; {@link Long#MAX_VALUE}: never. */
     long retryAtNanos() {
         return retryAtNanos;
     }
 
-    /** When {@link #renew} is due; {@link Long#MAX_VALUE}: not at all. */
+    /** When {@link #renew} is due; {@link Long#MAX_VALUE}: never. */
     long renewAtNanos() {
         return renewAtNanos;
     }
@@ -95,7 +95,7 @@ final class InstanceAddresses implements VipKeeper.Devices {
         release(now, all.stream().filter(vip -> !kept.contains(vip)).toList());
     }
 
-    /** Another spec; what it does not have was given up. */
+    /** Applies a new spec. Whatever it no longer contains is already released. */
     void configure(InstanceSpec changed) {
         if (!changed.promoteSecondaries()) {
             host.promotion().leave(this);
@@ -104,7 +104,7 @@ final class InstanceAddresses implements VipKeeper.Devices {
         all = allOf(changed);
     }
 
-    /** Puts on the interface what is not there, and gives what is there the lifetime that the spec says. */
+    /** Adds missing addresses and gives existing ones the configured lifetime. */
     void hold(long now) {
         retryAtNanos = Long.MAX_VALUE;
         placedOn = footing.ifindex();
@@ -118,7 +118,10 @@ final class InstanceAddresses implements VipKeeper.Devices {
         holdRouting(now);
     }
 
-    /** After the addresses, one of which may be a route's source. Looked at once a second: the kernel tells of no change. */
+    /**
+     * After the addresses, one of which may be a route's source. Polled once a second, because no events arrive for
+     * them.
+     */
     private void holdRouting(long now) {
         if (spec.routing().isEmpty()) {
             return;
@@ -131,7 +134,7 @@ final class InstanceAddresses implements VipKeeper.Devices {
         retryAtNanos = Math.min(retryAtNanos, now + RETRY_NANOS);
     }
 
-    /** Lets the lifetimes begin anew; for a MASTER alone. */
+    /** Renews the lifetimes; only for a MASTER. */
     void renew(long now) {
         if (hasExpired(now)) {
             troubles.tell(now, join(all) + " " + howItVanished(now, all) + "; put back");
@@ -165,7 +168,7 @@ final class InstanceAddresses implements VipKeeper.Devices {
         return (int) spec.vipLifetime().toSeconds();
     }
 
-    /** Takes off the interface what is there. */
+    /** Removes the addresses from their interfaces. */
     void release(long now) {
         renewAtNanos = Long.MAX_VALUE;
         retryAtNanos = Long.MAX_VALUE;
@@ -176,12 +179,12 @@ final class InstanceAddresses implements VipKeeper.Devices {
         release(now, all);
     }
 
-    /** Until the release nothing is to be mended. */
+    /** Stops repairs until the release. */
     void leaveAsTheyAre() {
         retryAtNanos = Long.MAX_VALUE;
     }
 
-    /** The instance ends, and with it what it set for the time that it runs. */
+    /** Restores the settings that the instance changed. */
     void close() {
         host.promotion().leave(this);
     }
@@ -196,7 +199,7 @@ final class InstanceAddresses implements VipKeeper.Devices {
     }
 
     /**
-     * Mends what somebody else did to the addresses, or what did not work before.
+     * Repairs changes that others made to the addresses, and retries failed changes.
      *
      * @return whether an address was put back, or is at another MAC now, so that it must be announced
      */
@@ -207,7 +210,7 @@ final class InstanceAddresses implements VipKeeper.Devices {
         }
         if (master) {
             if (now < repairs.nextAtNanos()) {
-                // Whoever removes it again and again must not keep this loop from its adverts.
+                // A program that keeps removing the address must not delay the adverts.
                 retryAtNanos = repairs.nextAtNanos();
                 return false;
             }
@@ -291,7 +294,7 @@ final class InstanceAddresses implements VipKeeper.Devices {
         return addresses.stream().map(spec::deviceOf).distinct().collect(Collectors.joining(", "));
     }
 
-    /** Whether this host has one of them by itself, so that it stays here whoever is MASTER. */
+    /** Whether this host has one of them as its own, so that it stays here whoever is MASTER. */
     boolean areOwn() {
         return isOwner()
                 && all.stream()

@@ -3,7 +3,7 @@ package dev.holdfast.vrrp.engine;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
-/** Tells of one instance's trouble; the same again only after a while. */
+/** Reports one instance's errors. A repeated error is reported again only after a while. */
 final class InstanceErrorLog {
     private static final long QUIET_NANOS = 10_000_000_000L;
 

@@ -24,22 +24,25 @@ import org.jspecify.annotations.Nullable;
  * @param priority 1..255; 255 is the owner of the addresses
  * @param advertInterval version 2: whole seconds 1..255; version 3: 10 ms..40.95 s in steps of 10 ms
  * @param downTimerAdverts after how many missed adverts, and the skew, a BACKUP takes over, 1..100
- * @param initialState BACKUP or MASTER; only the state to start in, an election follows
- * @param preempt whether a higher priority takes the role from a living MASTER
+ * @param initialState BACKUP or MASTER; MASTER marks the preferred holder, which always preempts, without a delay. With
+ *     either value, every router except the owner starts as BACKUP
+ * @param preempt whether a higher priority takes the role from a running MASTER
  * @param preemptDelay how long to wait before that, 0..1000 s
  * @param addresses the virtual addresses that adverts carry, in the order of the configuration
  * @param excludedAddresses held like the others and not advertised
  * @param transport multicast or unicast
- * @param authentication version 2 alone; none for version 3
+ * @param authentication version 2 only; none for version 3
  * @param routing routes and rules that come and go with the addresses
- * @param promoteSecondaries whether promote_secondaries is set on the interfaces of its addresses while the instance runs
+ * @param promoteSecondaries whether promote_secondaries is set on the interfaces of its addresses while the instance
+ *     runs
  * @param followsInterface whether the instance is in FAULT while its interface is down or without a carrier
- * @param vipLifetime how long the kernel keeps the addresses without a word of this process, whole seconds; zero: for ever
- * @param announcements how the neighbours are told of the addresses
+ * @param vipLifetime how long the kernel keeps the addresses without a renewal, whole seconds; zero: for ever
+ * @param announcements how the addresses are announced
  * @param hmac signs and verifies the adverts, of either version; not together with an authentication of version 2
  * @param rivals how a MASTER answers other MASTERs
  * @param receiveChecks what else is checked of adverts
- * @param v3ChecksumAsV2 whether the checksum of version 3 over IPv4 leaves out the pseudo-header, as some routers want it
+ * @param v3ChecksumAsV2 whether the checksum of version 3 over IPv4 leaves out the pseudo-header, as some routers want
+ *     it
  * @param number as in {@link RouterId}
  * @param virtualMac the Ethernet address that moves with the addresses; empty: they are at the interface's own
  */
@@ -89,8 +92,8 @@ public record InstanceSpec(
     }
 
     /**
-     * The interface on which other holders of one of its addresses show. Below a virtual MAC: what another MASTER with the
-     * same MAC answers to that MAC itself, no switch would bring here.
+     * The interface on which to watch for other holders of an address. With a virtual MAC it is the parent: a switch
+     * would not deliver another MASTER's answer to the shared MAC.
      */
     String claimsDeviceOf(VipAddress vip) {
         return vip.options().device().orElse(interfaceName);
@@ -105,12 +108,12 @@ public record InstanceSpec(
         return Duration.ofSeconds(Math.ceilDiv(nanos, 1_000_000_000L));
     }
 
-    /** What most instances are: version 2 over IPv4, priority 100, one advert a second, multicast, preempting. */
+    /** Starts with the defaults: version 2 over IPv4, priority 100, one advert a second, multicast, preempting. */
     public static Builder builder(String name, String interfaceName, int virtualRouterId) {
         return new Builder(name, interfaceName, virtualRouterId);
     }
 
-    /** Collects a spec; what is not said keeps its default. Its methods are the components of the record. */
+    /** Builds a spec; unset values keep their defaults. The methods match the record's components. */
     public static final class Builder {
         private final String name;
         private final String interfaceName;

@@ -20,7 +20,7 @@ import java.util.Optional;
  * @param masterAddress who was last heard as MASTER, this host's own address while MASTER
  * @param masterPriority the priority last heard from the MASTER, 0..255
  * @param heldAddresses the virtual addresses that are on the interface now
- * @param faults what keeps it in FAULT, in words; empty in the other states
+ * @param faults what keeps it in FAULT, as text; empty in the other states
  * @param advertsSent since the instance was made
  * @param advertsReceived accepted ones
  * @param resignationsSent those of them with priority 0

@@ -21,11 +21,11 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One interface as the instances of one family on it use it: a raw socket that they share, and who of them a datagram is
- * for. The socket follows the link: an interface that is deleted and made again gets a new one.
+ * The raw socket that the instances of one family share on an interface. It passes each datagram to its instance. An
+ * interface that is deleted and created again gets a new socket.
  *
- * <p>Beside it there is a second one while a claimant is heard: another host that claims an address which an instance here holds.
- * If that is the address's owner, it speaks from that very address, and the kernel drops what seems to come from this host itself.
+ * <p>A second socket is open while another host claims an address held here. The owner of an address sends adverts from
+ * that address, and the kernel drops packets with a local source before the first socket sees them.
  */
 final class InterfacePort {
     /** A turn ends after so many datagrams, so that a flood can't keep the timers waiting. */
@@ -33,14 +33,14 @@ final class InterfacePort {
 
     private static final int VRIDS = 256;
 
-    /** So many senders are shut out at a time; who makes up more costs processor time. */
+    /** The maximum number of blocked senders. Further forged senders cost CPU time. */
     private static final int MOST_SHUT_OUT = 16;
 
     private final EngineServices host;
     private final String interfaceName;
     private final IpFamily family;
     private final @Nullable Instance[] byVrid = new @Nullable Instance[VRIDS];
-    /** Further ones with the same id, which talk to other peers. Hardly anybody has any. */
+    /** Further instances with the same id and different peers. This is rare. */
     private final List<Instance> sharing = new ArrayList<>();
 
     private final RejectCounter rejections = new RejectCounter();
@@ -99,7 +99,7 @@ final class InterfacePort {
         return --instances == 0;
     }
 
-    /** Opens, keeps or reopens the socket, as the link wants it. */
+    /** Opens, keeps or reopens the socket, as the link requires. */
     void follow(@Nullable Link link) {
         claims.follow(link);
         RawSocket current = socket;
@@ -142,9 +142,9 @@ final class InterfacePort {
         return Stream.concat(Stream.of(byVrid).filter(Objects::nonNull), sharing.stream());
     }
 
-    /** An instance has other addresses or another group now; the next {@link #follow} heeds it. */
+    /** Notes that an instance's addresses or group changed; the next {@link #follow} applies it. */
     void specChanged() {
-        // The next claim has it heard again, with the addresses that there are now.
+        // The next claim reopens the socket with the current addresses.
         ignoreClaimant();
         claims.addressesChanged();
         groupsChanged = true;
@@ -156,7 +156,7 @@ final class InterfacePort {
         return fault;
     }
 
-    /** Whether {@link #follow} got all that it wanted. */
+    /** Whether {@link #follow} fully succeeded. */
     boolean isComplete() {
         return fault == null && claims.isComplete();
     }
@@ -167,7 +167,7 @@ final class InterfacePort {
         return socket;
     }
 
-    /** Another host claims an address that an instance here holds: its adverts are to be heard whatever they come from. */
+    /** Starts listening for adverts from addresses held here, because another host claims one of them. */
     void hearClaimant() {
         RawSocket open = socket;
         // Over IPv6 the kernel drops nothing of the kind.
@@ -200,14 +200,14 @@ final class InterfacePort {
         }
     }
 
-    /** Takes in the datagrams that are waiting, up to a batch. */
+    /** Reads the datagrams that are waiting, up to a batch. */
     void drain() {
         drain(false);
     }
 
     private void drain(boolean ofClaimant) {
         for (int i = 0; i < BATCH; i++) {
-            // What was heard may have closed it.
+            // Handling a datagram may have closed the socket.
             RawSocket open = ofClaimant ? claimant : socket;
             if (open == null) {
                 return;
@@ -222,7 +222,7 @@ final class InterfacePort {
 
     private void take(long now, RawSocket from) {
         ByteBuffer datagram = from.datagram();
-        // The TTL is judged below, when it is known whose counter it belongs to.
+        // The TTL is checked below, when it is known whose counter it belongs to.
         RejectReason refused = from.readHeader();
         if (refused != null) {
             reject(now, refused, "a datagram of " + datagram.remaining() + " bytes");
@@ -262,7 +262,7 @@ final class InterfacePort {
         boolean known = all().anyMatch(instance -> instance.mustHear(refusedHigh, refusedLow));
         if (!known && shutOut.size() < MOST_SHUT_OUT) {
             shutOut.add(new IpAddress(family, refusedHigh, refusedLow));
-            // The next claim has the other claimants heard again.
+            // The next claim reopens the socket for the other claimants.
             ignoreClaimant();
             filter();
         }
@@ -305,7 +305,7 @@ final class InterfacePort {
         return rejections.counts();
     }
 
-    /** Ends it all. */
+    /** Closes all sockets. */
     void close() {
         claims.close();
         closeSocket();

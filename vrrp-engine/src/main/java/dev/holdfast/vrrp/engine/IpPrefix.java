@@ -18,7 +18,7 @@ public record IpPrefix(IpAddress address, int length) {
         int beyondLow = Math.min(max - length, Long.SIZE);
         int beyondHigh = Math.max(0, max - length - Long.SIZE);
         if (lowest(address.low(), beyondLow) != 0 || lowest(address.high(), beyondHigh) != 0) {
-            throw new IllegalArgumentException(address + "/" + length + " has bits set behind its prefix");
+            throw new IllegalArgumentException(address + "/" + length + " has bits set after its prefix");
         }
     }
 

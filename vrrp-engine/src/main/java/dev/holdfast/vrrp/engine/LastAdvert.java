@@ -63,7 +63,7 @@ final class LastAdvert {
         return anybody ? Optional.of(from()) : Optional.empty();
     }
 
-    /** What it has to do with a transition, in words; empty where it has nothing to do with it. */
+    /** Describes the advert's part in a transition; empty if it had none. */
     String detail(TransitionReason why, long now) {
         return switch (why) {
             case HIGHER_PRIORITY, HIGHER_ADDRESS, NOT_HEARD, PREEMPTED_LOWER_PRIORITY ->

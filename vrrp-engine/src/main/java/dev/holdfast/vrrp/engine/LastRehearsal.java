@@ -4,8 +4,8 @@ import dev.holdfast.vrrp.wire.IpFamily;
 import java.util.List;
 
 /**
- * Rehearses a take-over once more right before it comes, so that it finds what it runs through in the CPU's caches; the role
- * is given back when there is time. For the event loop alone.
+ * Rehearses a take-over just before the real one, to warm the CPU caches. The rehearsal is reset later. Use it only on
+ * the event loop.
  */
 final class LastRehearsal extends DeadlineQueue.Entry implements AutoCloseable {
     /** After the take-over and what it brings with it, and before the next can come: the least Master_Down is over 30 ms. */
@@ -21,9 +21,9 @@ final class LastRehearsal extends DeadlineQueue.Entry implements AutoCloseable {
     }
 
     /**
-     * A take-over comes in a moment. Of many at once the first one does it for all.
+     * Rehearses for an imminent take-over. One rehearsal serves several simultaneous take-overs.
      *
-     * @return whether it was played
+     * @return whether it ran
      */
     boolean play(IpFamily family, long now) {
         for (Rehearsal rehearsal : rehearsals) {

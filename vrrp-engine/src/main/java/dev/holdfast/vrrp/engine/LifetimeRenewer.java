@@ -8,9 +8,9 @@ import java.util.function.IntConsumer;
 import java.util.function.ToIntFunction;
 
 /**
- * Has the lifetimes of addresses begin anew, on a thread of its own. The kernel changes all network settings under one lock, and others may
- * have it for seconds: a driver that resets its card, a thousand links that are removed. Adverts must not wait for that. For the
- * event loop alone.
+ * Renews address lifetimes on a thread of its own. The kernel changes all network settings under one lock, and others
+ * may hold it for seconds: a driver that resets its card, a thousand links that are removed. Adverts must not wait for
+ * that. Use it only on the event loop.
  */
 final class LifetimeRenewer implements AutoCloseable {
     private final ExecutorService thread = Executors.newSingleThreadExecutor(
@@ -38,7 +38,7 @@ final class LifetimeRenewer implements AutoCloseable {
         }
     }
 
-    /** As the event loop is scheduled: a renewal that waits for a CPU costs the address. */
+    /** Schedules the thread like the event loop, because a late renewal loses the address. */
     void realTime(boolean wanted) {
         thread.execute(() -> ThreadScheduling.set(wanted));
     }

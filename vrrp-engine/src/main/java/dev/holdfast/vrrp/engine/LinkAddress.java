@@ -3,7 +3,7 @@ package dev.holdfast.vrrp.engine;
 import dev.holdfast.vrrp.wire.IpAddress;
 
 /**
- * An address as it is told from others: a link-local one is another one on each link, all others are the same everywhere.
+ * The identity of an address. Link-local addresses differ per link; all others are the same everywhere.
  *
  * @param interfaceName of a link-local address; else empty, whatever it was made with
  */

@@ -2,7 +2,7 @@ package dev.holdfast.vrrp.engine;
 
 import dev.holdfast.vrrp.engine.netlink.Link;
 
-/** What a network interface is good for now. */
+/** The state of a network interface. */
 public enum LinkState {
     /** Up, and what is below it (cable, peer, lower device) is up too. */
     UP("up"),

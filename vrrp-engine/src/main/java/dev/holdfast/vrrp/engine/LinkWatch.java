@@ -3,7 +3,7 @@ package dev.holdfast.vrrp.engine;
 import java.util.HashMap;
 import java.util.Map;
 
-/** Tells the listener which links are others than before: level-triggered, so that a lost message costs nothing. */
+/** Reports changed links to the listener. It compares states, so a lost message does no harm. */
 final class LinkWatch {
     private Map<String, LinkState> told = Map.of();
 

@@ -20,7 +20,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 
-/** Looks at this host's network and listens to the wire, without an engine. Blocks, changes nothing, sends nothing. */
+/** Inspects this host's network and listens to the wire, without an engine. Blocks, changes nothing, sends nothing. */
 public final class NetworkScan {
     private static final long PAUSE_MILLIS = 10;
     /** Type 1 in the lower half of the first byte: an advertisement, in every version. */
@@ -28,7 +28,7 @@ public final class NetworkScan {
 
     private static final int HEADER = 8;
 
-    /** One for each virtual router id and some more: whoever makes up routers has no end of them. */
+    /** One per virtual router id and some more, as a limit against forged routers. */
     static final int MOST_HEARD = 1024;
 
     private NetworkScan() {}
@@ -36,7 +36,7 @@ public final class NetworkScan {
     /**
      * This host's network interfaces, in the kernel's order.
      *
-     * @throws EngineException if the kernel does not tell
+     * @throws EngineException if the kernel does not list them
      */
     public static List<NetworkCard> networkCards() throws EngineException {
         try (Arena arena = Arena.ofConfined();
@@ -93,7 +93,7 @@ public final class NetworkScan {
         }
     }
 
-    /** Not the codec's strictness: what is wrong on the wire is what is looked for. */
+    /** Less strict than the codec, because the scan must also find faulty adverts. */
     static void read(IpAddress source, boolean unicast, ByteBuffer message, Set<ObservedAdvert> heard) {
         int start = message.position();
         if (heard.size() == MOST_HEARD || message.remaining() < HEADER || (message.get(start) & 0xF) != ADVERTISEMENT) {
@@ -132,7 +132,7 @@ public final class NetworkScan {
             return Optional.of(new Authentication.None());
         }
         Authentication.Pass password = new Authentication.Pass(new String(behind, StandardCharsets.UTF_8));
-        // A longer one is cut after eight bytes, perhaps amid a letter: no text gives these bytes then.
+        // A longer one is cut after eight bytes, perhaps inside a character: no text gives these bytes then.
         return type == 1 && behind[0] != 0 && Arrays.equals(password.data(), behind)
                 ? Optional.of(password)
                 : Optional.empty();

@@ -20,10 +20,10 @@ public record ObservedAdvert(
     /**
      * What routers must have in common besides the id, or they refuse each other's advertisements and both are MASTER.
      *
-     * @param version 2 or 3; others are nobody's
+     * @param version 2 or 3; others are invalid
      * @param interval between two advertisements
      * @param authentication empty if an advertisement doesn't tell enough to send the same: it is signed, for example
-     * @param unicast whether it was sent to this host alone
+     * @param unicast whether it was sent only to this host
      */
     public record Settings(int version, Duration interval, Optional<Authentication> authentication, boolean unicast) {
         /** Version 2, each second, without a password, by multicast. */

@@ -1,13 +1,13 @@
 package dev.holdfast.vrrp.engine;
 
 /**
- * What is checked of an advertisement beyond what makes it one for this instance.
+ * Optional checks of received advertisements.
  *
- * @param strict other addresses than the configured ones, or another destination than the group, refuse it; else other
- *     addresses are only told of
+ * @param strict refuse adverts with a different address list or a destination other than the group; otherwise a
+ *     different list is only reported
  * @param skipKnownSender the addresses are not compared again in an advert of the router that sent the last one
  */
 public record ReceiveChecks(boolean strict, boolean skipKnownSender) {
-    /** Other addresses are told of, each time. */
+    /** Compares the addresses of every advert and only reports differences. */
     public static final ReceiveChecks USUAL = new ReceiveChecks(false, false);
 }

@@ -8,7 +8,7 @@ import java.util.List;
 
 /** Whose adverts were refused lately, and why. Remembering one allocates nothing. */
 final class RefusedSenders {
-    /** More of them are a flood, and no answer to a question. */
+    /** The maximum number of senders to remember; more are a flood. */
     private static final int MOST = 8;
 
     private final long[] high = new long[MOST];

@@ -35,12 +35,12 @@ import java.util.function.Function;
 import java.util.function.IntConsumer;
 
 /**
- * Take-overs that nobody sees, so that the first real one finds all that it runs through loaded, compiled and in memory.
- * They are an instance's own, on a link that does not exist: each system call is made, and the kernel refuses those that
- * would be seen (nothing leaves this host, and no address of it changes). On any thread, beside the event loop.
+ * Runs dummy take-overs, so that the code for the first real one is loaded, compiled and in memory. It uses a real
+ * instance on a link that does not exist. Every system call is made, but the kernel refuses those with an effect: no
+ * packet leaves and no address changes. It can run on any thread.
  */
 final class Rehearsal implements AutoCloseable {
-    /** No interface gets so far. */
+    /** No real interface has such a high index. */
     private static final int NOWHERE = Integer.MAX_VALUE;
 
     /** Where sockets that are to hear nothing are bound to; the first interface of each network namespace. */
@@ -54,7 +54,7 @@ final class Rehearsal implements AutoCloseable {
     private static final int PRIORITY = 100;
     private static final Duration INTERVAL = Duration.ofSeconds(1);
 
-    /** Who is there, in one family; addresses of the documentation's. */
+    /** The routers of one family, with addresses reserved for documentation. */
     private record Scene(VrrpVersion version, IpAddress self, IpAddress other, VipAddress vip) {
         private static final List<Scene> ALL = List.of(
                 new Scene(
@@ -72,7 +72,7 @@ final class Rehearsal implements AutoCloseable {
             return self.family();
         }
 
-        /** Unicast, because no group can be joined on no link. */
+        /** Unicast, because joining a group needs a real link. */
         InstanceSpec spec() {
             return InstanceSpec.builder(LINK, LINK, VRID)
                     .version(version)
@@ -142,16 +142,16 @@ final class Rehearsal implements AutoCloseable {
     }
 
     /**
-     * Has the role come and go so many times, in either family.
+     * Runs the given number of take-overs in each family.
      *
-     * @return how often it came
+     * @return how many succeeded
      * @throws SystemCallException if the kernel refuses a socket
      */
     static int run(int takeOvers) {
         return run(takeOvers, NobodyToHear::new);
     }
 
-    /** Where a family's sockets can't be had, nobody can take over by it, and nothing is rehearsed. */
+    /** Skip a family without sockets: no real take-over can use it either. */
     static int run(int takeOvers, Function<Libc, Sockets> sockets) {
         int came = 0;
         for (Scene scene : Scene.ALL) {
@@ -163,7 +163,7 @@ final class Rehearsal implements AutoCloseable {
     }
 
     /**
-     * One for each family that stays open, for the calling thread alone.
+     * Opens one rehearsal per family, for use by the calling thread only.
      *
      * @throws SystemCallException if the kernel refuses a socket
      */
@@ -194,7 +194,7 @@ final class Rehearsal implements AutoCloseable {
         return came;
     }
 
-    /** What the event loop does besides: a method handle is compiled anew when it has been called often, which takes 1 ms. */
+    /** Also warms up the event loop's calls: a method handle is recompiled after many calls, which takes 1 ms. */
     private void keepTime() {
         EngineLoop.now();
         Libc.timerfdSettime(NO_TIMER, 0, timerSetting);
@@ -203,7 +203,7 @@ final class Rehearsal implements AutoCloseable {
     /**
      * Becomes MASTER.
      *
-     * @return whether the role came; it does not while it is here, nor without sockets
+     * @return false if it already was MASTER or has no sockets
      */
     boolean takeOver() {
         if (instance.router().state() != VrrpState.BACKUP) {

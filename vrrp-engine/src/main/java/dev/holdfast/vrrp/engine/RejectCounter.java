@@ -4,7 +4,7 @@ import dev.holdfast.vrrp.wire.RejectReason;
 import java.util.EnumMap;
 import java.util.Map;
 
-/** Counts refused datagrams exactly, and tells of them sparingly: who is flooded with packets must not drown in lines. */
+/** Counts every refused datagram but limits the reports, so that a packet flood does not flood the log. */
 final class RejectCounter {
     /** Between two lines about the same reason. */
     static final long QUIET_NANOS = 30_000_000_000L;
@@ -26,7 +26,7 @@ final class RejectCounter {
     /**
      * Counts one.
      *
-     * @return whether it should be told
+     * @return whether it should be reported
      */
     boolean count(RejectReason reason, long now) {
         Counter counter = counters.get(reason);

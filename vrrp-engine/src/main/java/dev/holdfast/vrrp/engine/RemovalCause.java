@@ -7,7 +7,7 @@ import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.stream.Collectors;
 
-/** Who took an address away, as far as this host tells. */
+/** Finds out who removed an address, if possible. */
 final class RemovalCause {
     /** What network services leave in /run while they run; they remove addresses that they don't know. */
     private static final Map<String, String> SUSPECTS = new LinkedHashMap<>(Map.of(
@@ -31,7 +31,7 @@ final class RemovalCause {
         if (port > 0) {
             Path name = root.resolve("proc/" + port + "/comm");
             try {
-                // procfs answers from memory, so this is nothing to wait for.
+                // procfs is in memory, so this does not block.
                 return ", removed by " + Files.readString(name).strip() + " (process " + port + ")";
             } catch (IOException e) {
                 return ", removed by process " + port + ", which has ended";

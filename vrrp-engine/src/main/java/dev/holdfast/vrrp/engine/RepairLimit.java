@@ -1,6 +1,6 @@
 package dev.holdfast.vrrp.engine;
 
-/** How often something is put back at once; more often than that, only now and then. Pure; times in nanoseconds. */
+/** Limits the rate of repairs. Pure; times in nanoseconds. */
 final class RepairLimit {
     /** So many repairs in one window are made at once. */
     static final int AT_ONCE = 5;
@@ -24,7 +24,7 @@ final class RepairLimit {
         return inWindow >= AT_ONCE;
     }
 
-    /** One was made. */
+    /** Records a repair. */
     void repaired(long now) {
         if (now >= windowEnds) {
             windowEnds = now + WINDOW_NANOS;

@@ -7,6 +7,6 @@ package dev.holdfast.vrrp.engine;
  * @param higherPrioritySendAdvert one that wins gets a last advertisement
  */
 public record RivalPolicy(boolean lowerPriorityNoAdvert, boolean higherPrioritySendAdvert) {
-    /** Each is answered, a better one for the last time. */
+    /** Answers every other MASTER, also one that wins. */
     public static final RivalPolicy USUAL = new RivalPolicy(false, true);
 }

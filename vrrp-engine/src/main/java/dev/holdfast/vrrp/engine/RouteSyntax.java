@@ -12,7 +12,7 @@ import java.util.Optional;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
-/** The words of a route or rule, as {@code ip route} and {@code ip rule} write them, while they are read. */
+/** Reads the tokens of a route or rule in the syntax of {@code ip route} and {@code ip rule}. */
 final class RouteSyntax {
     static final int MAIN_TABLE = 254;
 
@@ -44,10 +44,10 @@ final class RouteSyntax {
         return words.element();
     }
 
-    /** Notes that an option is there, which it may be once. */
+    /** Records an option and refuses a duplicate. */
     void once(String option) {
         if (!seen.add(option)) {
-            throw wrong(option + " is there twice");
+            throw wrong(option + " is given twice");
         }
     }
 
@@ -88,7 +88,7 @@ final class RouteSyntax {
         }
     }
 
-    /** All that is said must be of one family. */
+    /** Checks that all addresses are of one family. */
     void isFamily(IpFamily found) {
         if (family != null && family != found) {
             throw wrong("its addresses must be of one family");

@@ -11,7 +11,7 @@ import dev.holdfast.vrrp.wire.IpFamily;
  * @param number 0, and 1 and more for further instances that have all of this and talk to other peers
  */
 public record RouterId(String interfaceName, IpFamily family, int virtualRouterId, int number) {
-    /** Of an instance that is alone with it. */
+    /** The id of an instance that shares its virtual router id with no other. */
     public RouterId(String interfaceName, IpFamily family, int virtualRouterId) {
         this(interfaceName, family, virtualRouterId, 0);
     }

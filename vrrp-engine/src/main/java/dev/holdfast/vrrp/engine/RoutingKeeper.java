@@ -25,15 +25,15 @@ final class RoutingKeeper {
 
         int remove(RuleEntry rule);
 
-        /** A failed result in words. */
+        /** A failed result as text. */
         String describe(int failure);
     }
 
     /**
-     * What a look at the routes and rules led to.
+     * The result of checking the routes and rules.
      *
-     * @param vanished what was there at the last look, and had to be added again
-     * @param failed what could not be done, in words
+     * @param vanished what was there at the last check, and had to be added again
+     * @param failed what could not be done, as text
      */
     record Outcome(List<String> vanished, List<String> failed) {}
 
@@ -41,7 +41,7 @@ final class RoutingKeeper {
     private final RoutingTables tables;
     private final Set<Object> held = new LinkedHashSet<>();
 
-    /** Whether there may be something to remove: at first, for an earlier run may have left it. */
+    /** Whether there may be something to remove. True at first, because of leftovers from an earlier run. */
     private boolean unclear = true;
 
     RoutingKeeper(HostNetwork network, RoutingTables tables) {

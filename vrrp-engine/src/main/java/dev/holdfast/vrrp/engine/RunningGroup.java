@@ -7,9 +7,11 @@ import java.util.Comparator;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** A sync group of running instances: after each event of one member, the others follow. For the event loop alone. */
+/**
+ * A sync group of running instances: after each event of one member, the others follow. Use it only on the event loop.
+ */
 final class RunningGroup {
-    /** Each host may list the members in its own order, and call them and its interfaces what it likes. */
+    /** Member order, instance names and interface names may differ between hosts. */
     private static final Comparator<Instance> SAME_ON_ALL_HOSTS = Comparator.comparing(
             (Instance member) -> member.spec().id(),
             Comparator.comparingInt(RouterId::virtualRouterId)
@@ -61,7 +63,7 @@ final class RunningGroup {
         if (apart) {
             return;
         }
-        // By index: an iterator would be garbage for each packet.
+        // An iterator would allocate for each packet.
         for (int i = 0; i < members.size(); i++) {
             members.get(i).groupActs(now);
         }
@@ -75,14 +77,14 @@ final class RunningGroup {
         tell(sync.state());
     }
 
-    /** Hears what others said meanwhile on the links of all members, before anybody is judged silent. */
+    /** Reads the waiting adverts of all members before any router counts as silent. */
     void drain() {
         for (int i = 0; i < members.size(); i++) {
             members.get(i).drainPort();
         }
     }
 
-    /** The group is no more. */
+    /** Ends the group. */
     void ended() {
         takeApart();
         tell(VrrpState.INIT);

@@ -28,7 +28,7 @@ final class SecondaryPromotion {
     /**
      * An instance may have addresses on a link. Asked often, so the kernel is asked only once for each link.
      *
-     * @return what went wrong, in words
+     * @return what went wrong, as text
      */
     Optional<String> keep(InstanceAddresses instance, Link link) {
         Set<InstanceAddresses> instances = instancesByLink.get(link.index());

@@ -12,7 +12,7 @@ import java.util.Optional;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
-/** What an instance stands on: its interface and the address that it speaks from, or why it can't. */
+/** An instance's interface and source address, or the reason why it can't send. */
 final class SendingInterface {
     private static final long RETRY_NANOS = 1_000_000_000;
 
@@ -23,7 +23,7 @@ final class SendingInterface {
     private @Nullable IpAddress source;
     private @Nullable String fault;
     private boolean speechless;
-    /** Virtual addresses that this host had by itself. */
+    /** Virtual addresses that this host had as its own. */
     private final Set<IpAddress> own = new HashSet<>();
 
     private long retryAtNanos = Long.MAX_VALUE;
@@ -52,7 +52,7 @@ final class SendingInterface {
     }
 
     /**
-     * The role is here, or comes: before the first advert.
+     * Prepares the link for MASTER; call it before the first advert.
      *
      * @return 0, or -errno
      */
@@ -60,7 +60,7 @@ final class SendingInterface {
         return virtual == null ? 0 : virtual.raise();
     }
 
-    /** The role is gone. */
+    /** Sets the virtual MAC down, if there is one. */
     void lower() {
         if (virtual != null) {
             virtual.lower();
@@ -91,15 +91,15 @@ final class SendingInterface {
         return !speechless;
     }
 
-    /** When {@link #look} is to try again what the kernel refused; {@link Long#MAX_VALUE}: it need not. */
+    /** When {@link #look} is to try again what the kernel refused; {@link Long#MAX_VALUE}: never. */
     long retryAtNanos() {
         return retryAtNanos;
     }
 
     /**
-     * Looks at the host as it is now.
+     * Checks the current state of the host.
      *
-     * @return whether interface or source are others than before
+     * @return whether the interface or the source changed
      */
     boolean look(long now, InstanceSpec spec) {
         Link link = host.network().link(spec.interfaceName());
@@ -107,7 +107,7 @@ final class SendingInterface {
         boolean changed = index != ifindex;
         ifindex = index;
         port.follow(link);
-        // No event of the host tells that descriptors or memory are there again.
+        // No event reports that descriptors or memory are available again.
         retryAtNanos = port.isComplete() ? Long.MAX_VALUE : now + RETRY_NANOS;
         if (virtual != null) {
             int before = virtual.ifindex();
@@ -145,7 +145,7 @@ final class SendingInterface {
     private @Nullable String judge(InstanceSpec spec, @Nullable Link link, @Nullable IpAddress found) {
         String name = spec.interfaceName();
         String broken = linkFault(name, link);
-        // A cable to the other host alone has no carrier when that host is dead.
+        // A direct cable to the other host has no carrier when that host is down.
         if (broken != null && (link == null || spec.followsInterface())) {
             return broken;
         }
@@ -163,9 +163,9 @@ final class SendingInterface {
     }
 
     /**
-     * An owner whose own address somebody has removed can't serve it: whoever gave it to the host brings it back. Put back by us it would be a virtual
-     * one, and a DHCP server may have given it to another host. Null if nothing is gone, or if others of its own are still there: those would stay in FAULT
-     * too, and another host would have them as well.
+     * The fault of an owner whose own address was removed. Holdfast does not put it back: it would become a virtual
+     * address, and a DHCP server may have given it to another host. Null if nothing is gone. Also null if other own
+     * addresses remain, because they would stay here in FAULT while another host took them too.
      */
     private @Nullable String judgeOwn(InstanceSpec spec) {
         if (spec.priority() != RouterSettings.OWNER_PRIORITY) {

@@ -10,7 +10,7 @@ import dev.holdfast.vrrp.wire.IpAddress;
 import dev.holdfast.vrrp.wire.IpFamily;
 import java.util.Collection;
 
-/** Opens the sockets that hear what is said on a link. */
+/** Opens the sockets that listen on a link. */
 interface Sockets {
     /**
      * For advertisements.
@@ -33,7 +33,7 @@ interface Sockets {
      */
     ClaimListener claims(IpFamily family, int ifindex);
 
-    /** Those of this host. */
+    /** Returns the implementation with real sockets. */
     static Sockets of(Libc libc) {
         return new Sockets() {
             @Override

@@ -69,7 +69,7 @@ final class SpecCheck {
             wrong.add(spec.name() + ": " + name + " is already the name of another interface");
         }
         if (!VirtualMac.isStation(mac.address())) {
-            wrong.add(spec.name() + ": " + mac.addressText() + " is not the MAC address of a station");
+            wrong.add(spec.name() + ": " + mac.addressText() + " is not a unicast MAC address");
         }
         if (spec.transport() instanceof Transport.Unicast && mac.transmit() == VirtualMac.Transmit.VIRTUAL) {
             wrong.add(spec.name() + ": unicast adverts can't be sent with the virtual MAC");

@@ -4,7 +4,7 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.Optional;
 
-/** The time after the start in which all instances only listen. For the event loop alone. */
+/** The time after the start in which all instances only listen. Use it only on the event loop. */
 final class StartUpDelay extends DeadlineQueue.Entry {
     private final DeadlineQueue deadlines;
     private final Runnable begin;

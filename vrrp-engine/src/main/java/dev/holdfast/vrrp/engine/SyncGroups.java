@@ -8,7 +8,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 
-/** The sync groups of this host, through reloads. For the event loop alone. */
+/** The sync groups of this host, through reloads. Use it only on the event loop. */
 final class SyncGroups {
     private final SafeListener listener;
     private final Map<String, RunningGroup> running = new LinkedHashMap<>();
@@ -18,8 +18,8 @@ final class SyncGroups {
     }
 
     /**
-     * Makes the groups what the list says, after the instances are. Members of a group that stays as it is do not notice;
-     * who changes the group keeps state and addresses, and who is in none any more goes on alone.
+     * Updates the groups after the instances were updated. Unchanged groups are not interrupted. An instance that
+     * changes or leaves its group keeps its state and addresses.
      */
     void form(List<GroupSpec> wanted, Map<String, Instance> instances) {
         Map<String, RunningGroup> before = new LinkedHashMap<>(running);

@@ -13,8 +13,9 @@ import java.util.OptionalInt;
 import java.util.stream.Stream;
 
 /**
- * How the kernel schedules the calling thread, and the virtual machine's own: the calling thread waits whenever that one collects
- * garbage, and a collection of some milliseconds took up to 290 on a busy host where it had to wait for a CPU itself.
+ * Sets the scheduling policy of the calling thread and of the JVM's VM thread. The caller waits whenever the VM thread
+ * collects garbage. On a busy host, a collection of a few milliseconds took up to 290 ms, because the VM thread waited
+ * for a CPU.
  */
 final class ThreadScheduling {
     /**
@@ -32,15 +33,16 @@ final class ThreadScheduling {
     private ThreadScheduling() {}
 
     /**
-     * Makes the calling thread a real-time thread (SCHED_RR), or an ordinary one. What it starts is ordinary in any case.
+     * Makes the calling thread a real-time thread (SCHED_RR), or an ordinary one. What it starts is ordinary in any
+     * case.
      *
-     * @return why the kernel refused, in words; empty if it did not
+     * @return why the kernel refused, as text; empty if it did not
      */
     static Optional<String> set(boolean realTime) {
         return set(CALLING_THREAD, "the event loop", realTime);
     }
 
-    /** The same for the virtual machine's own thread. Reads files, so on no event loop. */
+    /** Sets the policy of the VM thread. Reads files, so don't call it on an event loop. */
     static Optional<String> setVirtualMachine(boolean realTime) {
         OptionalInt thread = virtualMachine();
         return thread.isPresent() ? set(thread.getAsInt(), "the garbage collector", realTime) : Optional.empty();

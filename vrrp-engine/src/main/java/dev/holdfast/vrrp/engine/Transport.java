@@ -47,14 +47,14 @@ public sealed interface Transport {
     }
 
     /**
-     * To each peer by itself. An empty list of peers stays unicast: it never turns into multicast.
+     * To each peer separately. An empty list of peers stays unicast: it never turns into multicast.
      *
      * @param source the address to send from
      * @param peers the other routers
      * @param hopLimit the TTL or hop limit to send with, 1..255
-     * @param peersOnly whether others than the peers are not listened to; if they are, their adverts may arrive with any TTL
-     * @param oldChecksum whether the checksum of version 3 over IPv4 has the group in the place of the peer, as keepalived up to
-     *     1.3.6 wants it
+     * @param peersOnly whether to refuse senders that are not peers; if false, their adverts may arrive with any TTL
+     * @param oldChecksum whether the checksum of version 3 over IPv4 has the group in the place of the peer, as
+     *     keepalived up to 1.3.6 wants it
      */
     record Unicast(Optional<IpAddress> source, List<Peer> peers, int hopLimit, boolean peersOnly, boolean oldChecksum)
             implements Transport {
@@ -76,7 +76,7 @@ public sealed interface Transport {
      * @param maxHopLimit the largest, not less
      */
     record Peer(IpAddress address, int minHopLimit, int maxHopLimit) {
-        /** On the same link: nothing that came through a router is taken for its own (RFC 5082). */
+        /** A peer on the same link: forwarded packets are refused (RFC 5082). */
         public Peer(IpAddress address) {
             this(address, AdvertisementCodec.HOP_LIMIT, AdvertisementCodec.HOP_LIMIT);
         }

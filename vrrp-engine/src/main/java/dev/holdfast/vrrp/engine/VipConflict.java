@@ -4,8 +4,8 @@ import dev.holdfast.vrrp.wire.IpAddress;
 import java.time.Instant;
 
 /**
- * Another host answers for a virtual address while this one is MASTER: both hold it, and the neighbours reach now one, now
- * the other. The usual cause is a firewall that drops protocol 112, so that the two don't hear each other's advertisements.
+ * Another host answers for a virtual address while this one is MASTER: both hold it, and the neighbours switch between
+ * them. The usual cause is a firewall that drops protocol 112, so that the two don't hear each other's advertisements.
  *
  * @param address the virtual address
  * @param mac the other's Ethernet address, {@code 02:00:0a:4d:00:0d}

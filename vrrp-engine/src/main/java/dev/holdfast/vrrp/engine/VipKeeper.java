@@ -12,15 +12,16 @@ import java.util.function.Consumer;
 import java.util.function.IntConsumer;
 
 /**
- * Keeps virtual addresses where they belong: on the interface if and only if the instance is MASTER. It does not remember
- * what it did; it compares what should be with what is and mends the difference, so it may be asked at any time.
+ * Keeps virtual addresses where they belong: on the interface if and only if the instance is MASTER. It does not
+ * remember what it did; it compares what should be with what is and fixes the difference, so it may be called at any
+ * time.
  */
 final class VipKeeper {
     /** The changes of the kernel's table; results are 0 or -errno. */
     interface AddressTable {
         int add(AddressRequest address);
 
-        /** Returns at once and tells the result later, but never renews after a removal what was asked for before it. */
+        /** Renews asynchronously. A renewal requested before a removal never runs after it. */
         void renew(AddressRequest address, IntConsumer result);
 
         int remove(int ifindex, IpAddress address, int prefixLength);
@@ -34,7 +35,7 @@ final class VipKeeper {
     }
 
     /**
-     * What a look at the addresses led to.
+     * The result of checking the addresses.
      *
      * @param added now on the interface and not before
      * @param removed now off the interface
@@ -84,8 +85,8 @@ final class VipKeeper {
     }
 
     /**
-     * Puts every address on the interface that is not there; one that is, with whatever prefix, is adopted as it is. One that duplicate
-     * address detection has refused, since the MASTER until now had it, is there and of no use: it is added anew.
+     * Adds every missing address, and adopts an existing one with any prefix. An address that failed duplicate address
+     * detection, because the previous MASTER had it, is added again.
      */
     Outcome hold(Devices devices, List<VipAddress> addresses, int lifetimeSeconds) {
         List<VipAddress> missing = addresses.stream()
@@ -115,7 +116,7 @@ final class VipKeeper {
             if (result == 0) {
                 network.accept(new NetlinkMessage.AddressIs(entry));
             } else if (Errno.EEXIST.is(result) && !network.has(ifindex, vip.address())) {
-                // Somebody else was faster. Whose it is the kernel tells in a moment.
+                // Another program added it first. A kernel event will show who owns it.
                 network.accept(new NetlinkMessage.AddressIs(new HostAddress(
                         ifindex, entry.address(), entry.prefixLength(), entry.flags(), entry.scope(), 0)));
             }
@@ -129,12 +130,12 @@ final class VipKeeper {
     }
 
     /**
-     * Lets the lifetime of every address begin anew that is there and ours. The lease of a DHCP client is not ours.
+     * Renews the lifetime of every existing address that is ours. A DHCP lease is not ours.
      *
-     * @param refused is told later what could not be done
+     * @param refused receives failures later
      */
     void renew(Devices devices, List<VipAddress> addresses, int lifetimeSeconds, Consumer<Failure> refused) {
-        // By index and without lists: it happens often, and mostly there is nothing to tell.
+        // No iterator and no lists: this runs often and rarely has anything to report.
         for (int j = 0; j < addresses.size(); j++) {
             VipAddress vip = addresses.get(j);
             int ifindex = devices.ifindexOf(vip);
@@ -195,14 +196,14 @@ final class VipKeeper {
     }
 
     /**
-     * At the end of the role, before {@link #release}: takes off what is not known to be there. A renewal puts back what
-     * somebody else has removed a moment before, and no event tells of it.
+     * Removes addresses that may exist unnoticed; call it before {@link #release}. A renewal puts back an address that
+     * was just removed, and no event reports that.
      */
     void releaseUnknown(Devices devices, List<VipAddress> addresses) {
         for (VipAddress vip : addresses) {
             int ifindex = devices.ifindexOf(vip);
             if (ifindex != 0 && !network.has(ifindex, vip.address())) {
-                // Mostly there is nothing, and then that is the answer.
+                // Usually the address is not there, and the kernel says so.
                 table.remove(ifindex, vip.address(), vip.prefixLength());
             }
         }
@@ -224,7 +225,7 @@ final class VipKeeper {
                 ifindex, vip.address(), vip.prefixLength(), flags, vip.options().scope(), HostAddress.HOLDFAST);
     }
 
-    /** The host's own address, but without the look for others that have it. */
+    /** The host's own address, but without duplicate address detection. */
     private static HostAddress asBefore(HostAddress refused) {
         return new HostAddress(
                 refused.ifindex(),

@@ -18,12 +18,11 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The macvlan that carries an instance's virtual MAC. It is there as long as the instance and its interface are, and up only
- * while the instance is MASTER: a BACKUP can't answer for the virtual MAC, nor send anything that has a switch look for it
- * in the wrong place.
+ * The macvlan that carries an instance's virtual MAC. It exists as long as the instance and its interface do. It is up
+ * only while the instance is MASTER, so a BACKUP neither answers for the MAC nor makes a switch learn the wrong port.
  *
- * <p>Adverts are heard on the interface below. For that the macvlan is one of the mode bridge: a private one takes all
- * multicast from another host with its own MAC for itself, and with it the adverts of another MASTER.
+ * <p>Adverts are received on the parent interface. This needs bridge mode: a private macvlan consumes all multicast
+ * from hosts with the same MAC, including the adverts of another MASTER.
  */
 final class VirtualLink {
     private static final Logger LOG = LoggerFactory.getLogger(VirtualLink.class);
@@ -73,7 +72,7 @@ final class VirtualLink {
         return fault != null ? fault : refused;
     }
 
-    /** Has the macvlan there if the interface below is. */
+    /** Creates the macvlan if needed, provided that the parent interface exists. */
     void follow(@Nullable Link base, InstanceSpec spec) {
         fault = null;
         Link link = base == null ? null : findOrMake(base);
@@ -89,7 +88,7 @@ final class VirtualLink {
         if (index != ifindex) {
             ifindex = index;
             configure(spec);
-            // Left up by a run that was killed; who is MASTER raises it again.
+            // A killed run left it up. The instance sets it up again as MASTER.
             lower();
         } else if (refused != null || ipv6 != hasFamily(spec, IpFamily.IPV6)) {
             configure(spec);
@@ -144,7 +143,7 @@ final class VirtualLink {
         }
         Link made = host.network().link(virtual.interfaceName());
         if (result < 0 || made == null) {
-            fault = "the virtual MAC " + virtual.interfaceName() + " can't be made on " + base.name() + ": "
+            fault = "the virtual MAC " + virtual.interfaceName() + " can't be created on " + base.name() + ": "
                     + requests.describe(result);
             return null;
         }
@@ -161,7 +160,7 @@ final class VirtualLink {
         if (quietBase != 0 && quietBase != before) {
             mark(link).flatMap(VirtualLinkAlias::before).ifPresent(own -> arp.inherit(quietBase, own));
         }
-        // Before the change: who is killed after it has left word of it.
+        // Save the old settings first, in case this process is killed after the change.
         mark(link, base, spec);
         if (quietBase != 0 && quietBase != before) {
             arp.hold(quietBase, base.name());
@@ -239,7 +238,7 @@ final class VirtualLink {
     }
 
     /**
-     * The role is here, or comes: the virtual MAC speaks and hears from now on.
+     * Sets the macvlan up for a MASTER.
      *
      * @return 0, or -errno
      */
@@ -247,7 +246,7 @@ final class VirtualLink {
         return raised || ifindex == 0 ? 0 : setUp(true);
     }
 
-    /** The role is gone. */
+    /** Sets the macvlan down. */
     void lower() {
         if (raised && ifindex != 0) {
             setUp(false);
@@ -293,7 +292,7 @@ final class VirtualLink {
         refused = null;
     }
 
-    /** Removes a macvlan that a run left behind which is over, and gives the interface below back what it had. */
+    /** Removes a macvlan left by an earlier run and restores the settings of its parent. */
     private static void remove(EngineServices host, Link link) {
         Link.Macvlan macvlan = link.macvlan();
         if (macvlan == null) {
@@ -306,10 +305,10 @@ final class VirtualLink {
         if (result == 0 || Errno.ENODEV.is(result)) {
             host.network().accept(new NetlinkMessage.LinkGone(link.index()));
         }
-        LOG.info("{}, left behind by an agent that is gone, is removed", link.name());
+        LOG.info("removing {}, which an earlier run had left behind", link.name());
     }
 
-    /** Removes what runs left behind that are over and no instance wants. */
+    /** Removes macvlans of earlier runs that no instance needs. */
     static void removeLeftovers(EngineServices host, Iterable<InstanceSpec> wanted) {
         for (Link link : host.network().links()) {
             if (mark(link).filter(mark -> !mark.isAnothers()).isPresent() && !isWanted(link, wanted)) {

@@ -27,7 +27,10 @@ record VirtualLinkAlias(long process, Optional<ArpSettings.Values> before, Strin
         return Optional.of(new VirtualLinkAlias(Long.parseLong(parts.group(1)), before, parts.group(4)));
     }
 
-    /** Whether another process than this one made it, and lives. One in a container was process 1, which is another program outside. */
+    /**
+     * Whether another process than this one made it, and still runs. One in a container was process 1, which is another
+     * program outside.
+     */
     boolean isAnothers() {
         return process != ProcessHandle.current().pid()
                 && ProcessHandle.of(process)

@@ -45,7 +45,7 @@ public record VirtualMac(String interfaceName, long address, Transmit transmit) 
         return (family == IpFamily.IPV4 ? "vrrp." : "vrrp6.") + virtualRouterId;
     }
 
-    /** What an instance has that says no more than that it has one. */
+    /** The default virtual MAC of an instance. */
     public static VirtualMac of(IpFamily family, int virtualRouterId) {
         return new VirtualMac(nameOf(family, virtualRouterId), addressOf(family, virtualRouterId), Transmit.VIRTUAL);
     }
@@ -64,7 +64,7 @@ public record VirtualMac(String interfaceName, long address, Transmit transmit) 
             address = address << 8 | (b & 0xFF);
         }
         if (!isStation(address)) {
-            throw new IllegalArgumentException(text + " is not the MAC address of a station");
+            throw new IllegalArgumentException(text + " is not a unicast MAC address");
         }
         return address;
     }

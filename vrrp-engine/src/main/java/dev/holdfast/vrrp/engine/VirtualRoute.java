@@ -46,7 +46,7 @@ public record VirtualRoute(
     public enum Type {
         /** They go to the gateway, or straight to the device. */
         UNICAST(1),
-        /** They vanish. */
+        /** They are dropped silently. */
         BLACKHOLE(6),
         /** The sender hears "host unreachable". */
         UNREACHABLE(7),
@@ -92,7 +92,7 @@ public record VirtualRoute(
         }
     }
 
-    /** Collects what the words say. */
+    /** Collects the parsed options. */
     private static final class Draft {
         private Type type = Type.UNICAST;
         private Optional<IpPrefix> destination = Optional.empty();
@@ -109,8 +109,8 @@ public record VirtualRoute(
     }
 
     /**
-     * Reads {@code [TYPE] [to] PREFIX|default [via ADDRESS] [dev INTERFACE] [src ADDRESS] [table TABLE] [metric N] [scope
-     * SCOPE] [onlink] [mtu N] [advmss N] [inet|inet6] [nexthop ...]...}; the words of keepalived for the same are taken as well.
+     * Reads {@code [TYPE] [to] PREFIX|default [via ADDRESS] [dev INTERFACE] [src ADDRESS] [table TABLE] [metric N]
+     * [scope SCOPE] [onlink] [mtu N] [advmss N] [inet|inet6] [nexthop ...]...}; keepalived's synonyms are accepted too.
      *
      * @throws IllegalArgumentException saying what is wrong
      */

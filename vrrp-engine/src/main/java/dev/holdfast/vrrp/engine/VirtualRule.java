@@ -7,15 +7,15 @@ import java.util.Optional;
 import java.util.OptionalInt;
 
 /**
- * A rule that is there while the instance is MASTER and says which table routes a packet. Its text is that of
- * {@code ip rule}, for example {@code from 10.0.0.70 table 100}.
+ * A rule that is there while the instance is MASTER and says which table routes a packet. Its text is that of {@code ip
+ * rule}, for example {@code from 10.0.0.70 table 100}.
  *
  * @param family whose packets
  * @param action what becomes of them
  * @param from where they come from; empty: anywhere
  * @param to where they go; empty: anywhere
- * @param table 1..2147483647, with the action TABLE alone, else 0
- * @param priority 1..4294967295, the lowest is asked first
+ * @param table 1..2147483647, only with the action TABLE, else 0
+ * @param priority 1..4294967295, the lowest is checked first
  * @param mark the firewall's mark on them, as an unsigned number
  * @param mask which bits of the mark count; empty: all
  * @param input the interface they came in by
@@ -32,14 +32,14 @@ public record VirtualRule(
         OptionalInt mask,
         Optional<String> input,
         Optional<String> output) {
-    /** Of a rule that names none; before those of the tables main and default, and the one that keepalived begins with. */
+    /** The default priority. It comes before the rules for main and default, and keepalived starts with it too. */
     public static final long DEFAULT_PRIORITY = 16_384;
 
     /** What becomes of the packets. */
     public enum Action {
         /** The table routes them. */
         TABLE(1),
-        /** They vanish. */
+        /** They are dropped silently. */
         BLACKHOLE(6),
         /** The sender hears "network unreachable". */
         UNREACHABLE(7),
@@ -57,7 +57,7 @@ public record VirtualRule(
         }
     }
 
-    /** Collects what the words say. */
+    /** Collects the parsed options. */
     private static final class Draft {
         private Optional<Action> action = Optional.empty();
         private Optional<IpPrefix> from = Optional.empty();
@@ -71,9 +71,9 @@ public record VirtualRule(
     }
 
     /**
-     * Reads {@code [from PREFIX] [to PREFIX] [fwmark MARK[/MASK]] [iif INTERFACE] [oif INTERFACE] [priority N] [inet|inet6]}
-     * with {@code table TABLE}, {@code blackhole}, {@code unreachable} or {@code prohibit}; the words of keepalived for the
-     * same are taken as well.
+     * Reads {@code [from PREFIX] [to PREFIX] [fwmark MARK[/MASK]] [iif INTERFACE] [oif INTERFACE] [priority N]
+     * [inet|inet6]} with {@code table TABLE}, {@code blackhole}, {@code unreachable} or {@code prohibit}; keepalived's
+     * synonyms are accepted too.
      *
      * @throws IllegalArgumentException saying what is wrong
      */
@@ -122,7 +122,7 @@ public record VirtualRule(
                 words.once("priority");
                 draft.priority = words.unsigned(option);
                 if (draft.priority == 0) {
-                    throw words.wrong(option + " 0 is that of the rule for the table local, which is asked first");
+                    throw words.wrong(option + " 0 is reserved for the rule of the table local");
                 }
             }
             case "fwmark" -> {

@@ -59,13 +59,14 @@ public final class VrrpEngine implements AutoCloseable {
     }
 
     /**
-     * Makes the running instances what the list says: the first call starts them, a later one is a reload. Instances whose
-     * spec is equal do not notice; changed ones keep their state and the addresses that stay; removed ones resign and
-     * release. Another interface, family or virtual router id makes it another virtual router: the old one is removed and
-     * the new one starts. Another name does not.
+     * Applies a configuration: the first call starts the instances, a later one is a reload. Unchanged instances are
+     * not interrupted; changed ones keep their state and the addresses that stay; removed ones resign and release.
+     * Another interface, family or virtual router id makes it another virtual router: the old one is removed and the
+     * new one starts. Another name does not.
      *
      * @param spec all instances and sync groups of this host
-     * @return completes when it is done; fails with {@link IllegalArgumentException}, and nothing changed, for a bad spec
+     * @return completes when it is done; fails with {@link IllegalArgumentException}, and nothing changed, for a bad
+     *     spec
      */
     public CompletableFuture<Void> apply(EngineSpec spec) {
         return run(() -> routers.apply(spec));
@@ -77,8 +78,8 @@ public final class VrrpEngine implements AutoCloseable {
     }
 
     /**
-     * Hands over what the trackers of an instance make of it: its effective priority, and faults that force it into FAULT.
-     * Holds until the next call. An unknown instance is ignored, for a reload may have removed it meanwhile.
+     * Sets the result of an instance's trackers: its effective priority, and faults that force it into FAULT. Applies
+     * until the next call. An unknown instance is ignored, because a reload may have removed it meanwhile.
      *
      * @param instance the instance's name
      * @param now the outcome
@@ -88,11 +89,10 @@ public final class VrrpEngine implements AutoCloseable {
     }
 
     /**
-     * Has the event loop scheduled in real time (SCHED_RR, lowest priority), so that adverts and take-overs don't wait for
-     * a CPU on a busy host, and the virtual machine's thread, for which it waits; or as ordinary threads, which they are at
-     * first.
+     * Turns real-time scheduling (SCHED_RR, lowest priority) on or off for the event loop and the JVM's VM thread. With
+     * it, adverts and take-overs don't wait for a CPU on a busy host. It is off at first.
      *
-     * @return completes, not on the loop, with why the kernel refused, in words; empty if it did not. The engine runs in
+     * @return completes, not on the loop, with why the kernel refused, as text; empty if it did not. The engine runs in
      *     either case
      */
     public CompletableFuture<Optional<String>> realTime(boolean wanted) {
@@ -111,10 +111,9 @@ public final class VrrpEngine implements AutoCloseable {
     }
 
     /**
-     * Has the role come and go on a link that does not exist, so that a real take-over finds what it runs through loaded,
-     * compiled and in memory; and from then on once more right before each take-over, so that it finds it in the CPU's
-     * caches, too. Nobody sees it. On the calling thread, beside the loop; a system call refused ends it, which does no
-     * harm.
+     * Runs dummy take-overs on a link that does not exist, so that the code is loaded, compiled and in memory. From
+     * then on, one more runs just before each real take-over to warm the CPU caches. This call runs on the calling
+     * thread. A refused system call ends it without harm.
      *
      * @param takeOvers how many; {@link #REHEARSALS_TO_COMPILE}, or a few to have it all in memory again
      */
@@ -132,7 +131,7 @@ public final class VrrpEngine implements AutoCloseable {
         return loop.call(routers::status);
     }
 
-    /** What is true of all instances together. */
+    /** The status of the engine as a whole. */
     public CompletableFuture<EngineStatus> engineStatus() {
         return loop.call(routers::engineStatus);
     }
@@ -143,9 +142,9 @@ public final class VrrpEngine implements AutoCloseable {
     }
 
     /**
-     * Has another host take over, without a moment in which nobody answers for the addresses: the MASTER resigns and holds
-     * them until its successor has announced them. Afterwards it obeys any MASTER until that one is gone or resigns, or
-     * until the next {@link #apply}. If nobody follows, it stays MASTER.
+     * Lets another host take over, without a moment in which nobody answers for the addresses: the MASTER resigns and
+     * holds them until its successor has announced them. Afterwards it obeys any MASTER until that one is gone or
+     * resigns, or until the next {@link #apply}. If nobody follows, it stays MASTER.
      *
      * @param instance which one, with its sync group; empty: each that is MASTER
      * @return completes when it is over, which takes two to three times the longest Skew_Time at most; fails with
@@ -156,7 +155,7 @@ public final class VrrpEngine implements AutoCloseable {
     }
 
     /**
-     * Leaves as planned: each MASTER hands over first, and then it is {@link #stop}.
+     * Lets each MASTER hand over, then calls {@link #stop}.
      *
      * @param limit how long the hand-overs may take altogether; the stop comes then in any case
      */
@@ -196,7 +195,7 @@ public final class VrrpEngine implements AutoCloseable {
         }
     }
 
-    /** Runs work on the loop; what it does not return from is a stall. */
+    /** Runs work on the loop, which stalls until the work returns. */
     CompletableFuture<Void> run(Runnable work) {
         return loop.call(() -> {
             work.run();

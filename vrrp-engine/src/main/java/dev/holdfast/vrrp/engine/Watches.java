@@ -1,6 +1,6 @@
 package dev.holdfast.vrrp.engine;
 
-/** Has descriptors watched for input. */
+/** Watches descriptors for input. */
 @FunctionalInterface
 interface Watches {
     /** A descriptor that is watched. */
@@ -10,6 +10,6 @@ interface Watches {
         void end();
     }
 
-    /** Has something called whenever the descriptor has input. It stays the caller's. */
+    /** Calls back whenever the descriptor has input. The caller still owns the descriptor. */
     Watch watch(int fd, Runnable onReadable);
 }

@@ -41,11 +41,11 @@ class RoutingTextTest {
             default via                                 | via needs a value
             default via router                          | not an IPv4 or IPv6 address
             default via fe80::1 src 10.0.0.70           | one family
-            10.1.0.1/16 via 10.0.0.1                    | bits set behind its prefix
+            10.1.0.1/16 via 10.0.0.1                    | bits set after its prefix
             10.1.0.0/33 via 10.0.0.1                    | not in 0..32
-            fd00::1/64 dev eth0                         | bits set behind its prefix
-            fd00:0:0:1::/48 dev eth0                    | bits set behind its prefix
-            default via 10.0.0.1 via 10.0.0.2           | via is there twice
+            fd00::1/64 dev eth0                         | bits set after its prefix
+            fd00:0:0:1::/48 dev eth0                    | bits set after its prefix
+            default via 10.0.0.1 via 10.0.0.2           | via is given twice
             default via 10.0.0.1 table blue             | table: a number
             default via 10.0.0.1 table 0                | main, local, default
             default via 10.0.0.1 metric 4294967296      | 0..4294967295

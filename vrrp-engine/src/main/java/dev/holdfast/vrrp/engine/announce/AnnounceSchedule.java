@@ -1,8 +1,8 @@
 package dev.holdfast.vrrp.engine.announce;
 
 /**
- * When to announce: a burst that begins at once, a second one some time later, and a refresh whenever nothing has been said
- * for long. Pure; times in nanoseconds.
+ * When to announce: a burst that begins at once, a second one some time later, and a refresh whenever nothing has been
+ * sent for long. Pure; times in nanoseconds.
  */
 public final class AnnounceSchedule {
     /** What is due. */
@@ -10,9 +10,9 @@ public final class AnnounceSchedule {
         NOTHING,
         /** A burst begins: the neighbours don't know yet. */
         NEWS,
-        /** What a burst has said before is said again. */
+        /** A repetition within a burst. */
         REPETITION,
-        /** Nobody asked for it, but caches may have gone wrong meanwhile. */
+        /** A periodic refresh, in case caches have become wrong. */
         REFRESH
     }
 
@@ -35,7 +35,7 @@ public final class AnnounceSchedule {
         this.how = how;
     }
 
-    /** Other settings; a burst that runs ends by the old ones. */
+    /** Applies new settings; a running burst finishes with the old ones. */
     public void configure(Announcements changed) {
         how = changed;
     }
@@ -48,8 +48,8 @@ public final class AnnounceSchedule {
     }
 
     /**
-     * Somebody else has claimed the addresses meanwhile. What was said last may have been before that, so all begins anew,
-     * but never closer to the last one than the spacing: a rival's adverts may come 100 times a second.
+     * Restarts the announcements because another host claimed the addresses. It keeps the spacing to the last
+     * announcement, because a rival may advertise 100 times a second.
      */
     public void again(long now) {
         if (!begun) {
@@ -90,7 +90,7 @@ public final class AnnounceSchedule {
                 : lastNanos + how.refresh().toNanos();
     }
 
-    /** What is due; each is given once. Late ones are not made up for in a heap. */
+    /** Returns what is due, once. Missed announcements are not sent all at once. */
     public Due take(long now) {
         if (deadlineNanos() == NEVER || now - deadlineNanos() < 0) {
             return Due.NOTHING;

@@ -4,18 +4,19 @@ import java.time.Duration;
 
 /**
  * How an instance announces its addresses while it is MASTER: by gratuitous ARP and by unsolicited neighbour
- * advertisements. A burst says each address {@code repeat} times.
+ * advertisements. A burst announces each address {@code repeat} times.
  *
- * @param repeat how often a burst says it after the role was taken, 1..1000; keepalived's {@code garp_master_repeat}
- * @param delay from that burst to a second one, for those who were deaf at that moment (a switch port that was still
+ * @param repeat how often a burst announces it after the role was taken, 1..1000; keepalived's {@code
+ *     garp_master_repeat}
+ * @param delay from that burst to a second one, for neighbours that missed the first (a switch port that was still
  *     learning, a host that booted); 0: no second one; {@code garp_master_delay}
- * @param spacing between two of a burst, so that one hiccup doesn't swallow them all; 0: in a heap, as in keepalived
+ * @param spacing between two of a burst, so that a short outage doesn't lose them all; 0: all at once, as in keepalived
  * @param lowerPriorityRepeat the same as {@code repeat} after the advert of another MASTER that loses against this one,
  *     0..1000; 0: not at all; {@code garp_lower_prio_repeat}
  * @param lowerPriorityDelay from that burst to a second one; {@code garp_lower_prio_delay}
- * @param refresh how long after the last announcement they are announced again; 0: not at all;
- *     {@code garp_master_refresh}
- * @param refreshRepeat how often that says it, 1..1000; {@code garp_master_refresh_repeat}
+ * @param refresh how long after the last announcement they are announced again; 0: not at all; {@code
+ *     garp_master_refresh}
+ * @param refreshRepeat how often that announces it, 1..1000; {@code garp_master_refresh_repeat}
  * @param arpInterval the least time between two gratuitous ARPs on one interface; {@code vrrp_garp_interval}
  * @param naInterval the least time between two neighbour advertisements on one interface; {@code vrrp_gna_interval}
  */
@@ -39,10 +40,9 @@ public record Announcements(
     public static final Duration MAX_INTERVAL = Duration.ofSeconds(10);
 
     /**
-     * keepalived's, with two differences that harm nobody. A burst is spread over half a second instead of sent in a heap.
-     * And there is a refresh: when a cut network is mended, a better MASTER that the worse one hears first never learns
-     * that there was another one, and what the worse one announced on its side would stay in the neighbours' caches.
-     * Nothing tells it of that moment, so it speaks again each second.
+     * The defaults of keepalived, with two differences. A burst is spread over half a second. And a refresh is sent
+     * every second: after a network split, the winning MASTER may never hear the other one, whose MAC would then stay
+     * in the neighbours' caches.
      */
     public static final Announcements DEFAULT = new Announcements(
             5,

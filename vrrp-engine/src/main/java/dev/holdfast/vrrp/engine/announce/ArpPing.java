@@ -25,7 +25,7 @@ import java.util.Optional;
  */
 public final class ArpPing {
     private static final byte[] BROADCAST = {-1, -1, -1, -1, -1, -1};
-    /** Between two questions. So many, because a link that loses nearly all packets is alive too. */
+    /** The time between requests. It is short, to detect a neighbour even on a link that loses most packets. */
     private static final long EVERY_NANOS = 25_000_000;
 
     /** Enough for the frame; what is longer is cut, and still begins as ARP. */

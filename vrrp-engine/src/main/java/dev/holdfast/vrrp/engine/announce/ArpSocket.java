@@ -13,7 +13,10 @@ import java.lang.foreign.Arena;
 import java.lang.foreign.MemorySegment;
 import java.lang.foreign.ValueLayout;
 
-/** Sends gratuitous ARP, unsolicited neighbour advertisements and questions on any interface; hears nothing. Belongs to the thread that opened it. */
+/**
+ * Sends gratuitous ARP, unsolicited neighbour advertisements and probes on any interface; receives nothing. Belongs to
+ * the thread that opened it.
+ */
 public final class ArpSocket implements AutoCloseable {
     private static final byte[] BROADCAST = {-1, -1, -1, -1, -1, -1};
 
@@ -40,9 +43,10 @@ public final class ArpSocket implements AutoCloseable {
     }
 
     /**
-     * Says that the address is at this MAC, in the request and in the reply form, because some stacks heed only one.
+     * Announces that the address is at this MAC, in the request and in the reply form, because some stacks accept only
+     * one.
      *
-     * @param ifindex the interface to say it on
+     * @param ifindex the interface to send on
      * @param mac its Ethernet address, 6 bytes
      * @param vip an IPv4 address that this host holds
      * @return 0, or -errno
@@ -67,7 +71,7 @@ public final class ArpSocket implements AutoCloseable {
     }
 
     /**
-     * Asks who else holds the IPv6 address; who does answers this host alone.
+     * Asks who else holds the IPv6 address; a holder answers only this host.
      *
      * @param source a link-local address of this host on the interface
      * @return 0, or -errno
@@ -78,7 +82,7 @@ public final class ArpSocket implements AutoCloseable {
     }
 
     /**
-     * Asks who else holds the IPv4 address (RFC 5227 section 2.1.1); spoils nobody's cache.
+     * Asks who else holds the IPv4 address (RFC 5227 section 2.1.1); changes no ARP cache.
      *
      * @return 0, or -errno
      */

@@ -10,13 +10,13 @@ import java.util.function.Consumer;
  * busy link costs nothing. It does not hear this host's own frames. Belongs to the thread that opened it.
  */
 public sealed interface ClaimListener extends AutoCloseable permits ArpListener, NeighborListener {
-    /** From now on hears the claims to these addresses alone; they are of its family. */
+    /** Listens only for claims to these addresses, which must be of its family. */
     void listenFor(Collection<IpAddress> addresses);
 
     /** The descriptor to watch for input. */
     int fd();
 
-    /** Hands over the claims that are waiting, up to a batch. */
+    /** Delivers the claims that are waiting, up to a batch. */
     void drain(Consumer<AddressClaim> out);
 
     @Override

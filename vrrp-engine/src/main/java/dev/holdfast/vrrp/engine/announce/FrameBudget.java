@@ -1,8 +1,8 @@
 package dev.holdfast.vrrp.engine.announce;
 
 /**
- * How many frames may still go out, so that no second sees more than a limit: half of it may go at once, and comes back
- * evenly within a second. Pure; times in nanoseconds.
+ * A token bucket that limits frames per second. Half of the limit may go at once, and refills evenly within a second.
+ * Pure; times in nanoseconds.
  */
 public final class FrameBudget {
     /** The smallest limit: one gratuitous ARP is two frames, and half of the limit goes at once. */
@@ -20,7 +20,7 @@ public final class FrameBudget {
 
     private long frameNanos;
 
-    /** When everything that was sent will have come back. */
+    /** When the budget is full again. */
     private long spentUntilNanos = Long.MIN_VALUE / 2;
 
     /** @throws IllegalArgumentException if the limit is not {@link #MIN_PER_SECOND}..{@link #MAX_PER_SECOND} */
@@ -41,7 +41,7 @@ public final class FrameBudget {
         frameNanos = 2 * SECOND / perSecond;
     }
 
-    /** From when on {@link #MOST_AT_ONCE} frames may go. */
+    /** The earliest time at which {@link #MOST_AT_ONCE} frames may go. */
     public long readyNanos() {
         return spentUntilNanos + MOST_AT_ONCE * frameNanos - SECOND;
     }

@@ -50,7 +50,7 @@ public final class NeighborListener implements ClaimListener {
         this.fd = libc.socket(Linux.AF_INET6, type, Linux.IPPROTO_ICMPV6);
         try {
             SystemCallException.check("a raw socket for neighbour advertisements cannot be opened", fd);
-            set("kept to its type", Linux.IPPROTO_ICMPV6, Linux.ICMPV6_FILTER, advertisementsAlone());
+            set("limited to its ICMPv6 type", Linux.IPPROTO_ICMPV6, Linux.ICMPV6_FILTER, advertisementsAlone());
             attach(List.of());
             set(
                     "bound to the interface",

@@ -9,7 +9,7 @@ final class SenderFilter {
 
     private SenderFilter() {}
 
-    /** More addresses than a program can hold let every frame pass: who reads them compares anyway. */
+    /** With too many addresses for one program, every frame passes. The reader compares them anyway. */
     static long[] program(int[] senders) {
         if (senders.length > MAX_ADDRESSES) {
             return new long[] {Bpf.PASS};

@@ -19,7 +19,7 @@ final class TargetFilter {
 
     private TargetFilter() {}
 
-    /** More addresses than a program can hold let every packet pass: who reads them compares anyway. */
+    /** With too many addresses for one program, every packet passes. The reader compares them anyway. */
     static long[] program(List<IpAddress> targets) {
         if (targets.size() > MAX_ADDRESSES) {
             return new long[] {Bpf.PASS};

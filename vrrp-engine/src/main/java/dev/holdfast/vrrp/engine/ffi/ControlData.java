@@ -6,7 +6,7 @@ import static java.lang.foreign.ValueLayout.JAVA_LONG;
 import java.lang.foreign.Arena;
 import java.lang.foreign.MemorySegment;
 
-/** What recvmsg(2) tells beside the data, cmsg(3): one part after the other. Allocates nothing once made. */
+/** Iterates over the control messages of recvmsg(2); see cmsg(3). Allocates nothing once made. */
 final class ControlData {
     /** How long a part with a time is. */
     static final long TIME_BYTES = 16;
@@ -36,7 +36,7 @@ final class ControlData {
         next = 0;
     }
 
-    /** Goes to the next part; false after the last one, and at one that can't be. */
+    /** Goes to the next part; false after the last one, and at a malformed one. */
     boolean next() {
         at = next;
         if (length - at < HEADER) {
@@ -50,7 +50,7 @@ final class ControlData {
         return true;
     }
 
-    /** Whether this part is such a one, with at least so many bytes. */
+    /** Whether this part has the given level and type and is long enough. */
     boolean is(int level, int type, long bytes) {
         return control.get(JAVA_INT, at + LEVEL) == level
                 && control.get(JAVA_INT, at + TYPE) == type

@@ -118,7 +118,7 @@ public final class Ipv6Layouts {
         segment.set(NETWORK_LONG, offset + Long.BYTES, low);
     }
 
-    /** A message for recvmsg(2), which tells besides the data the sender, the destination and the hop limit. */
+    /** A message for recvmsg(2), which also returns the sender, the destination and the hop limit. */
     public static final class Inbox {
         private final MemorySegment message;
         private final MemorySegment sender;
@@ -161,7 +161,7 @@ public final class Ipv6Layouts {
             }
         }
 
-        /** When the kernel took it in, nanoseconds since 1970; 0 if it did not say. */
+        /** When the kernel received it, nanoseconds since 1970; 0 if it did not say. */
         public long stampNanos() {
             return stampNanos;
         }

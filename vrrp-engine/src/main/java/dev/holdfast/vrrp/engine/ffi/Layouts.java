@@ -293,7 +293,7 @@ public final class Layouts {
         return message;
     }
 
-    /** Says again how much room there is: recvmsg(2) writes over it how much it used. */
+    /** Resets the buffer size, which recvmsg(2) overwrites with the size used. */
     static void resetLengths(MemorySegment message, long nameLength, long controlLength) {
         message.set(JAVA_INT, MSG_NAMELEN, (int) nameLength);
         message.set(JAVA_LONG, MSG_CONTROLLEN, controlLength);
@@ -304,7 +304,7 @@ public final class Layouts {
         return message.get(JAVA_LONG, MSG_CONTROLLEN);
     }
 
-    /** A message for recvmsg(2), which tells besides the data when the kernel took it in. */
+    /** A message for recvmsg(2), which also returns when the kernel received it. */
     public static final class Inbox {
         private final MemorySegment message;
         private final ControlData control;
@@ -332,7 +332,7 @@ public final class Layouts {
             return received;
         }
 
-        /** When the kernel took it in, nanoseconds since 1970; 0 if it did not say. */
+        /** When the kernel received it, nanoseconds since 1970; 0 if it did not say. */
         public long stampNanos() {
             return stampNanos;
         }

@@ -34,8 +34,8 @@ public final class Libc {
             FunctionDescriptor.of(JAVA_LONG, JAVA_LONG, JAVA_LONG, JAVA_LONG, ADDRESS, JAVA_LONG);
 
     /**
-     * What is called for each packet, without the error number: the virtual machine makes a small object for that, at every
-     * call, which its first compiler does not do away with.
+     * Calls made for each packet don't capture errno. Capturing allocates a small object per call, which the C1
+     * compiler does not remove.
      */
     private static final FunctionDescriptor ON_EACH_PACKET =
             FunctionDescriptor.of(JAVA_LONG, JAVA_LONG, JAVA_LONG, JAVA_LONG, JAVA_LONG);
@@ -77,10 +77,10 @@ public final class Libc {
         return LINKER.downcallHandle(LINKER.defaultLookup().findOrThrow(name), ON_EACH_PACKET);
     }
 
-    /** As a parameter of the kind would, but for threads: memory that is gone must not reach the kernel. */
+    /** Freed memory must not reach the kernel. This is the check of an address parameter, without the thread check. */
     private static long address(MemorySegment segment) {
         if (!segment.scope().isAlive()) {
-            throw new IllegalStateException("memory that was given back");
+            throw new IllegalStateException("the memory was already freed");
         }
         return segment.address();
     }
@@ -173,8 +173,8 @@ public final class Libc {
     }
 
     /**
-     * recvmsg(2) with a {@link Layouts#MSGHDR}: the number of bytes received, or -1 without the reason. Mostly nothing is
-     * there; an error is told once, and a descriptor that has more to read says so to epoll(7).
+     * recvmsg(2) with a {@link Layouts#MSGHDR}: the number of bytes received, or -1 without the reason. Mostly nothing
+     * is there; an error is reported once, and a descriptor that has more to read says so to epoll(7).
      */
     public static long recvmsg(int fd, MemorySegment message, int flags) {
         try {

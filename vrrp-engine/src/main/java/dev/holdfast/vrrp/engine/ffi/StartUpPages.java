@@ -18,9 +18,9 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * Pages of files that are mapped for reading or running and were touched by the start alone. Given back, they are no longer resident; what is
- * used again comes back from the page cache, a minor fault for 16 pages. Nothing can be lost: only mappings are
- * touched that can't be written and have no page of their own (smaps(5): {@code Anonymous}).
+ * Pages of files that are mapped for reading or running and were touched only during start-up. Once released, they are
+ * no longer resident; what is used again comes back from the page cache, a minor fault for 16 pages. Nothing can be
+ * lost: only mappings are touched that can't be written and have no page of their own (smaps(5): {@code Anonymous}).
  */
 public final class StartUpPages {
     private static final Path SMAPS = Path.of("/proc/self/smaps");

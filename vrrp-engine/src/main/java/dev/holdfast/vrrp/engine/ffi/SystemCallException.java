@@ -18,7 +18,7 @@ public final class SystemCallException extends RuntimeException {
         return errno;
     }
 
-    /** Hands a call's result through if it is no failure. */
+    /** Returns the result of a call, or throws if it is an error. */
     public static int check(String what, int result) {
         if (result < 0) {
             throw new SystemCallException(what, result);

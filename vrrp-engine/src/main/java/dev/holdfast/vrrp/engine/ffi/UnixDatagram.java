@@ -6,7 +6,7 @@ import java.lang.foreign.Arena;
 import java.lang.foreign.MemorySegment;
 import java.nio.charset.StandardCharsets;
 
-/** Datagrams to Unix sockets, unix(7); the JDK has stream sockets alone. */
+/** Datagrams to Unix sockets, unix(7); the JDK has only stream sockets. */
 public final class UnixDatagram {
     private static final long SEND_LIMIT_MICROS = 1_000_000;
 
@@ -31,7 +31,7 @@ public final class UnixDatagram {
                 libc.setsockopt(fd, Linux.SOL_SOCKET, Linux.SO_SNDTIMEO, Layouts.timeval(arena, SEND_LIMIT_MICROS));
                 long sent = libc.sendto(fd, data, data.byteSize(), 0, address);
                 if (sent < 0) {
-                    throw new SystemCallException(name + " can't be told anything", sent);
+                    throw new SystemCallException(name + " can't be reached", sent);
                 }
             } finally {
                 libc.close(fd);

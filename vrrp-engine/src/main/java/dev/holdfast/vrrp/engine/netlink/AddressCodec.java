@@ -66,7 +66,7 @@ public final class AddressCodec {
     private static final int IFA_CACHEINFO_BYTES = 16;
     private static final int FOR_EVER = -1;
 
-    /** What we ask for; the others of an entry are the kernel's to say. */
+    /** The flags that we set; the kernel sets the others. */
     private static final int OUR_FLAGS = HostAddress.IFA_F_NODAD | HostAddress.IFA_F_NOPREFIXROUTE;
 
     private static final int ATTRIBUTE_TYPE = 0x3FFF;
@@ -245,8 +245,8 @@ public final class AddressCodec {
     }
 
     /**
-     * What is whole, and of others: routes and rules, and addresses of families that are none of ours (MCTP, DECnet), which
-     * dumps of all families may hold.
+     * Skips valid messages that are not ours: routes, rules and addresses of other families (MCTP, DECnet), which a
+     * full dump may contain.
      */
     private static boolean isNotForUs(ByteBuffer in, int type, int body, int end) {
         if (type == RoutingCodec.RTM_NEWROUTE || type == RoutingCodec.RTM_NEWRULE) {
@@ -329,8 +329,8 @@ public final class AddressCodec {
         byte[] address = new byte[bytes];
         in.get(at + RTATTR, address);
         IpAddress ip = IpAddress.of(address);
-        // Over IPv4 it says whether it came first in its subnet: nobody here asks for that, and it would make news of
-        // what we added ourselves.
+        // Over IPv4 this flag marks a secondary address. Nothing here needs it, and it would make our own additions
+        // look like changes.
         int meaningless = ip.family() == IpFamily.IPV4 ? HostAddress.IFA_F_SECONDARY : 0;
         int flags = number(in, body, end, IFA_FLAGS, in.get(body + 2) & 0xFF) & ~meaningless;
         return new HostAddress(

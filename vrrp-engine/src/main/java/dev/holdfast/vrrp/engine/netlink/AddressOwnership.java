@@ -5,10 +5,10 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * How the kernel's table tells that we added an address, in this run or an earlier one. Since Linux 5.18 it keeps IFA_PROTO, and
- * forgets it when somebody else, such as a DHCP client, makes the address its own. Older ones keep nothing of the kind. There
- * our addresses have what means nothing and what nobody else gives them: over IPv4 a flag that those kernels don't know and keep,
- * over IPv6 the metric that their routes have anyhow.
+ * How the kernel's table shows that we added an address, in this run or an earlier one. Since Linux 5.18 it keeps
+ * IFA_PROTO, and forgets it when somebody else, such as a DHCP client, makes the address its own. Older ones keep
+ * nothing of the kind. There our addresses get a marker that has no effect and that nobody else uses: over IPv4 a flag
+ * that those kernels don't know and keep, over IPv6 the metric that their routes have anyhow.
  */
 final class AddressOwnership {
     private static final Pattern RELEASE = Pattern.compile("(\\d{1,4})\\.(\\d{1,4}).*");

@@ -9,9 +9,9 @@ import java.util.Locale;
 public enum Ipv4Conf {
     /** Whether packets must come by the link that leads to their sender: 0 no, 1 strict, 2 by any link. */
     RP_FILTER(8),
-    /** Which of this host's addresses an ARP request may name as its sender: 0 any, 2 those of the link alone. */
+    /** Which of this host's addresses an ARP request may name as its sender: 0 any, 2 only those of the link. */
     ARP_ANNOUNCE(18),
-    /** For which of this host's addresses ARP is answered: 0 all, 1 those of the link alone. */
+    /** For which of this host's addresses ARP is answered: 0 all, 1 only those of the link. */
     ARP_IGNORE(19),
     /** Whether the next address of a prefix stays when the first one is removed: 0 no, 1 yes. */
     PROMOTE_SECONDARIES(20);
@@ -32,7 +32,7 @@ public enum Ipv4Conf {
     /** What a link has now; 0 if that can't be read. */
     public int read(String interfaceName) {
         try {
-            // procfs answers from memory, so this is nothing to wait for.
+            // procfs is in memory, so this does not block.
             return Integer.parseInt(
                     Files.readString(IPV4.resolve(interfaceName).resolve(name().toLowerCase(Locale.ROOT)))
                             .strip());

@@ -27,8 +27,8 @@ public record Link(
      * A link with an Ethernet address of its own on top of another one.
      *
      * @param base the index of the link below
-     * @param mode how several of them get on, see {@link #BRIDGE}
-     * @param alias a text that whoever made it left with it; may be empty
+     * @param mode the macvlan mode, see {@link #BRIDGE}
+     * @param alias the link's alias; may be empty
      */
     public record Macvlan(int base, int mode, String alias) {
         /** MACVLAN_MODE_BRIDGE: frames that come from another host with the same Ethernet address reach the link below. */
@@ -45,7 +45,7 @@ public record Link(
         return new Link(index, name, up ? flags | IFF_UP : flags & ~IFF_UP, mac, macvlan);
     }
 
-    /** The same macvlan, with another text left with it. */
+    /** The same macvlan with a new alias. */
     public Link withAlias(String alias) {
         return macvlan == null
                 ? this

@@ -59,7 +59,7 @@ final class LinkCodec {
         AddressCodec.finish(out, start);
     }
 
-    /** Appends the request to leave a text with a link; what is too long is cut. */
+    /** Appends the request to set a link's alias; a long one is truncated. */
     static void setAlias(ByteBuffer out, int sequence, int ifindex, String alias) {
         int start = begin(out, AddressCodec.RTM_NEWLINK, 0, sequence, ifindex, 0, 0);
         byte[] bytes = alias.getBytes(StandardCharsets.UTF_8);

@@ -53,7 +53,7 @@ public final class NetlinkClient implements AutoCloseable {
         this.kernel = Layouts.sockaddrNl(arena, 0);
         this.fd = NetlinkEvents.netlinkSocket(libc, kernel, 0);
         libc.setsockopt(fd, Linux.SOL_SOCKET, Linux.SO_RCVTIMEO, Layouts.timeval(arena, ANSWER_LIMIT_MICROS));
-        // Old kernels lack it and then answer with a number alone.
+        // Old kernels lack it and then answer with only an error number.
         libc.setsockopt(fd, Linux.SOL_NETLINK, Linux.NETLINK_EXT_ACK, 1);
     }
 
@@ -77,7 +77,7 @@ public final class NetlinkClient implements AutoCloseable {
     }
 
     /**
-     * Lets the lifetime of an address begin anew. The kernel adds one that is gone, so this is for a MASTER alone.
+     * Renews the lifetime of an address. The kernel adds it if it is missing, so only a MASTER may call this.
      *
      * @return 0, or -errno
      */
@@ -171,7 +171,7 @@ public final class NetlinkClient implements AutoCloseable {
     }
 
     /**
-     * Hands over one link.
+     * Reads one link.
      *
      * @return 0, or -errno: ENODEV if there is none of that name
      */
@@ -208,7 +208,7 @@ public final class NetlinkClient implements AutoCloseable {
     }
 
     /**
-     * Leaves a text with a link, which stays with it for whoever looks later.
+     * Sets the alias of a link.
      *
      * @return 0, or -errno
      */
@@ -248,7 +248,7 @@ public final class NetlinkClient implements AutoCloseable {
     }
 
     /**
-     * Hands over every link of this network namespace.
+     * Lists every link of this network namespace.
      *
      * @return 0, or -errno
      */
@@ -267,7 +267,7 @@ public final class NetlinkClient implements AutoCloseable {
     }
 
     /**
-     * Hands over every address of this network namespace, of both families. One that is there may be told twice, if the
+     * Lists every address of this network namespace, of both families. One that is there may be listed twice, if the
      * table changed meanwhile.
      *
      * @return 0, or -errno
@@ -286,7 +286,7 @@ public final class NetlinkClient implements AutoCloseable {
         }
     }
 
-    /** A failed result in words: the error's name and meaning, and what the kernel said about it. */
+    /** A failed result as text: the error's name and meaning, and what the kernel said about it. */
     public String describe(int failure) {
         return Errno.describe(failure) + (lastText.isEmpty() ? "" : ": " + lastText);
     }

@@ -10,7 +10,7 @@ import java.lang.foreign.MemorySegment;
 import java.nio.ByteBuffer;
 import java.util.function.Consumer;
 
-/** What the kernel tells without being asked: links and addresses that come, change and go. Never blocks. */
+/** Receives kernel events about added, changed and removed links and addresses. Never blocks. */
 public final class NetlinkEvents implements AutoCloseable {
     private static final int RTMGRP_LINK = 0x1;
     private static final int RTMGRP_IPV4_IFADDR = 0x10;
@@ -38,9 +38,9 @@ public final class NetlinkEvents implements AutoCloseable {
     }
 
     /**
-     * From now on nothing is told of addresses that this port adds or changes.
+     * Filters out events for addresses that the given client adds or changes.
      *
-     * @param renewals the requests of somebody who only renews lifetimes, and so learns nothing from hearing of it
+     * @param renewals a client that only renews lifetimes
      */
     public void ignoreRenewalsBy(NetlinkClient renewals) {
         try (Arena scratch = Arena.ofConfined()) {
@@ -72,9 +72,9 @@ public final class NetlinkEvents implements AutoCloseable {
     }
 
     /**
-     * Hands over all that is waiting.
+     * Delivers all waiting events.
      *
-     * @return false if something was lost or unreadable, so that only a new look at everything tells what is
+     * @return false if an event was lost or unreadable, so that a new dump is needed
      */
     public boolean drain(Consumer<? super NetlinkMessage> out) {
         boolean complete = true;

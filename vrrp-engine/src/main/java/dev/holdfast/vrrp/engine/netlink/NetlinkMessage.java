@@ -22,7 +22,8 @@ public sealed interface NetlinkMessage {
     record AddressGone(HostAddress address, int port) implements NetlinkMessage {}
 
     /**
-     * RTM_NEWROUTE, RTM_NEWRULE: a route or rule that we made, in this run or an earlier one; those of others are not told.
+     * RTM_NEWROUTE, RTM_NEWRULE: a route or rule that we made, in this run or an earlier one; those of others are not
+     * reported.
      *
      * @param rule whether it is a rule
      * @param body the message without its header

@@ -3,10 +3,10 @@ package dev.holdfast.vrrp.engine.netlink;
 import dev.holdfast.vrrp.engine.ffi.Bpf;
 
 /**
- * A classic BPF program for the socket of {@link NetlinkEvents}: it drops what the kernel tells of renewed lifetimes, so that
- * hundreds of addresses don't wake the event loop for what it has done itself. For little-endian machines, as all supported
- * ones are: netlink is in the machine's byte order, and the program loads in network order. Events of IPv6 addresses name
- * nobody who caused them, and pass.
+ * A classic BPF program for the socket of {@link NetlinkEvents}: it drops events about renewed lifetimes, so that
+ * hundreds of addresses don't wake the event loop for what it has done itself. For little-endian machines, as all
+ * supported ones are: netlink is in the machine's byte order, and the program loads in network order. Events of IPv6
+ * addresses name nobody who caused them, and pass.
  */
 final class RenewalFilter {
     /** Of struct nlmsghdr, netlink(7). */

@@ -79,7 +79,7 @@ final class RoutingCodec {
         AddressCodec.finish(out, start);
     }
 
-    /** Appends the request to remove what a dump told of. */
+    /** Appends the request to remove an entry found in a dump. */
     static void removeTold(ByteBuffer out, int type, int sequence, ByteBuffer body) {
         int start = AddressCodec.header(out, type, AddressCodec.NLM_F_REQUEST | AddressCodec.NLM_F_ACK, sequence);
         out.put(body.duplicate());
@@ -90,7 +90,7 @@ final class RoutingCodec {
         int start = AddressCodec.header(out, type, AddressCodec.NLM_F_REQUEST | AddressCodec.NLM_F_ACK | flags, sequence);
         out.put((byte) number(route.destination().family()));
         out.put((byte) route.prefixLength()).put((byte) 0).put((byte) 0);
-        // A table beyond one byte is in the attribute alone.
+        // A table id above 255 goes only into the attribute.
         out.put((byte) (route.table() < 256 ? route.table() : 0));
         out.put((byte) HostAddress.HOLDFAST).put((byte) route.scope()).put((byte) route.type());
         out.putInt(route.onlink() ? RTNH_F_ONLINK : 0);

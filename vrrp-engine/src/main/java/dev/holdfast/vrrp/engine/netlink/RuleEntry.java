@@ -15,7 +15,8 @@ import java.util.OptionalInt;
  * @param destination FRA_DST
  * @param destinationLength the prefix length of the destination; 0 without one
  * @param table FRA_TABLE; 0 where the action needs none
- * @param priority FRA_PRIORITY; always said, for otherwise the kernel would add the same rule again, one below all others
+ * @param priority FRA_PRIORITY; always set, because otherwise the kernel would add the same rule again, one below all
+ *     others
  * @param mark FRA_FWMARK
  * @param mask FRA_FWMASK; without it the whole mark counts
  * @param input FRA_IIFNAME

@@ -15,9 +15,9 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One advertisement, encoded once for each destination and sent many times; with an HMAC it is signed anew for each
- * sending. The source address travels with each message, so that instances with different sources share a socket and the
- * kernel can't prefer a virtual address. Belongs to the thread that made it.
+ * One advertisement, encoded once for each destination and sent many times; with an HMAC it is signed again each time.
+ * The source address travels with each message, so that instances with different sources share a socket and the kernel
+ * can't prefer a virtual address. Belongs to the thread that made it.
  */
 public final class AdvertFrames implements AutoCloseable {
     private static final int NANOS_PER_MILLI = 1_000_000;
@@ -30,14 +30,14 @@ public final class AdvertFrames implements AutoCloseable {
     private final @Nullable HmacAuthentication hmac;
 
     /**
-     * The way that they take.
+     * How the adverts are addressed.
      *
      * @param source one of this host's addresses
      * @param destinations the group or the peers; none: nothing is ever sent
      * @param ifindex the interface to leave by
      * @param hopLimit the TTL or hop limit to send with, 1..255
      * @param pseudoHeader whether the checksum of version 3 over IPv4 covers one
-     * @param groupInChecksum whether the group stands in it in the place of a peer
+     * @param groupInChecksum whether the checksum uses the group instead of the peer
      */
     public record Way(
             IpAddress source,
@@ -48,12 +48,12 @@ public final class AdvertFrames implements AutoCloseable {
             boolean groupInChecksum) {}
 
     /**
-     * Encodes it.
+     * Encodes an advertisement.
      *
-     * @param advertisement what to say
+     * @param advertisement the content
      * @param way from where to where
      * @param hmac what signs it; null if nothing does
-     * @param sender is told of each that could not be sent
+     * @param sender is notified of send errors
      */
     public AdvertFrames(Advertisement advertisement, Way way, @Nullable HmacAuthentication hmac, SendBatch.Sender sender) {
         boolean signs = hmac != null && hmac.trailerLength() > 0;
@@ -123,7 +123,7 @@ public final class AdvertFrames implements AutoCloseable {
         for (int i = 0; i < contents.length; i++) {
             ByteBuffer signed = contents[i];
             if (i == 0) {
-                // Not Instant: it would be garbage for each advert.
+                // An Instant would allocate for each advert.
                 long utcMillis = System.currentTimeMillis();
                 by.sign(
                         signed,

@@ -10,8 +10,8 @@ import dev.holdfast.vrrp.wire.RejectReason;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Over IPv6, where the kernel keeps the IP header to itself and tells addresses and hop limit beside the data, ipv6(7). The
- * checksum is ours to write and to judge: IPV6_CHECKSUM would have the kernel drop wrong ones where nobody counts them.
+ * Over IPv6, where the kernel keeps the IP header to itself and reports addresses and hop limit beside the data,
+ * ipv6(7). The engine writes and verifies the checksum: IPV6_CHECKSUM would make the kernel drop bad packets uncounted.
  */
 final class Ipv6Socket extends RawSocket {
     private final Ipv6Layouts.Inbox inbox = new Ipv6Layouts.Inbox(arena, buffer);
@@ -22,13 +22,13 @@ final class Ipv6Socket extends RawSocket {
 
     @Override
     void configure() {
-        set("kept to its own groups", Linux.IPPROTO_IPV6, Linux.IPV6_MULTICAST_ALL, 0);
+        set("limited to its own groups", Linux.IPPROTO_IPV6, Linux.IPV6_MULTICAST_ALL, 0);
         set("given a hop limit", Linux.IPPROTO_IPV6, Linux.IPV6_UNICAST_HOPS, AdvertisementCodec.HOP_LIMIT);
         set("given a multicast hop limit", Linux.IPPROTO_IPV6, Linux.IPV6_MULTICAST_HOPS, AdvertisementCodec.HOP_LIMIT);
-        set("kept from hearing itself", Linux.IPPROTO_IPV6, Linux.IPV6_MULTICAST_LOOP, 0);
+        set("set to disable multicast loopback", Linux.IPPROTO_IPV6, Linux.IPV6_MULTICAST_LOOP, 0);
         set("given its multicast interface", Linux.IPPROTO_IPV6, Linux.IPV6_MULTICAST_IF, ifindex);
-        set("told of hop limits", Linux.IPPROTO_IPV6, Linux.IPV6_RECVHOPLIMIT, 1);
-        set("told of destinations", Linux.IPPROTO_IPV6, Linux.IPV6_RECVPKTINFO, 1);
+        set("set to report hop limits", Linux.IPPROTO_IPV6, Linux.IPV6_RECVHOPLIMIT, 1);
+        set("set to report destinations", Linux.IPPROTO_IPV6, Linux.IPV6_RECVPKTINFO, 1);
         libc.setsockopt(fd, Linux.IPPROTO_IPV6, Linux.IPV6_TCLASS, TRAFFIC_CLASS_CONTROL);
     }
 

@@ -9,8 +9,8 @@ import dev.holdfast.vrrp.wire.IpAddress;
 import java.util.Collection;
 
 /**
- * A packet socket, packet(7): it takes IPv4 datagrams before the kernel drops those whose source is an address of this host. So
- * speaks the owner of an address that this host holds meanwhile.
+ * A packet socket, packet(7): it takes IPv4 datagrams before the kernel drops those whose source is an address of this
+ * host. The owner of an address sends such adverts while this host holds the address.
  */
 final class MartianSocket extends Ipv4Socket {
     private static final int PROTOCOL_OFFSET = 9;

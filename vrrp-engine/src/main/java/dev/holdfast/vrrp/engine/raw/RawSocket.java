@@ -18,14 +18,14 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A non-blocking socket of protocol 112 that hears and speaks on one interface alone, for all virtual routers there.
+ * A non-blocking socket of protocol 112 that receives and sends on one interface, for all virtual routers there.
  * Belongs to the thread that opened it.
  */
 public abstract sealed class RawSocket implements Received, AutoCloseable permits Ipv4Socket, Ipv6Socket {
     /** An IPv4 header with options, 255 addresses and a trailer, with room to spare. */
     private static final int MAX_DATAGRAM = 2048;
 
-    /** Room for 255 instances that speak at the same moment, several times over. */
+    /** Room for 255 instances that advertise at the same moment, several times over. */
     private static final int RECEIVE_BUFFER = 1024 * 1024;
 
     /** Far longer than an event loop takes that has the CPU, and far shorter than any Master_Down_Interval. */
@@ -47,7 +47,7 @@ public abstract sealed class RawSocket implements Received, AutoCloseable permit
     final ByteBuffer bytes = buffer.asByteBuffer();
     private final Set<IpAddress> joined = new HashSet<>();
 
-    /** @param fd the socket, or -errno, which {@link #open} judges */
+    /** @param fd the socket, or -errno, which {@link #open} checks */
     RawSocket(Libc libc, int fd, int ifindex) {
         this.libc = libc;
         this.ifindex = ifindex;
@@ -75,7 +75,7 @@ public abstract sealed class RawSocket implements Received, AutoCloseable permit
             SystemCallException.check("a raw socket cannot be opened", socket.fd);
             socket.set("bound to the interface", Linux.SOL_SOCKET, Linux.SO_BINDTOIFINDEX, ifindex);
             socket.configure();
-            // The rest makes things better where it is allowed; advertisements work without.
+            // The remaining options are optional; advertisements work without them.
             libc.setsockopt(socket.fd, Linux.SOL_SOCKET, Linux.SO_TIMESTAMPNS, 1);
             libc.setsockopt(socket.fd, Linux.SOL_SOCKET, Linux.SO_PRIORITY, PRIORITY_CONTROL);
             libc.setsockopt(socket.fd, Linux.SOL_SOCKET, Linux.SO_RCVBUFFORCE, RECEIVE_BUFFER);
@@ -115,7 +115,7 @@ public abstract sealed class RawSocket implements Received, AutoCloseable permit
         try {
             SystemCallException.check("the raw socket cannot be given a filter", socket.filter(DROP_ALL));
             if (family == IpFamily.IPV6) {
-                socket.set("given a foreign source", Linux.IPPROTO_IPV6, Linux.IPV6_FREEBIND, 1);
+                socket.set("set to allow a non-local source", Linux.IPPROTO_IPV6, Linux.IPV6_FREEBIND, 1);
             }
             return socket;
         } catch (SystemCallException e) {
@@ -124,7 +124,7 @@ public abstract sealed class RawSocket implements Received, AutoCloseable permit
         }
     }
 
-    /** Hop limit, own groups alone, no echo of what it sends: in the family's way. */
+    /** Sets the family's options: hop limit, only joined groups, no multicast loopback. */
     abstract void configure();
 
     /** Joins or leaves a group on the interface; the result of setsockopt. */
@@ -135,7 +135,7 @@ public abstract sealed class RawSocket implements Received, AutoCloseable permit
     }
 
     /**
-     * Hears these groups from now on and no others; again is harmless.
+     * Joins these groups and leaves all others. It is safe to call again.
      *
      * @throws SystemCallException if the kernel refuses
      */
@@ -156,10 +156,10 @@ public abstract sealed class RawSocket implements Received, AutoCloseable permit
     }
 
     /**
-     * Has the kernel drop the rest, if it can; it costs a tenth of taking that in.
+     * Makes the kernel drop unwanted packets, if it can. That costs a tenth of reading them.
      *
      * @param virtualRouterIds whose advertisements are heard; null: all
-     * @param shutOut senders that nothing is heard of
+     * @param shutOut blocked senders
      */
     public final void hear(int @Nullable [] virtualRouterIds, Collection<IpAddress> shutOut) {
         filter(RouterFilter.program(loadVirtualRouterId(), virtualRouterIds, shutOut));
@@ -190,8 +190,8 @@ public abstract sealed class RawSocket implements Received, AutoCloseable permit
     abstract long stampNanos();
 
     /**
-     * When what was received came to this host: before {@code now}, by what the event loop took to wake up and get here. Only
-     * if that is a moment: whatever waited for longer, or the wall clock was set meanwhile, came now.
+     * The arrival time of the last datagram, slightly before {@code now}. Returns {@code now} if the datagram waited
+     * long or the wall clock was set meanwhile.
      *
      * @param now by {@link BootClock}
      */
@@ -201,16 +201,16 @@ public abstract sealed class RawSocket implements Received, AutoCloseable permit
         if (age <= 0 || age >= MOMENT_NANOS) {
             return now;
         }
-        // By the clock as it is now: the age has grown since the caller's now, and too early an arrival would be a
-        // take-over before its time. The wall clock is read first, so what lies between the two makes it late.
+        // Read the clock again: with the caller's older time the arrival would be too early, and so would a take-over.
+        // The wall clock is read first, so any error makes the result later.
         return Math.min(now, BootClock.nanos() - age);
     }
 
     /**
-     * Judges the IP header of what was received, but for the hop limit, and leaves the VRRP message in
-     * {@link #datagram()}.
+     * Checks the IP header of what was received, except the hop limit, and leaves the VRRP message in {@link
+     * #datagram()}.
      *
-     * @return null if it holds, else TRUNCATED, IP_HEADER or FRAGMENT
+     * @return null if it is valid, else TRUNCATED, IP_HEADER or FRAGMENT
      */
     public abstract @Nullable RejectReason readHeader();
 

@@ -7,7 +7,10 @@ import java.util.Collection;
 import java.util.stream.LongStream;
 import org.jspecify.annotations.Nullable;
 
-/** The classic BPF program that lets the advertisements of some virtual routers pass, or of all, but for those of some senders. */
+/**
+ * The classic BPF program that lets the advertisements of some virtual routers pass, or of all, except those of some
+ * senders.
+ */
 final class RouterFilter {
     /** Where the sender is in the IP header. */
     private static final int IPV4_SOURCE = 12;
@@ -21,7 +24,7 @@ final class RouterFilter {
      *
      * @param load leaves the virtual router id in the accumulator
      * @param virtualRouterIds null: all
-     * @param shutOut senders that nothing passes of
+     * @param shutOut blocked senders
      */
     static long[] program(long[] load, int @Nullable [] virtualRouterIds, Collection<IpAddress> shutOut) {
         LongStream.Builder program = LongStream.builder();

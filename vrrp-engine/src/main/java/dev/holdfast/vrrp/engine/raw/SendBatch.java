@@ -7,27 +7,26 @@ import java.lang.foreign.MemorySegment;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Messages that leave together, sendmmsg(2): what many virtual routers say at the same moment costs one system call. Whoever
- * changes or gives back what a message is made of, closes its socket, or does what others must not see before the message,
- * has to {@link #flush} first. For one thread.
+ * Sends the messages of many virtual routers with one sendmmsg(2) call. Call {@link #flush} before you change or free a
+ * message's memory, close its socket, or do anything that must come after the message. Not thread-safe.
  */
 public final class SendBatch {
-    /** Told of a message that could not be sent. */
+    /** Receives send errors. */
     public interface Sender {
         /**
-         * One that was posted did not leave.
+         * Reports that a queued message was not sent.
          *
          * @param failure -errno
          */
         void sendFailed(int failure);
     }
 
-    /** A message ready to be sent; each is itself alone. */
+    /** A message ready to be sent; compared by identity. */
     static final class Message {
         private final MemorySegment header;
         private final Sender sender;
 
-        /** Where in the row it was written last. */
+        /** Its last position in the array. */
         private int place;
 
         /**
@@ -47,20 +46,20 @@ public final class SendBatch {
 
     private final Libc libc;
 
-    /** A row of struct mmsghdr. */
+    /** An array of struct mmsghdr. */
     private final MemorySegment row;
 
-    /** What lies where in the row, sent or not. */
+    /** The message at each position, sent or not. */
     private final @Nullable Message[] written = new @Nullable Message[CAPACITY];
 
     private @Nullable RawSocket socket;
 
-    /** What waits is from here on, up to {@link #end}. */
+    /** The first queued position; the queue ends at {@link #end}. */
     private int start;
 
     private int end;
 
-    /** Behind the stretch that was written last. */
+    /** The position after the range that was written last. */
     private int unused;
 
     /** @param arena lives as long as the object is used */
@@ -70,8 +69,8 @@ public final class SendBatch {
     }
 
     /**
-     * Puts a message behind those that wait. Those that leave together do so again and again, in the same order: each such
-     * group keeps its stretch of the row, where it lies ready.
+     * Queues a message. The same messages are usually sent together in the same order, so each batch keeps its range of
+     * the array and need not be written again.
      *
      * @param message what it points to must stay as it is until the flush
      */
@@ -113,7 +112,7 @@ public final class SendBatch {
         }
     }
 
-    /** The first one of a row failed: again on its own, which tells why. */
+    /** The first message failed. Send it separately to get the error number. */
     private void again(RawSocket by, int index) {
         long result = libc.sendmsg(by.fd(), row.asSlice(offset(index), Layouts.MSGHDR), 0);
         Message message = written[index];
