@@ -1,6 +1,6 @@
 package dev.holdfast.agent;
 
-import dev.holdfast.vrrp.engine.RouterId;
+import dev.holdfast.vrrp.engine.spec.RouterId;
 import dev.holdfast.vrrp.fsm.VrrpState;
 import java.util.HashSet;
 import java.util.Set;

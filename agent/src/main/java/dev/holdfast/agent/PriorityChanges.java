@@ -3,7 +3,7 @@ package dev.holdfast.agent;
 import dev.holdfast.agent.config.VrrpConfig;
 import dev.holdfast.agent.log.HandoffAppender;
 import dev.holdfast.agent.notify.NotifyEvent;
-import dev.holdfast.vrrp.engine.InstanceSpec;
+import dev.holdfast.vrrp.engine.spec.InstanceSpec;
 import dev.holdfast.vrrp.fsm.VrrpState;
 import java.util.HashMap;
 import java.util.Map;

@@ -2,11 +2,11 @@ package dev.holdfast.agent;
 
 import dev.holdfast.agent.log.HandoffAppender;
 import dev.holdfast.agent.status.Timeline;
-import dev.holdfast.vrrp.engine.EngineListener;
-import dev.holdfast.vrrp.engine.InstanceSpec;
-import dev.holdfast.vrrp.engine.LinkState;
-import dev.holdfast.vrrp.engine.RouterId;
-import dev.holdfast.vrrp.engine.VipConflict;
+import dev.holdfast.vrrp.engine.spec.InstanceSpec;
+import dev.holdfast.vrrp.engine.spec.RouterId;
+import dev.holdfast.vrrp.engine.status.EngineListener;
+import dev.holdfast.vrrp.engine.status.LinkState;
+import dev.holdfast.vrrp.engine.status.VipConflict;
 import dev.holdfast.vrrp.fsm.TransitionReason;
 import dev.holdfast.vrrp.fsm.VrrpState;
 import dev.holdfast.vrrp.wire.RejectReason;

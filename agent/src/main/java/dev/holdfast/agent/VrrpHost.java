@@ -1,11 +1,11 @@
 package dev.holdfast.agent;
 
-import dev.holdfast.vrrp.engine.EngineListener;
-import dev.holdfast.vrrp.engine.EngineSpec;
-import dev.holdfast.vrrp.engine.EngineStatus;
-import dev.holdfast.vrrp.engine.HandOverResult;
-import dev.holdfast.vrrp.engine.InstanceStatus;
 import dev.holdfast.vrrp.engine.VrrpEngine;
+import dev.holdfast.vrrp.engine.spec.EngineSpec;
+import dev.holdfast.vrrp.engine.status.EngineListener;
+import dev.holdfast.vrrp.engine.status.EngineStatus;
+import dev.holdfast.vrrp.engine.status.HandOverResult;
+import dev.holdfast.vrrp.engine.status.InstanceStatus;
 import dev.holdfast.vrrp.policy.EffectivePriority;
 import dev.holdfast.vrrp.wire.RejectReason;
 import java.time.Duration;

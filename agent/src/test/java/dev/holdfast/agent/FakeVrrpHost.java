@@ -1,16 +1,16 @@
 package dev.holdfast.agent;
 
-import dev.holdfast.vrrp.engine.ClockDifference;
-import dev.holdfast.vrrp.engine.EngineListener;
-import dev.holdfast.vrrp.engine.EngineSpec;
-import dev.holdfast.vrrp.engine.EngineStatus;
-import dev.holdfast.vrrp.engine.GroupSpec;
-import dev.holdfast.vrrp.engine.GroupStatus;
-import dev.holdfast.vrrp.engine.HandOverResult;
-import dev.holdfast.vrrp.engine.InstanceSpec;
-import dev.holdfast.vrrp.engine.InstanceStatus;
-import dev.holdfast.vrrp.engine.RouterId;
-import dev.holdfast.vrrp.engine.VipConflict;
+import dev.holdfast.vrrp.engine.spec.EngineSpec;
+import dev.holdfast.vrrp.engine.spec.GroupSpec;
+import dev.holdfast.vrrp.engine.spec.InstanceSpec;
+import dev.holdfast.vrrp.engine.spec.RouterId;
+import dev.holdfast.vrrp.engine.status.ClockDifference;
+import dev.holdfast.vrrp.engine.status.EngineListener;
+import dev.holdfast.vrrp.engine.status.EngineStatus;
+import dev.holdfast.vrrp.engine.status.GroupStatus;
+import dev.holdfast.vrrp.engine.status.HandOverResult;
+import dev.holdfast.vrrp.engine.status.InstanceStatus;
+import dev.holdfast.vrrp.engine.status.VipConflict;
 import dev.holdfast.vrrp.fsm.TransitionReason;
 import dev.holdfast.vrrp.fsm.VrrpState;
 import dev.holdfast.vrrp.policy.EffectivePriority;

@@ -2,7 +2,7 @@ package dev.holdfast.agent;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.holdfast.vrrp.engine.RouterId;
+import dev.holdfast.vrrp.engine.spec.RouterId;
 import dev.holdfast.vrrp.fsm.VrrpState;
 import dev.holdfast.vrrp.wire.IpFamily;
 import java.util.ArrayList;

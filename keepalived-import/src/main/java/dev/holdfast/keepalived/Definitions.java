@@ -1,6 +1,6 @@
 package dev.holdfast.keepalived;
 
-import dev.holdfast.vrrp.engine.VirtualRule;
+import dev.holdfast.vrrp.engine.spec.VirtualRule;
 import java.util.Optional;
 
 /** What a keepalived.conf has defined so far: scripts, files and processes for those who track them, and priorities of rules. */

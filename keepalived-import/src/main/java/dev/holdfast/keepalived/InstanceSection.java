@@ -6,7 +6,7 @@ import dev.holdfast.config.report.Position;
 import dev.holdfast.config.report.WarningReason;
 import dev.holdfast.keepalived.HoconWriter.Item;
 import dev.holdfast.keepalived.Keywords.Block;
-import dev.holdfast.vrrp.engine.VirtualRoute;
+import dev.holdfast.vrrp.engine.spec.VirtualRoute;
 import dev.holdfast.vrrp.wire.IpFamily;
 import java.time.Duration;
 import java.util.HashMap;

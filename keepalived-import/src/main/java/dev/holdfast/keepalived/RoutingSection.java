@@ -2,8 +2,8 @@ package dev.holdfast.keepalived;
 
 import dev.holdfast.keepalived.HoconWriter.Item;
 import dev.holdfast.keepalived.Statement.Word;
-import dev.holdfast.vrrp.engine.IpPrefix;
-import dev.holdfast.vrrp.engine.VipAddress;
+import dev.holdfast.vrrp.engine.spec.IpPrefix;
+import dev.holdfast.vrrp.engine.spec.VipAddress;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;

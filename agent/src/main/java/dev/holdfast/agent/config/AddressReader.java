@@ -2,8 +2,8 @@ package dev.holdfast.agent.config;
 
 import dev.holdfast.agent.config.Section.Placed;
 import dev.holdfast.config.report.FaultReason;
-import dev.holdfast.vrrp.engine.AddressOptions;
-import dev.holdfast.vrrp.engine.VipAddress;
+import dev.holdfast.vrrp.engine.spec.AddressOptions;
+import dev.holdfast.vrrp.engine.spec.VipAddress;
 import dev.holdfast.vrrp.wire.IpAddress;
 import dev.holdfast.vrrp.wire.IpFamily;
 import java.util.List;

@@ -1,7 +1,7 @@
 package dev.holdfast.agent.config;
 
-import dev.holdfast.vrrp.engine.announce.Announcements;
-import dev.holdfast.vrrp.engine.announce.FrameBudget;
+import dev.holdfast.vrrp.engine.neighbours.FrameBudget;
+import dev.holdfast.vrrp.engine.spec.Announcements;
 import java.time.Duration;
 
 /** Reads how addresses are announced: for all instances, and for one of them in what it says otherwise. */

@@ -2,10 +2,10 @@ package dev.holdfast.agent.config;
 
 import dev.holdfast.config.report.ConfigWarning;
 import dev.holdfast.config.report.WarningReason;
-import dev.holdfast.vrrp.engine.InstanceSpec;
-import dev.holdfast.vrrp.engine.Transport;
-import dev.holdfast.vrrp.engine.VipAddress;
-import dev.holdfast.vrrp.engine.VirtualRoute;
+import dev.holdfast.vrrp.engine.spec.InstanceSpec;
+import dev.holdfast.vrrp.engine.spec.Transport;
+import dev.holdfast.vrrp.engine.spec.VipAddress;
+import dev.holdfast.vrrp.engine.spec.VirtualRoute;
 import java.net.InetAddress;
 import java.nio.file.Path;
 import java.util.ArrayList;

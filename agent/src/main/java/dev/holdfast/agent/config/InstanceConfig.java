@@ -1,6 +1,6 @@
 package dev.holdfast.agent.config;
 
-import dev.holdfast.vrrp.engine.InstanceSpec;
+import dev.holdfast.vrrp.engine.spec.InstanceSpec;
 
 /**
  * One virtual router with what the agent does around it.

@@ -1,9 +1,9 @@
 package dev.holdfast.agent.config;
 
 import dev.holdfast.config.report.FaultReason;
-import dev.holdfast.vrrp.engine.ReceiveChecks;
-import dev.holdfast.vrrp.engine.RivalPolicy;
-import dev.holdfast.vrrp.engine.VipAddress;
+import dev.holdfast.vrrp.engine.spec.ReceiveChecks;
+import dev.holdfast.vrrp.engine.spec.RivalPolicy;
+import dev.holdfast.vrrp.engine.spec.VipAddress;
 import dev.holdfast.vrrp.fsm.RouterSettings;
 import dev.holdfast.vrrp.fsm.VrrpState;
 import dev.holdfast.vrrp.wire.Authentication;

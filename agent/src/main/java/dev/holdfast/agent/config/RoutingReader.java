@@ -1,9 +1,9 @@
 package dev.holdfast.agent.config;
 
 import dev.holdfast.agent.config.Section.Placed;
-import dev.holdfast.vrrp.engine.Routing;
-import dev.holdfast.vrrp.engine.VirtualRoute;
-import dev.holdfast.vrrp.engine.VirtualRule;
+import dev.holdfast.vrrp.engine.spec.Routing;
+import dev.holdfast.vrrp.engine.spec.VirtualRoute;
+import dev.holdfast.vrrp.engine.spec.VirtualRule;
 import java.util.List;
 import java.util.function.Function;
 

@@ -3,7 +3,7 @@ package dev.holdfast.agent.config;
 import dev.holdfast.agent.config.Section.Placed;
 import dev.holdfast.config.report.FaultReason;
 import dev.holdfast.config.report.WarningReason;
-import dev.holdfast.vrrp.engine.Transport;
+import dev.holdfast.vrrp.engine.spec.Transport;
 import dev.holdfast.vrrp.wire.AdvertisementCodec;
 import dev.holdfast.vrrp.wire.IpAddress;
 import dev.holdfast.vrrp.wire.IpFamily;

@@ -1,9 +1,9 @@
 package dev.holdfast.agent.config;
 
 import dev.holdfast.config.report.FaultReason;
-import dev.holdfast.vrrp.engine.Transport;
-import dev.holdfast.vrrp.engine.VirtualMac;
-import dev.holdfast.vrrp.engine.VirtualMac.Transmit;
+import dev.holdfast.vrrp.engine.spec.Transport;
+import dev.holdfast.vrrp.engine.spec.VirtualMac;
+import dev.holdfast.vrrp.engine.spec.VirtualMac.Transmit;
 import dev.holdfast.vrrp.wire.IpFamily;
 import java.util.HashMap;
 import java.util.List;

@@ -1,9 +1,9 @@
 package dev.holdfast.agent.config;
 
-import dev.holdfast.vrrp.engine.EngineSpec;
-import dev.holdfast.vrrp.engine.GroupSpec;
-import dev.holdfast.vrrp.engine.InstanceSpec;
-import dev.holdfast.vrrp.engine.announce.FrameBudget;
+import dev.holdfast.vrrp.engine.neighbours.FrameBudget;
+import dev.holdfast.vrrp.engine.spec.EngineSpec;
+import dev.holdfast.vrrp.engine.spec.GroupSpec;
+import dev.holdfast.vrrp.engine.spec.InstanceSpec;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;

@@ -2,7 +2,7 @@ package dev.holdfast.agent.doctor;
 
 import dev.holdfast.agent.config.ConfigSource;
 import dev.holdfast.config.report.ConfigException;
-import dev.holdfast.vrrp.engine.InstanceSpec;
+import dev.holdfast.vrrp.engine.spec.InstanceSpec;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;

@@ -5,7 +5,7 @@ import dev.holdfast.agent.doctor.PacketFilter.Chain;
 import dev.holdfast.agent.doctor.PacketFilter.Hook;
 import dev.holdfast.agent.doctor.PacketFilter.Rule;
 import dev.holdfast.agent.doctor.PacketFilter.Verdict;
-import dev.holdfast.vrrp.engine.VipAddress;
+import dev.holdfast.vrrp.engine.spec.VipAddress;
 import dev.holdfast.vrrp.wire.IpFamily;
 import java.util.ArrayList;
 import java.util.Arrays;

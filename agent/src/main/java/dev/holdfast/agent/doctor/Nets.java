@@ -1,7 +1,7 @@
 package dev.holdfast.agent.doctor;
 
 import dev.holdfast.agent.doctor.PacketFilter.Answer;
-import dev.holdfast.vrrp.engine.VipAddress;
+import dev.holdfast.vrrp.engine.spec.VipAddress;
 import java.util.Collection;
 
 /** Arithmetic of networks. */

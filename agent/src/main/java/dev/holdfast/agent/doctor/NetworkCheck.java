@@ -2,10 +2,10 @@ package dev.holdfast.agent.doctor;
 
 import dev.holdfast.agent.status.Problem;
 import dev.holdfast.agent.status.ProblemKind;
-import dev.holdfast.vrrp.engine.InstanceSpec;
-import dev.holdfast.vrrp.engine.NetworkCard;
-import dev.holdfast.vrrp.engine.ObservedAdvert;
-import dev.holdfast.vrrp.engine.VipAddress;
+import dev.holdfast.vrrp.engine.advert.ObservedAdvert;
+import dev.holdfast.vrrp.engine.host.NetworkCard;
+import dev.holdfast.vrrp.engine.spec.InstanceSpec;
+import dev.holdfast.vrrp.engine.spec.VipAddress;
 import dev.holdfast.vrrp.wire.IpAddress;
 import java.util.ArrayList;
 import java.util.Collection;

@@ -2,7 +2,7 @@ package dev.holdfast.agent.doctor;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import dev.holdfast.agent.doctor.PacketFilter.Answer;
-import dev.holdfast.vrrp.engine.VipAddress;
+import dev.holdfast.vrrp.engine.spec.VipAddress;
 import dev.holdfast.vrrp.wire.IpFamily;
 import java.util.List;
 import java.util.Set;

@@ -1,10 +1,10 @@
 package dev.holdfast.agent.doctor;
 
 import dev.holdfast.agent.config.HoldfastConfig;
-import dev.holdfast.vrrp.engine.InstanceSpec;
-import dev.holdfast.vrrp.engine.NetworkCard;
-import dev.holdfast.vrrp.engine.Transport;
-import dev.holdfast.vrrp.engine.VipAddress;
+import dev.holdfast.vrrp.engine.host.NetworkCard;
+import dev.holdfast.vrrp.engine.spec.InstanceSpec;
+import dev.holdfast.vrrp.engine.spec.Transport;
+import dev.holdfast.vrrp.engine.spec.VipAddress;
 import dev.holdfast.vrrp.wire.IpAddress;
 import dev.holdfast.vrrp.wire.IpFamily;
 import java.net.InetSocketAddress;

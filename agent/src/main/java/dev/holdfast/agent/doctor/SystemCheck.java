@@ -1,11 +1,10 @@
 package dev.holdfast.agent.doctor;
 
-import dev.holdfast.vrrp.fsm.RouterSettings;
-import dev.holdfast.vrrp.engine.Transport;
-
 import dev.holdfast.agent.status.Problem;
 import dev.holdfast.agent.status.ProblemKind;
-import dev.holdfast.vrrp.engine.InstanceSpec;
+import dev.holdfast.vrrp.engine.spec.InstanceSpec;
+import dev.holdfast.vrrp.engine.spec.Transport;
+import dev.holdfast.vrrp.fsm.RouterSettings;
 import dev.holdfast.vrrp.wire.IpFamily;
 import java.util.ArrayList;
 import java.util.List;

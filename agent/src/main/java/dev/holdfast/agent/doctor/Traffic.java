@@ -1,6 +1,6 @@
 package dev.holdfast.agent.doctor;
 
-import dev.holdfast.vrrp.engine.VipAddress;
+import dev.holdfast.vrrp.engine.spec.VipAddress;
 import dev.holdfast.vrrp.wire.IpFamily;
 import java.util.List;
 

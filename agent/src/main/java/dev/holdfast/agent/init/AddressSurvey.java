@@ -1,6 +1,6 @@
 package dev.holdfast.agent.init;
 
-import dev.holdfast.vrrp.engine.ObservedAdvert;
+import dev.holdfast.vrrp.engine.advert.ObservedAdvert;
 import dev.holdfast.vrrp.wire.IpAddress;
 import java.util.Comparator;
 import java.util.List;

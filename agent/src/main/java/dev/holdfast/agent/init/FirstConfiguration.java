@@ -2,8 +2,8 @@ package dev.holdfast.agent.init;
 
 import com.fasterxml.jackson.databind.node.TextNode;
 import dev.holdfast.config.text.Durations;
-import dev.holdfast.vrrp.engine.ObservedAdvert;
-import dev.holdfast.vrrp.engine.VipAddress;
+import dev.holdfast.vrrp.engine.advert.ObservedAdvert;
+import dev.holdfast.vrrp.engine.spec.VipAddress;
 import dev.holdfast.vrrp.wire.Authentication;
 import dev.holdfast.vrrp.wire.IpAddress;
 import dev.holdfast.vrrp.wire.IpFamily;

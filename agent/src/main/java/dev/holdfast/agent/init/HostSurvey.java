@@ -1,7 +1,7 @@
 package dev.holdfast.agent.init;
 
 import dev.holdfast.swarm.RouteTable;
-import dev.holdfast.vrrp.engine.NetworkCard;
+import dev.holdfast.vrrp.engine.host.NetworkCard;
 import dev.holdfast.vrrp.wire.IpAddress;
 import java.util.Collection;
 import java.util.List;

@@ -1,8 +1,8 @@
 package dev.holdfast.agent.init;
 
-import dev.holdfast.vrrp.engine.NetworkCard;
-import dev.holdfast.vrrp.engine.ObservedAdvert;
-import dev.holdfast.vrrp.engine.VipAddress;
+import dev.holdfast.vrrp.engine.advert.ObservedAdvert;
+import dev.holdfast.vrrp.engine.host.NetworkCard;
+import dev.holdfast.vrrp.engine.spec.VipAddress;
 import dev.holdfast.vrrp.wire.IpAddress;
 import dev.holdfast.vrrp.wire.IpFamily;
 import java.util.Collection;

@@ -1,8 +1,6 @@
 package dev.holdfast.agent.status;
 
 import com.fasterxml.jackson.databind.JsonNode;
-import java.util.List;
-
 import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.JsonNodeFactory;
 import com.fasterxml.jackson.databind.node.ObjectNode;
@@ -15,14 +13,15 @@ import dev.holdfast.swarm.Outage;
 import dev.holdfast.swarm.Plan;
 import dev.holdfast.swarm.Reason;
 import dev.holdfast.swarm.services.ServiceHealth;
-import dev.holdfast.vrrp.engine.GroupStatus;
-import dev.holdfast.vrrp.engine.InstanceSpec;
-import dev.holdfast.vrrp.engine.InstanceStatus;
-import dev.holdfast.vrrp.engine.Transport;
-import dev.holdfast.vrrp.engine.VipConflict;
+import dev.holdfast.vrrp.engine.spec.InstanceSpec;
+import dev.holdfast.vrrp.engine.spec.Transport;
+import dev.holdfast.vrrp.engine.status.GroupStatus;
+import dev.holdfast.vrrp.engine.status.InstanceStatus;
+import dev.holdfast.vrrp.engine.status.VipConflict;
 import dev.holdfast.vrrp.wire.RejectReason;
 import java.time.Instant;
 import java.util.Collection;
+import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Objects;

@@ -1,7 +1,7 @@
 package dev.holdfast.agent.track;
 
 import dev.holdfast.agent.config.TrackerKind;
-import dev.holdfast.vrrp.engine.LinkState;
+import dev.holdfast.vrrp.engine.status.LinkState;
 import java.time.Duration;
 import java.util.Objects;
 import java.util.function.Consumer;

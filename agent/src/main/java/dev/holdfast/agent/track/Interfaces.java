@@ -1,6 +1,6 @@
 package dev.holdfast.agent.track;
 
-import dev.holdfast.vrrp.engine.LinkState;
+import dev.holdfast.vrrp.engine.status.LinkState;
 import java.util.HashMap;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;

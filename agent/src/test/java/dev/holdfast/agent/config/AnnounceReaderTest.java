@@ -4,8 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.holdfast.config.report.ConfigException;
-import dev.holdfast.vrrp.engine.InstanceSpec;
-import dev.holdfast.vrrp.engine.announce.Announcements;
+import dev.holdfast.vrrp.engine.spec.Announcements;
+import dev.holdfast.vrrp.engine.spec.InstanceSpec;
 import java.time.Duration;
 import java.util.Map;
 import org.junit.jupiter.api.Test;

@@ -8,7 +8,7 @@ import dev.holdfast.config.report.ConfigWarning;
 import dev.holdfast.config.report.Fault;
 import dev.holdfast.config.report.FaultReason;
 import dev.holdfast.config.report.WarningReason;
-import dev.holdfast.vrrp.engine.InstanceSpec;
+import dev.holdfast.vrrp.engine.spec.InstanceSpec;
 import dev.holdfast.vrrp.wire.Authentication;
 import dev.holdfast.vrrp.wire.HmacKey;
 import dev.holdfast.vrrp.wire.HmacMode;

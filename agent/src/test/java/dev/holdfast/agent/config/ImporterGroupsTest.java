@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.holdfast.config.report.ConfigException;
 import dev.holdfast.config.report.ConfigWarning;
 import dev.holdfast.config.report.WarningReason;
-import dev.holdfast.vrrp.engine.InstanceSpec;
+import dev.holdfast.vrrp.engine.spec.InstanceSpec;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;

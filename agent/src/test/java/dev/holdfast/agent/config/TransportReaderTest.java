@@ -5,10 +5,10 @@ import static org.assertj.core.api.Assertions.catchThrowableOfType;
 
 import dev.holdfast.config.report.ConfigException;
 import dev.holdfast.config.report.FaultReason;
-import dev.holdfast.vrrp.engine.InstanceSpec;
-import dev.holdfast.vrrp.engine.ReceiveChecks;
-import dev.holdfast.vrrp.engine.RivalPolicy;
-import dev.holdfast.vrrp.engine.Transport;
+import dev.holdfast.vrrp.engine.spec.InstanceSpec;
+import dev.holdfast.vrrp.engine.spec.ReceiveChecks;
+import dev.holdfast.vrrp.engine.spec.RivalPolicy;
+import dev.holdfast.vrrp.engine.spec.Transport;
 import dev.holdfast.vrrp.wire.IpAddress;
 import dev.holdfast.vrrp.wire.IpFamily;
 import java.util.List;

@@ -3,7 +3,7 @@ package dev.holdfast.agent.doctor;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.holdfast.agent.status.Problem;
-import dev.holdfast.vrrp.engine.VipAddress;
+import dev.holdfast.vrrp.engine.spec.VipAddress;
 import dev.holdfast.vrrp.wire.IpFamily;
 import java.io.IOException;
 import java.io.InputStream;

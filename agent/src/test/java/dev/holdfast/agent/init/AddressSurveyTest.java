@@ -5,9 +5,9 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.catchThrowableOfType;
 
 import dev.holdfast.swarm.RouteTable;
-import dev.holdfast.vrrp.engine.NetworkCard;
-import dev.holdfast.vrrp.engine.ObservedAdvert;
-import dev.holdfast.vrrp.engine.VipAddress;
+import dev.holdfast.vrrp.engine.advert.ObservedAdvert;
+import dev.holdfast.vrrp.engine.host.NetworkCard;
+import dev.holdfast.vrrp.engine.spec.VipAddress;
 import dev.holdfast.vrrp.wire.Authentication;
 import dev.holdfast.vrrp.wire.IpAddress;
 import java.net.InetAddress;

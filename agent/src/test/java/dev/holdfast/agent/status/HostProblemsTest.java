@@ -6,7 +6,7 @@ import dev.holdfast.agent.notify.NotifyTotals;
 import dev.holdfast.config.report.ConfigWarning;
 import dev.holdfast.config.report.Position;
 import dev.holdfast.config.report.WarningReason;
-import dev.holdfast.vrrp.engine.EngineStatus;
+import dev.holdfast.vrrp.engine.status.EngineStatus;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;

@@ -16,7 +16,7 @@ import dev.holdfast.agent.config.TrackConfig;
 import dev.holdfast.agent.config.Tracked;
 import dev.holdfast.agent.config.TrackerKind;
 import dev.holdfast.agent.config.VrrpConfig;
-import dev.holdfast.vrrp.engine.LinkState;
+import dev.holdfast.vrrp.engine.status.LinkState;
 import dev.holdfast.vrrp.policy.EffectivePriority;
 import dev.holdfast.vrrp.policy.RiseFall;
 import java.nio.file.Files;

@@ -2,10 +2,10 @@ package dev.holdfast.lab.conf;
 
 import dev.holdfast.lab.Keepalived;
 import dev.holdfast.lab.LabException;
-import dev.holdfast.vrrp.engine.IpPrefix;
-import dev.holdfast.vrrp.engine.VipAddress;
-import dev.holdfast.vrrp.engine.VirtualRoute;
-import dev.holdfast.vrrp.engine.VirtualRule;
+import dev.holdfast.vrrp.engine.spec.IpPrefix;
+import dev.holdfast.vrrp.engine.spec.VipAddress;
+import dev.holdfast.vrrp.engine.spec.VirtualRoute;
+import dev.holdfast.vrrp.engine.spec.VirtualRule;
 import java.io.BufferedReader;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;

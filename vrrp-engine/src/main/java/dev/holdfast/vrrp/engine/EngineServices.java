@@ -1,9 +1,20 @@
 package dev.holdfast.vrrp.engine;
 
-import dev.holdfast.vrrp.engine.announce.ArpSocket;
+import dev.holdfast.vrrp.engine.advert.AdvertServices;
+import dev.holdfast.vrrp.engine.advert.Sockets;
 import dev.holdfast.vrrp.engine.ffi.Libc;
+import dev.holdfast.vrrp.engine.host.ArpSettings;
+import dev.holdfast.vrrp.engine.host.HostNetwork;
+import dev.holdfast.vrrp.engine.host.RoutingKeeper;
+import dev.holdfast.vrrp.engine.host.SecondaryPromotion;
+import dev.holdfast.vrrp.engine.host.VipKeeper;
+import dev.holdfast.vrrp.engine.loop.DeadlineQueue;
+import dev.holdfast.vrrp.engine.loop.Watches;
+import dev.holdfast.vrrp.engine.neighbours.AnnouncePacer;
+import dev.holdfast.vrrp.engine.neighbours.ArpSocket;
 import dev.holdfast.vrrp.engine.netlink.NetlinkClient;
 import dev.holdfast.vrrp.engine.raw.SendBatch;
+import dev.holdfast.vrrp.engine.status.SafeListener;
 import dev.holdfast.vrrp.wire.IpAddress;
 import dev.holdfast.vrrp.wire.IpFamily;
 import java.util.function.BiPredicate;
@@ -45,4 +56,5 @@ record EngineServices(
         ArpSettings arpSettings,
         SafeListener listener,
         BiPredicate<String, IpAddress> isVirtual,
-        ObjLongConsumer<IpFamily> lastRehearsal) {}
+        ObjLongConsumer<IpFamily> lastRehearsal)
+        implements AdvertServices {}

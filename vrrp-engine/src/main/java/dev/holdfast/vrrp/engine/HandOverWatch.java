@@ -1,6 +1,9 @@
 package dev.holdfast.vrrp.engine;
 
-import dev.holdfast.vrrp.engine.HandOverResult.Outcome;
+import dev.holdfast.vrrp.engine.advert.LastAdvert;
+import dev.holdfast.vrrp.engine.spec.VipAddress;
+import dev.holdfast.vrrp.engine.status.HandOverResult;
+import dev.holdfast.vrrp.engine.status.HandOverResult.Outcome;
 import dev.holdfast.vrrp.fsm.VirtualRouter;
 import dev.holdfast.vrrp.fsm.VrrpState;
 import dev.holdfast.vrrp.wire.IpAddress;

@@ -1,18 +1,45 @@
 package dev.holdfast.vrrp.engine;
 
-import dev.holdfast.vrrp.engine.announce.ArpSocket;
+import dev.holdfast.vrrp.engine.advert.InterfacePort;
+import dev.holdfast.vrrp.engine.advert.Sockets;
 import dev.holdfast.vrrp.engine.ffi.Errno;
 import dev.holdfast.vrrp.engine.ffi.Libc;
 import dev.holdfast.vrrp.engine.ffi.SystemCallException;
+import dev.holdfast.vrrp.engine.host.ArpSettings;
+import dev.holdfast.vrrp.engine.host.HostNetwork;
+import dev.holdfast.vrrp.engine.host.LifetimeRenewer;
+import dev.holdfast.vrrp.engine.host.LinkWatch;
+import dev.holdfast.vrrp.engine.host.RoutingKeeper;
+import dev.holdfast.vrrp.engine.host.SecondaryPromotion;
+import dev.holdfast.vrrp.engine.host.VipKeeper;
+import dev.holdfast.vrrp.engine.host.VirtualLink;
+import dev.holdfast.vrrp.engine.loop.DeadlineQueue;
+import dev.holdfast.vrrp.engine.loop.EngineLoop;
+import dev.holdfast.vrrp.engine.loop.ThreadScheduling;
+import dev.holdfast.vrrp.engine.loop.Watches;
+import dev.holdfast.vrrp.engine.neighbours.AnnouncePacer;
+import dev.holdfast.vrrp.engine.neighbours.ArpSocket;
 import dev.holdfast.vrrp.engine.netlink.AddressRequest;
 import dev.holdfast.vrrp.engine.netlink.HostAddress;
 import dev.holdfast.vrrp.engine.netlink.Link;
-import dev.holdfast.vrrp.engine.netlink.RouteEntry;
+import dev.holdfast.vrrp.engine.netlink.NetlinkClient;
 import dev.holdfast.vrrp.engine.netlink.NetlinkEvents;
 import dev.holdfast.vrrp.engine.netlink.NetlinkMessage;
-import dev.holdfast.vrrp.engine.netlink.NetlinkClient;
+import dev.holdfast.vrrp.engine.netlink.RouteEntry;
 import dev.holdfast.vrrp.engine.netlink.RuleEntry;
 import dev.holdfast.vrrp.engine.raw.SendBatch;
+import dev.holdfast.vrrp.engine.spec.EngineSpec;
+import dev.holdfast.vrrp.engine.spec.InstanceSpec;
+import dev.holdfast.vrrp.engine.spec.LinkAddress;
+import dev.holdfast.vrrp.engine.spec.RouterId;
+import dev.holdfast.vrrp.engine.spec.Transport;
+import dev.holdfast.vrrp.engine.spec.VipAddress;
+import dev.holdfast.vrrp.engine.status.EngineException;
+import dev.holdfast.vrrp.engine.status.EngineListener;
+import dev.holdfast.vrrp.engine.status.EngineStatus;
+import dev.holdfast.vrrp.engine.status.HandOverResult;
+import dev.holdfast.vrrp.engine.status.InstanceStatus;
+import dev.holdfast.vrrp.engine.status.SafeListener;
 import dev.holdfast.vrrp.policy.EffectivePriority;
 import dev.holdfast.vrrp.wire.IpAddress;
 import dev.holdfast.vrrp.wire.IpFamily;
@@ -221,12 +248,12 @@ final class HostRouters {
         private long at = Long.MAX_VALUE;
 
         @Override
-        long deadlineNanos() {
+        protected long deadlineNanos() {
             return at;
         }
 
         @Override
-        void expire(long now) {
+        protected void expire(long now) {
             at = Long.MAX_VALUE;
             try {
                 lookAtEverything();

@@ -1,9 +1,32 @@
 package dev.holdfast.vrrp.engine;
 
+import dev.holdfast.vrrp.engine.advert.AdvertFilter;
+import dev.holdfast.vrrp.engine.advert.AdvertReceiver;
+import dev.holdfast.vrrp.engine.advert.AdvertSender;
+import dev.holdfast.vrrp.engine.advert.AdvertSigner;
+import dev.holdfast.vrrp.engine.advert.InterfacePort;
+import dev.holdfast.vrrp.engine.advert.LastAdvert;
+import dev.holdfast.vrrp.engine.advert.RefusedSenders;
+import dev.holdfast.vrrp.engine.advert.RejectCounter;
+import dev.holdfast.vrrp.engine.advert.SendingInterface;
 import dev.holdfast.vrrp.engine.ffi.Errno;
-import dev.holdfast.vrrp.engine.raw.SendBatch;
+import dev.holdfast.vrrp.engine.host.InstanceAddresses;
+import dev.holdfast.vrrp.engine.loop.DeadlineQueue;
+import dev.holdfast.vrrp.engine.loop.EngineLoop;
+import dev.holdfast.vrrp.engine.loop.EventTime;
+import dev.holdfast.vrrp.engine.neighbours.Announcer;
+import dev.holdfast.vrrp.engine.neighbours.ConflictProbe;
+import dev.holdfast.vrrp.engine.neighbours.DeviceClaims;
 import dev.holdfast.vrrp.engine.raw.RawSocket;
 import dev.holdfast.vrrp.engine.raw.Received;
+import dev.holdfast.vrrp.engine.raw.SendBatch;
+import dev.holdfast.vrrp.engine.spec.InstanceSpec;
+import dev.holdfast.vrrp.engine.spec.Transport;
+import dev.holdfast.vrrp.engine.spec.VipAddress;
+import dev.holdfast.vrrp.engine.status.ClockDifference;
+import dev.holdfast.vrrp.engine.status.HandOverResult;
+import dev.holdfast.vrrp.engine.status.InstanceErrorLog;
+import dev.holdfast.vrrp.engine.status.InstanceStatus;
 import dev.holdfast.vrrp.fsm.RouterSettings;
 import dev.holdfast.vrrp.fsm.TransitionReason;
 import dev.holdfast.vrrp.fsm.VirtualRouter;
@@ -30,7 +53,7 @@ import org.slf4j.LoggerFactory;
  * One virtual router on this host. It feeds datagrams, deadlines and faults to its state machine and runs the resulting
  * actions. Errors are reported to the listener and never stop the loop. Use it only on the event loop.
  */
-final class Instance {
+final class Instance implements AdvertReceiver, Announcer.Owner {
     private static final Logger LOG = LoggerFactory.getLogger(Instance.class);
     /** A loop that is this late has stalled. */
     private static final long LATE_NANOS = 5_000_000;
@@ -106,7 +129,7 @@ final class Instance {
         this.heard = new LastAdvert(spec.family());
         this.troubles = new InstanceErrorLog(host.listener(), () -> this.spec.name());
         this.footing = new SendingInterface(host, port, spec);
-        this.addresses = new InstanceAddresses(host, footing, troubles, spec);
+        this.addresses = new InstanceAddresses(host, footing::ifindex, troubles, spec);
         this.announcer = new Announcer(host, this);
         this.conflicts = new ConflictProbe(host);
         this.claims = new DeviceClaims(host, this);
@@ -149,7 +172,8 @@ final class Instance {
         return spec.advertInterval().toNanos() / BEATS * (vrid % BEATS) + vrid;
     }
 
-    InstanceSpec spec() {
+    @Override
+    public InstanceSpec spec() {
         return spec;
     }
 
@@ -158,8 +182,8 @@ final class Instance {
         return router;
     }
 
-    /** Whether it is MASTER and not handing over. */
-    boolean isMaster() {
+    @Override
+    public boolean isMaster() {
         return hasRole() && !router.isHandingOver();
     }
 
@@ -337,8 +361,8 @@ final class Instance {
      * @param arrived when it came to this host, a little before {@code at}: what Master_Down_Interval is counted from
      * @return why it was refused, or null
      */
-    @Nullable
-    RejectReason received(long at, long arrived, Received from) {
+    @Override
+    public @Nullable RejectReason received(long at, long arrived, Received from) {
         now = at;
         long sourceHigh = from.sourceHigh();
         long sourceLow = from.sourceLow();
@@ -417,13 +441,13 @@ final class Instance {
         askAgainAtNanos = now + router.activeIntervalNanos() / QUESTIONS_PER_INTERVAL;
     }
 
-    /** The addresses that it announces and watches for conflicts. */
-    List<VipAddress> addresses() {
+    @Override
+    public List<VipAddress> addresses() {
         return addresses.all();
     }
 
-    /** Another host claims an address, by ARP or neighbour discovery. */
-    void claimed(AddressClaim claim) {
+    @Override
+    public void claimed(AddressClaim claim) {
         // Another interface of this host may answer for its addresses too; that is no other host.
         if (!router.holdsAddresses()
                 || host.network().hasMac(claim.mac())
@@ -445,8 +469,8 @@ final class Instance {
         });
     }
 
-    /** Whether a datagram is for it, where another instance of the interface has the same virtual router id. */
-    boolean isMeant(RawSocket by) {
+    @Override
+    public boolean isMeant(RawSocket by) {
         boolean group = IpAddress.isMulticast(spec.family(), by.destinationHigh(), by.destinationLow());
         return switch (spec.transport()) {
             case Transport.Multicast _ -> group;
@@ -457,7 +481,8 @@ final class Instance {
     /**
      * Whether the flood filter must let this sender pass: the last sender, a peer, or anybody if adverts are signed.
      */
-    boolean mustHear(long sourceHigh, long sourceLow) {
+    @Override
+    public boolean mustHear(long sourceHigh, long sourceLow) {
         return spec.hmac().isPresent()
                 || heard.isFrom(sourceHigh, sourceLow)
                 || filter.isPeer(spec.family(), sourceHigh, sourceLow);
@@ -499,7 +524,8 @@ final class Instance {
     }
 
     /** Runs work in a turn of this instance. The state machine runs first, and changes are reported afterwards. */
-    void turn(Runnable work) {
+    @Override
+    public void turn(Runnable work) {
         now = EngineLoop.now();
         try {
             catchUp();
@@ -737,13 +763,13 @@ final class Instance {
         }
     }
 
-    /** Whether somebody else is known to hold its addresses, too. */
-    boolean isContested() {
+    @Override
+    public boolean isContested() {
         return conflicts.isOpen(now);
     }
 
-    /** An announcement could not be sent. */
-    void announceFailed(VipAddress vip, int failure) {
+    @Override
+    public void announceFailed(VipAddress vip, int failure) {
         trouble("its addresses could not be announced on " + spec.deviceOf(vip) + ": " + Errno.describe(failure));
     }
 
@@ -841,22 +867,22 @@ final class Instance {
     /** The state machine's timer. A MASTER's advert may be slightly late; a take-over must be on time. */
     private final class RoleTimer extends Timer {
         @Override
-        long deadlineNanos() {
+        protected long deadlineNanos() {
             return router.deadlineNanos();
         }
 
         @Override
-        boolean isPressing() {
+        protected boolean isPressing() {
             return router.state() == VrrpState.BACKUP;
         }
 
         @Override
-        boolean canWait() {
+        protected boolean canWait() {
             return !hasRole();
         }
 
         @Override
-        void approach(long at) {
+        protected void approach(long at) {
             host.lastRehearsal().accept(spec.family(), at);
         }
 
@@ -865,7 +891,7 @@ final class Instance {
          * other deadlines would cost more than the advert.
          */
         @Override
-        void expire(long at) {
+        protected void expire(long at) {
             boolean master = isMaster();
             changed = false;
             run(at);
@@ -876,7 +902,7 @@ final class Instance {
 
         /** The state machine has already run; nothing else to do. */
         @Override
-        void work() {}
+        protected void work() {}
     }
 
     /** The other deadlines and their actions. */
@@ -890,18 +916,18 @@ final class Instance {
         }
 
         @Override
-        long deadlineNanos() {
+        protected long deadlineNanos() {
             return deadline.getAsLong();
         }
 
         @Override
-        void expire(long at) {
+        protected void expire(long at) {
             run(at);
             settle();
         }
 
         @Override
-        void work() {
+        protected void work() {
             work.run();
         }
     }

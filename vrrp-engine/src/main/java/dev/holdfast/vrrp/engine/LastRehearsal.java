@@ -1,5 +1,6 @@
 package dev.holdfast.vrrp.engine;
 
+import dev.holdfast.vrrp.engine.loop.DeadlineQueue;
 import dev.holdfast.vrrp.wire.IpFamily;
 import java.util.List;
 
@@ -37,12 +38,12 @@ final class LastRehearsal extends DeadlineQueue.Entry implements AutoCloseable {
     }
 
     @Override
-    long deadlineNanos() {
+    protected long deadlineNanos() {
         return giveBackAt;
     }
 
     @Override
-    void expire(long now) {
+    protected void expire(long now) {
         giveBackAt = Long.MAX_VALUE;
         for (Rehearsal rehearsal : rehearsals) {
             rehearsal.giveBack();

@@ -1,5 +1,9 @@
 package dev.holdfast.vrrp.engine;
 
+import dev.holdfast.vrrp.engine.loop.EventTime;
+import dev.holdfast.vrrp.engine.spec.RouterId;
+import dev.holdfast.vrrp.engine.status.GroupStatus;
+import dev.holdfast.vrrp.engine.status.SafeListener;
 import dev.holdfast.vrrp.fsm.VirtualRouter;
 import dev.holdfast.vrrp.fsm.VrrpState;
 import dev.holdfast.vrrp.policy.SyncGroup;

@@ -1,5 +1,6 @@
 package dev.holdfast.vrrp.engine;
 
+import dev.holdfast.vrrp.engine.loop.DeadlineQueue;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.Optional;
@@ -47,12 +48,12 @@ final class StartUpDelay extends DeadlineQueue.Entry {
     }
 
     @Override
-    long deadlineNanos() {
+    protected long deadlineNanos() {
         return known && !over ? beginAtNanos : Long.MAX_VALUE;
     }
 
     @Override
-    void expire(long now) {
+    protected void expire(long now) {
         over = true;
         begin.run();
     }

@@ -1,5 +1,9 @@
 package dev.holdfast.vrrp.engine;
 
+import dev.holdfast.vrrp.engine.loop.EngineLoop;
+import dev.holdfast.vrrp.engine.spec.GroupSpec;
+import dev.holdfast.vrrp.engine.status.GroupStatus;
+import dev.holdfast.vrrp.engine.status.SafeListener;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.LinkedHashMap;

@@ -1,7 +1,16 @@
 package dev.holdfast.vrrp.engine;
 
-import dev.holdfast.vrrp.engine.announce.FrameBudget;
 import dev.holdfast.vrrp.engine.ffi.SystemCallException;
+import dev.holdfast.vrrp.engine.loop.EngineLoop;
+import dev.holdfast.vrrp.engine.loop.ThreadScheduling;
+import dev.holdfast.vrrp.engine.neighbours.FrameBudget;
+import dev.holdfast.vrrp.engine.spec.EngineSpec;
+import dev.holdfast.vrrp.engine.spec.InstanceSpec;
+import dev.holdfast.vrrp.engine.status.EngineException;
+import dev.holdfast.vrrp.engine.status.EngineListener;
+import dev.holdfast.vrrp.engine.status.EngineStatus;
+import dev.holdfast.vrrp.engine.status.HandOverResult;
+import dev.holdfast.vrrp.engine.status.InstanceStatus;
 import dev.holdfast.vrrp.policy.EffectivePriority;
 import dev.holdfast.vrrp.wire.RejectReason;
 import java.time.Duration;

@@ -1,6 +1,7 @@
 package dev.holdfast.vrrp.engine;
 
 import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.noClasses;
+import static com.tngtech.archunit.library.dependencies.SlicesRuleDefinition.slices;
 
 import com.tngtech.archunit.core.domain.JavaClasses;
 import com.tngtech.archunit.core.importer.ClassFileImporter;
@@ -12,6 +13,11 @@ class ArchitectureTest {
     private static final JavaClasses CLASSES = new ClassFileImporter()
             .withImportOption(new ImportOption.DoNotIncludeTests())
             .importPackages("dev.holdfast.vrrp");
+
+    @Test
+    void packagesHaveNoCycles() {
+        slices().matching("dev.holdfast.vrrp.(**)").should().beFreeOfCycles().check(CLASSES);
+    }
 
     @Test
     void onlyTheFfiPackageLinksNativeCode() {
@@ -39,17 +45,17 @@ class ArchitectureTest {
     void thePartsBelowTheEngineKnowNothingOfItAndLittleOfEachOther() {
         noClasses()
                 .that()
-                .resideInAnyPackage("..engine.ffi", "..engine.raw", "..engine.netlink", "..engine.announce")
+                .resideInAnyPackage("..engine.ffi", "..engine.raw", "..engine.netlink")
                 .should()
                 .dependOnClassesThat()
-                .resideInAPackage("dev.holdfast.vrrp.engine")
+                .resideInAnyPackage("dev.holdfast.vrrp.engine", "..engine.spec", "..engine.status", "..engine.loop", "..engine.host", "..engine.neighbours", "..engine.advert")
                 .check(CLASSES);
         noClasses()
                 .that()
                 .resideInAPackage("..engine.ffi")
                 .should()
                 .dependOnClassesThat()
-                .resideInAnyPackage("..engine.raw", "..engine.netlink", "..engine.announce", "dev.holdfast.vrrp.wire")
+                .resideInAnyPackage("..engine.raw", "..engine.netlink", "dev.holdfast.vrrp.wire")
                 .check(CLASSES);
     }
 
@@ -57,7 +63,7 @@ class ArchitectureTest {
     void nettyIsKnownToTheEventLoopAlone() {
         noClasses()
                 .that()
-                .haveNameNotMatching("dev\\.holdfast\\.vrrp\\.engine\\.EngineLoop(\\$.*)?")
+                .haveNameNotMatching("dev\\.holdfast\\.vrrp\\.engine\\.loop\\.EngineLoop(\\$.*)?")
                 .should()
                 .dependOnClassesThat()
                 .resideInAPackage("io.netty..")

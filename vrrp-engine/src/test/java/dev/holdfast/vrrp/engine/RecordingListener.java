@@ -1,5 +1,9 @@
 package dev.holdfast.vrrp.engine;
 
+import dev.holdfast.vrrp.engine.spec.InstanceSpec;
+import dev.holdfast.vrrp.engine.status.EngineListener;
+import dev.holdfast.vrrp.engine.status.LinkState;
+import dev.holdfast.vrrp.engine.status.VipConflict;
 import dev.holdfast.vrrp.fsm.TransitionReason;
 import dev.holdfast.vrrp.fsm.VrrpState;
 import dev.holdfast.vrrp.wire.RejectReason;
@@ -9,7 +13,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
 
 /** Remembers what the engine told. */
-final class RecordingListener implements EngineListener {
+public final class RecordingListener implements EngineListener {
     record Transition(String instance, VrrpState from, VrrpState to, TransitionReason reason, String detail) {}
 
     final List<Transition> transitions = new CopyOnWriteArrayList<>();
@@ -19,7 +23,7 @@ final class RecordingListener implements EngineListener {
     final List<String> groups = new CopyOnWriteArrayList<>();
     final List<RejectReason> rejected = new CopyOnWriteArrayList<>();
     final List<String> conflicts = new CopyOnWriteArrayList<>();
-    final List<String> links = new CopyOnWriteArrayList<>();
+    public final List<String> links = new CopyOnWriteArrayList<>();
     final List<String> troubles = new CopyOnWriteArrayList<>();
 
     @Override

@@ -2,9 +2,11 @@ package dev.holdfast.vrrp.engine;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.holdfast.vrrp.engine.announce.ClaimListener;
+import dev.holdfast.vrrp.engine.advert.Sockets;
 import dev.holdfast.vrrp.engine.ffi.Errno;
 import dev.holdfast.vrrp.engine.ffi.SystemCallException;
+import dev.holdfast.vrrp.engine.loop.DeadlineQueue;
+import dev.holdfast.vrrp.engine.neighbours.ClaimListener;
 import dev.holdfast.vrrp.engine.raw.RawSocket;
 import dev.holdfast.vrrp.wire.IpAddress;
 import dev.holdfast.vrrp.wire.IpFamily;

@@ -1,6 +1,15 @@
 package dev.holdfast.vrrp.engine;
 
-import dev.holdfast.vrrp.engine.announce.Announcements;
+import dev.holdfast.vrrp.engine.spec.Announcements;
+import dev.holdfast.vrrp.engine.spec.InstanceSpec;
+import dev.holdfast.vrrp.engine.spec.ReceiveChecks;
+import dev.holdfast.vrrp.engine.spec.RivalPolicy;
+import dev.holdfast.vrrp.engine.spec.Routing;
+import dev.holdfast.vrrp.engine.spec.Transport;
+import dev.holdfast.vrrp.engine.spec.VipAddress;
+import dev.holdfast.vrrp.engine.spec.VirtualMac;
+import dev.holdfast.vrrp.engine.spec.VirtualRoute;
+import dev.holdfast.vrrp.engine.spec.VirtualRule;
 import dev.holdfast.vrrp.wire.Authentication;
 import dev.holdfast.vrrp.wire.HmacKey;
 import dev.holdfast.vrrp.wire.HmacMode;
@@ -14,7 +23,7 @@ import java.util.Optional;
 import java.util.stream.Stream;
 
 /** A spec whose values tests change one by one: VRID 51, priority 100, version 2, one second, 10.77.0.100/24 on eth0. */
-final class SpecBuilder {
+public final class SpecBuilder {
     Optional<HmacSettings> hmac = Optional.empty();
     String name = "VI_1";
     String interfaceName = "eth0";
@@ -23,7 +32,7 @@ final class SpecBuilder {
     VrrpVersion version = VrrpVersion.V2;
     IpFamily family = IpFamily.IPV4;
     int priority = 100;
-    Duration advertInterval = Duration.ofSeconds(1);
+    public Duration advertInterval = Duration.ofSeconds(1);
     boolean preempt = true;
     List<VipAddress> addresses = List.of(VipAddress.parse("10.77.0.100/24"));
     List<VipAddress> excluded = List.of();
@@ -38,7 +47,7 @@ final class SpecBuilder {
     Optional<VirtualMac.Transmit> virtualMac = Optional.empty();
     Announcements announcements = Announcements.DEFAULT;
 
-    static SpecBuilder spec() {
+    public static SpecBuilder spec() {
         return new SpecBuilder();
     }
 
@@ -62,7 +71,7 @@ final class SpecBuilder {
         return this;
     }
 
-    SpecBuilder v3(Duration interval) {
+    public SpecBuilder v3(Duration interval) {
         version = VrrpVersion.V3;
         advertInterval = interval;
         return this;
@@ -74,7 +83,7 @@ final class SpecBuilder {
         return v3(interval).addresses("fd00:77::100/64");
     }
 
-    SpecBuilder addresses(String... values) {
+    public SpecBuilder addresses(String... values) {
         addresses = Stream.of(values).map(VipAddress::parse).toList();
         return this;
     }
@@ -116,7 +125,7 @@ final class SpecBuilder {
         return this;
     }
 
-    SpecBuilder pass(String password) {
+    public SpecBuilder pass(String password) {
         authentication = new Authentication.Pass(password);
         return this;
     }
@@ -137,14 +146,14 @@ final class SpecBuilder {
         return virtualMac(VirtualMac.Transmit.VIRTUAL);
     }
 
-    SpecBuilder unicast(String... peers) {
+    public SpecBuilder unicast(String... peers) {
         transport = new Transport.Unicast(
                 Optional.empty(), Stream.of(peers).map(IpAddress::parse).toList());
         return this;
     }
 
     /** By unicast, and listening to others than the peers too. */
-    SpecBuilder hearingAll() {
+    public SpecBuilder hearingAll() {
         Transport.Unicast unicast = (Transport.Unicast) transport;
         transport = new Transport.Unicast(unicast.source(), unicast.peers(), unicast.hopLimit(), false, false);
         return this;
@@ -160,13 +169,13 @@ final class SpecBuilder {
         return this;
     }
 
-    SpecBuilder group(String value) {
+    public SpecBuilder group(String value) {
         transport = new Transport.Multicast(transport.source(), Optional.of(IpAddress.parse(value)));
         return this;
     }
 
     /** To one peer with a TTL, from whom adverts may arrive with a range of them. */
-    SpecBuilder unicast(String peer, int ttl, int minTtl, int maxTtl) {
+    public SpecBuilder unicast(String peer, int ttl, int minTtl, int maxTtl) {
         transport = new Transport.Unicast(
                 Optional.empty(), List.of(new Transport.Peer(IpAddress.parse(peer), minTtl, maxTtl)), ttl, true, false);
         return this;
@@ -177,7 +186,7 @@ final class SpecBuilder {
         return this;
     }
 
-    SpecBuilder checks(boolean strict, boolean skipKnownSender) {
+    public SpecBuilder checks(boolean strict, boolean skipKnownSender) {
         checks = new ReceiveChecks(strict, skipKnownSender);
         return this;
     }
@@ -198,7 +207,7 @@ final class SpecBuilder {
         return this;
     }
 
-    InstanceSpec build() {
+    public InstanceSpec build() {
         InstanceSpec.Builder spec = InstanceSpec.builder(name, interfaceName, virtualRouterId)
                 .number(number)
                 .version(version)

@@ -1,9 +1,10 @@
 package dev.holdfast.vrrp.engine;
 
-import dev.holdfast.vrrp.engine.announce.ArpListener;
-import dev.holdfast.vrrp.engine.announce.ClaimListener;
-import dev.holdfast.vrrp.engine.announce.NeighborListener;
 import dev.holdfast.vrrp.engine.ffi.Libc;
+import dev.holdfast.vrrp.engine.loop.ThreadScheduling;
+import dev.holdfast.vrrp.engine.neighbours.ArpListener;
+import dev.holdfast.vrrp.engine.neighbours.ClaimListener;
+import dev.holdfast.vrrp.engine.neighbours.NeighborListener;
 import dev.holdfast.vrrp.wire.AddressClaim;
 import dev.holdfast.vrrp.wire.IpAddress;
 import dev.holdfast.vrrp.wire.IpFamily;
@@ -21,13 +22,13 @@ final class Tap implements AutoCloseable {
     private static final Pattern LINK = Pattern.compile("^(\\d+): eth0", Pattern.MULTILINE);
 
     /** A frame that was heard. */
-    record LastAdvert(long atNanos, AddressClaim claim) {
+    record Heard(long atNanos, AddressClaim claim) {
         String address() {
             return claim.address().toString();
         }
     }
 
-    final List<LastAdvert> heard = new CopyOnWriteArrayList<>();
+    final List<Heard> heard = new CopyOnWriteArrayList<>();
     private final Thread thread;
     private volatile boolean closed;
 
@@ -44,7 +45,7 @@ final class Tap implements AutoCloseable {
                 listener.listenFor(addresses.stream().map(IpAddress::parse).toList());
                 open.countDown();
                 while (!closed) {
-                    listener.drain(claim -> heard.add(new LastAdvert(System.nanoTime(), claim)));
+                    listener.drain(claim -> heard.add(new Heard(System.nanoTime(), claim)));
                     LockSupport.parkNanos(LOOK_AGAIN_NANOS);
                 }
             }
@@ -68,7 +69,7 @@ final class Tap implements AutoCloseable {
     }
 
     /** The frames about one address. */
-    List<LastAdvert> about(String address) {
+    List<Heard> about(String address) {
         return heard.stream().filter(frame -> frame.address().equals(address)).toList();
     }
 

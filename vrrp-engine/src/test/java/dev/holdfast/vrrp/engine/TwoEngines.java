@@ -3,6 +3,7 @@ package dev.holdfast.vrrp.engine;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import dev.holdfast.vrrp.engine.status.InstanceStatus;
 import dev.holdfast.vrrp.fsm.VrrpState;
 import java.time.Duration;
 import org.junit.jupiter.api.AfterEach;

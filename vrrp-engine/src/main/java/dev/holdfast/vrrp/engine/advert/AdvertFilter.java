@@ -1,0 +1,170 @@
+package dev.holdfast.vrrp.engine.advert;
+
+import dev.holdfast.vrrp.engine.host.HostNetwork;
+import dev.holdfast.vrrp.engine.raw.Received;
+import dev.holdfast.vrrp.engine.spec.InstanceSpec;
+import dev.holdfast.vrrp.engine.spec.ReceiveChecks;
+import dev.holdfast.vrrp.engine.spec.Transport;
+import dev.holdfast.vrrp.engine.spec.VipAddress;
+import dev.holdfast.vrrp.wire.AdvertisementCodec;
+import dev.holdfast.vrrp.wire.AdvertisementReader;
+import dev.holdfast.vrrp.wire.Authentication;
+import dev.holdfast.vrrp.wire.IpAddress;
+import dev.holdfast.vrrp.wire.IpFamily;
+import dev.holdfast.vrrp.wire.RejectReason;
+import dev.holdfast.vrrp.wire.VrrpVersion;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/** Decides for one instance whether a datagram is an advertisement to accept: {@link #read} runs all checks. Allocates nothing. */
+public final class AdvertFilter {
+    private final AdvertisementReader reader = new AdvertisementReader();
+    private final IpFamily ownFamily;
+    private final VrrpVersion version;
+    private final Authentication authentication;
+    private final long intervalNanos;
+    private final Transport.Peer @Nullable [] peers;
+    private final boolean peersOnly;
+    private final @Nullable IpAddress group;
+    private final ReceiveChecks checks;
+    private final List<IpAddress> addresses;
+    private final boolean hasExcluded;
+
+    /** Creates the checks that a spec asks for. */
+    public AdvertFilter(InstanceSpec spec) {
+        this.ownFamily = spec.family();
+        this.version = spec.version();
+        this.authentication = spec.authentication();
+        this.intervalNanos = spec.advertInterval().toNanos();
+        Transport.Unicast unicast = spec.transport() instanceof Transport.Unicast found ? found : null;
+        this.peers = unicast == null ? null : unicast.peers().toArray(Transport.Peer[]::new);
+        this.peersOnly = unicast != null && unicast.peersOnly();
+        this.group = spec.transport() instanceof Transport.Multicast multicast ? multicast.group(spec.family()) : null;
+        this.checks = spec.receiveChecks();
+        this.addresses = spec.addresses().stream().map(VipAddress::address).toList();
+        this.hasExcluded = !spec.excludedAddresses().isEmpty();
+    }
+
+    /**
+     * Checks path, sender, form, configuration and signature, in this order.
+     *
+     * @param known whether the sender is that of the last accepted advertisement
+     * @return why it is refused, or null: then {@link #advert} has it
+     */
+    public @Nullable RejectReason read(Received from, boolean known, HostNetwork network, AdvertSigner signer) {
+        long high = from.sourceHigh();
+        long low = from.sourceLow();
+        long toHigh = from.destinationHigh();
+        long toLow = from.destinationLow();
+        RejectReason refused = checkPath(ownFamily, high, low, toHigh, toLow, from.hopLimit());
+        if (refused == null && network.isOwn(from.ifindex(), ownFamily, high, low)) {
+            refused = RejectReason.OWN_ADDRESS;
+        }
+        if (refused == null) {
+            refused = reader.read(from.datagram(), ownFamily, high, low, toHigh, toLow, signer.understandsTrailers());
+        }
+        if (refused == null) {
+            refused = check(reader, ownFamily, high, low, known);
+        }
+        // Last, because it costs most and remembers the sender.
+        return refused == null ? signer.verify(reader, high, low) : refused;
+    }
+
+    /** The advertisement that {@link #read} has just accepted. */
+    public AdvertisementReader advert() {
+        return reader;
+    }
+
+    /**
+     * Checks the TTL and the destination of a datagram.
+     *
+     * @return null if both are allowed, else TTL or DESTINATION
+     */
+    @Nullable
+    RejectReason checkPath(
+            IpFamily family, long sourceHigh, long sourceLow, long destinationHigh, long destinationLow, int hopLimit) {
+        Transport.Peer peer = peer(family, sourceHigh, sourceLow);
+        int strangersMin = peers == null || peersOnly ? AdvertisementCodec.HOP_LIMIT : 0;
+        int min = peer == null ? strangersMin : peer.minHopLimit();
+        int max = peer == null ? AdvertisementCodec.HOP_LIMIT : peer.maxHopLimit();
+        if (hopLimit < min || hopLimit > max) {
+            return RejectReason.TTL;
+        }
+        IpAddress wanted = group;
+        if (wanted == null || (wanted.low() == destinationLow && wanted.high() == destinationHigh)) {
+            return null;
+        }
+        return checks.strict() || IpAddress.isMulticast(family, destinationHigh, destinationLow)
+                ? RejectReason.DESTINATION
+                : null;
+    }
+
+    /**
+     * Checks what the reader has just read.
+     *
+     * @param known whether the sender is that of the last accepted advertisement
+     * @return null if it fits, else VERSION, AUTH_TYPE, AUTH_DATA, ADVERT_INTERVAL, UNKNOWN_PEER, ADDRESS_LIST or
+     *     FOREIGN_ROUTER
+     */
+    @Nullable
+    RejectReason check(AdvertisementReader advert, IpFamily family, long sourceHigh, long sourceLow, boolean known) {
+        if (advert.version() != version) {
+            return RejectReason.VERSION;
+        }
+        RejectReason refused = advert.authenticate(authentication);
+        if (refused != null) {
+            return refused;
+        }
+        // RFC 3768 section 7.1; version 3 adopts the interval instead.
+        if (version == VrrpVersion.V2 && advert.intervalNanos() != intervalNanos) {
+            return RejectReason.ADVERT_INTERVAL;
+        }
+        Transport.Peer peer = peer(family, sourceHigh, sourceLow);
+        if (peersOnly && peer == null) {
+            return RejectReason.UNKNOWN_PEER;
+        }
+        if (!comparesAddresses(known)) {
+            return null;
+        }
+        if (checks.strict() && !addressesAgree(advert)) {
+            return RejectReason.ADDRESS_LIST;
+        }
+        return peer == null && isForeign(advert, known) ? RejectReason.FOREIGN_ROUTER : null;
+    }
+
+    /**
+     * Whether it comes from another virtual router. Excluded addresses are in common and not in the list: with those, a known
+     * sender stays known.
+     */
+    private boolean isForeign(AdvertisementReader advert, boolean known) {
+        return !(known && hasExcluded) && advert.namesNoneOf(addresses);
+    }
+
+    /** Whether that address is one of the configured peers. */
+    public boolean isPeer(IpFamily family, long sourceHigh, long sourceLow) {
+        return peer(family, sourceHigh, sourceLow) != null;
+    }
+
+    private Transport.@Nullable Peer peer(IpFamily family, long sourceHigh, long sourceLow) {
+        if (peers == null) {
+            return null;
+        }
+        for (Transport.Peer peer : peers) {
+            IpAddress address = peer.address();
+            if (address.low() == sourceLow && address.high() == sourceHigh && address.family() == family) {
+                return peer;
+            }
+        }
+        return null;
+    }
+
+    /** Whether to compare the address list. This depends on whether the sender also sent the last advert. */
+    public boolean comparesAddresses(boolean known) {
+        return !(known && checks.skipKnownSender());
+    }
+
+    /** Whether it carries the configured addresses and no others. */
+    public boolean addressesAgree(AdvertisementReader advert) {
+        return advert.hasExactly(addresses);
+    }
+}

@@ -1,0 +1,43 @@
+package dev.holdfast.vrrp.engine.advert;
+
+import dev.holdfast.vrrp.wire.Authentication;
+import dev.holdfast.vrrp.wire.IpAddress;
+import java.time.Duration;
+import java.util.Optional;
+import java.util.Set;
+
+/**
+ * An advertisement of another router.
+ *
+ * @param source who sent it
+ * @param virtualRouterId 1..255
+ * @param priority 0..255
+ * @param addresses the virtual addresses it names
+ * @param settings what a router must share with it
+ */
+public record ObservedAdvert(
+        IpAddress source, int virtualRouterId, int priority, Set<IpAddress> addresses, Settings settings) {
+    /**
+     * What routers must have in common besides the id, or they refuse each other's advertisements and both are MASTER.
+     *
+     * @param version 2 or 3; others are invalid
+     * @param interval between two advertisements
+     * @param authentication empty if an advertisement doesn't tell enough to send the same: it is signed, for example
+     * @param unicast whether it was sent only to this host
+     */
+    public record Settings(int version, Duration interval, Optional<Authentication> authentication, boolean unicast) {
+        /** Version 2, each second, without a password, by multicast. */
+        public static final Settings USUAL =
+                new Settings(2, Duration.ofSeconds(1), Optional.of(new Authentication.None()), false);
+    }
+
+    /** Copies the set. */
+    public ObservedAdvert {
+        addresses = Set.copyOf(addresses);
+    }
+
+    /** An advertisement with the usual settings. */
+    public ObservedAdvert(IpAddress source, int virtualRouterId, int priority, Set<IpAddress> addresses) {
+        this(source, virtualRouterId, priority, addresses, Settings.USUAL);
+    }
+}

@@ -1,0 +1,61 @@
+package dev.holdfast.vrrp.engine.advert;
+
+import dev.holdfast.vrrp.engine.status.RefusedSender;
+import dev.holdfast.vrrp.wire.IpAddress;
+import dev.holdfast.vrrp.wire.IpFamily;
+import dev.holdfast.vrrp.wire.RejectReason;
+import java.util.ArrayList;
+import java.util.List;
+
+/** Whose adverts were refused lately, and why. Remembering one allocates nothing. */
+public final class RefusedSenders {
+    /** The maximum number of senders to remember; more are a flood. */
+    private static final int MOST = 8;
+
+    private final long[] high = new long[MOST];
+    private final long[] low = new long[MOST];
+    private final long[] atNanos = new long[MOST];
+    private final RejectReason[] reasons = new RejectReason[MOST];
+    private int known;
+
+    /** Records the sender of a refused advert. */
+    public void remember(long now, RejectReason reason, long sourceHigh, long sourceLow) {
+        int place = known;
+        for (int i = 0; i < known; i++) {
+            if (high[i] == sourceHigh && low[i] == sourceLow) {
+                place = i;
+                break;
+            }
+        }
+        if (place == MOST) {
+            place = oldest();
+        } else if (place == known) {
+            known++;
+        }
+        high[place] = sourceHigh;
+        low[place] = sourceLow;
+        atNanos[place] = now;
+        reasons[place] = reason;
+    }
+
+    private int oldest() {
+        int oldest = 0;
+        for (int i = 1; i < MOST; i++) {
+            if (atNanos[i] - atNanos[oldest] < 0) {
+                oldest = i;
+            }
+        }
+        return oldest;
+    }
+
+    /** Those that were refused within that time. */
+    public List<RefusedSender> within(long nanos, long now, IpFamily family) {
+        List<RefusedSender> senders = new ArrayList<>();
+        for (int i = 0; i < known; i++) {
+            if (now - atNanos[i] <= nanos) {
+                senders.add(new RefusedSender(new IpAddress(family, high[i], low[i]), reasons[i]));
+            }
+        }
+        return senders;
+    }
+}

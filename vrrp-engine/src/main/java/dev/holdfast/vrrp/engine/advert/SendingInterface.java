@@ -1,0 +1,261 @@
+package dev.holdfast.vrrp.engine.advert;
+
+import dev.holdfast.vrrp.engine.host.VirtualLink;
+import dev.holdfast.vrrp.engine.netlink.HostAddress;
+import dev.holdfast.vrrp.engine.netlink.Link;
+import dev.holdfast.vrrp.engine.raw.RawSocket;
+import dev.holdfast.vrrp.engine.spec.InstanceSpec;
+import dev.holdfast.vrrp.engine.spec.Transport;
+import dev.holdfast.vrrp.engine.spec.VipAddress;
+import dev.holdfast.vrrp.fsm.RouterSettings;
+import dev.holdfast.vrrp.wire.IpAddress;
+import dev.holdfast.vrrp.wire.IpFamily;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import org.jspecify.annotations.Nullable;
+
+/** An instance's interface and source address, or the reason why it can't send. */
+public final class SendingInterface {
+    private static final long RETRY_NANOS = 1_000_000_000;
+
+    private final AdvertServices host;
+    private final InterfacePort port;
+    private final @Nullable VirtualLink virtual;
+    private int ifindex;
+    private @Nullable IpAddress source;
+    private @Nullable String fault;
+    private boolean speechless;
+    /** Virtual addresses that this host had as its own. */
+    private final Set<IpAddress> own = new HashSet<>();
+
+    private long retryAtNanos = Long.MAX_VALUE;
+
+    /** Starts without an interface; {@link #look} finds it. */
+    public SendingInterface(AdvertServices host, InterfacePort port, InstanceSpec spec) {
+        this.host = host;
+        this.port = port;
+        this.virtual = spec.virtualMac().map(mac -> new VirtualLink(host, mac)).orElse(null);
+    }
+
+    /** The link that holds the addresses, but for those on other devices; 0 while there is none. */
+    public int ifindex() {
+        return virtual == null ? ifindex : virtual.ifindex();
+    }
+
+    /** What adverts are sent on; null while there is nothing. */
+    public @Nullable RawSocket socket() {
+        RawSocket ofVirtual = virtual == null ? null : virtual.socket();
+        return ofVirtual != null ? ofVirtual : port.socket();
+    }
+
+    /** The link that adverts are sent on. */
+    public int sendIfindex() {
+        return virtual == null || virtual.socket() == null ? ifindex : virtual.ifindex();
+    }
+
+    /**
+     * Prepares the link for MASTER; call it before the first advert.
+     *
+     * @return 0, or -errno
+     */
+    public int raise() {
+        return virtual == null ? 0 : virtual.raise();
+    }
+
+    /** Sets the virtual MAC down, if there is one. */
+    public void lower() {
+        if (virtual != null) {
+            virtual.lower();
+        }
+    }
+
+    /** The instance ends. */
+    public void close() {
+        if (virtual != null) {
+            virtual.close();
+        }
+    }
+
+    /** The last source address; it stays known while it is missing. */
+    public @Nullable IpAddress source() {
+        return source;
+    }
+
+    /** Why the instance can't serve, or null. */
+    public @Nullable String fault() {
+        return fault;
+    }
+
+    /** Whether adverts can leave: a host that lost another interface than this one can still say that it resigns. */
+    public boolean canSpeak() {
+        return !speechless;
+    }
+
+    /** When {@link #look} is to try again what the kernel refused; {@link Long#MAX_VALUE}: never. */
+    public long retryAtNanos() {
+        return retryAtNanos;
+    }
+
+    /**
+     * Checks the current state of the host.
+     *
+     * @return whether the interface or the source changed
+     */
+    public boolean look(long now, InstanceSpec spec) {
+        Link link = host.network().link(spec.interfaceName());
+        int index = link == null ? 0 : link.index();
+        boolean changed = index != ifindex;
+        ifindex = index;
+        port.follow(link);
+        // No event reports that descriptors or memory are available again.
+        retryAtNanos = port.isComplete() ? Long.MAX_VALUE : now + RETRY_NANOS;
+        if (virtual != null) {
+            int before = virtual.ifindex();
+            virtual.follow(link, spec);
+            changed |= virtual.ifindex() != before;
+            if (virtual.fault() != null) {
+                retryAtNanos = now + RETRY_NANOS;
+            }
+        }
+        IpAddress found = link == null ? null : chooseSource(spec, link);
+        fault = judge(spec, link, found);
+        speechless = linkFault(spec.interfaceName(), link) != null
+                || (fault != null && !hasLostItsAddressAlone(spec, found));
+        if (fault == null) {
+            fault = judgeOthers(spec);
+        }
+        String gone = judgeOwn(spec);
+        fault = fault == null ? gone : fault;
+        if (found != null && !found.equals(source)) {
+            source = found;
+            changed = true;
+        }
+        return changed;
+    }
+
+    /** Then it can still say that it resigns, from the address that it had: nobody answers adverts to a group. */
+    private boolean hasLostItsAddressAlone(InstanceSpec spec, @Nullable IpAddress found) {
+        return found == null
+                && source != null
+                && spec.family() == IpFamily.IPV4
+                && spec.transport() instanceof Transport.Multicast
+                && port.fault() == null;
+    }
+
+    private @Nullable String judge(InstanceSpec spec, @Nullable Link link, @Nullable IpAddress found) {
+        String name = spec.interfaceName();
+        String broken = linkFault(name, link);
+        // A direct cable to the other host has no carrier when that host is down.
+        if (broken != null && (link == null || spec.followsInterface())) {
+            return broken;
+        }
+        if (found == null) {
+            String family = spec.family() == IpFamily.IPV4
+                    ? "IPv4"
+                    : speaksLinkLocally(spec) ? "link-local IPv6" : "global IPv6";
+            return spec.transport()
+                    .source()
+                    .map(configured -> "source address " + configured + " is not on this host")
+                    .orElse("interface " + name + " has no " + family
+                            + " address of its own to send advertisements from");
+        }
+        return port.fault();
+    }
+
+    /**
+     * The fault of an owner whose own address was removed. Holdfast does not put it back: it would become a virtual
+     * address, and a DHCP server may have given it to another host. Null if nothing is gone. Also null if other own
+     * addresses remain, because they would stay here in FAULT while another host took them too.
+     */
+    private @Nullable String judgeOwn(InstanceSpec spec) {
+        if (spec.priority() != RouterSettings.OWNER_PRIORITY) {
+            own.clear();
+            return null;
+        }
+        boolean hasOwn = false;
+        String gone = null;
+        for (VipAddress vip : spec.addresses()) {
+            List<HostAddress> entries = host.network().find(ifindex, vip.address());
+            if (entries.stream().anyMatch(entry -> !entry.isOurs())) {
+                own.add(vip.address());
+                hasOwn = true;
+            } else if (entries.isEmpty() && own.contains(vip.address())) {
+                gone = "this host's own address " + vip.address() + " is gone from " + spec.interfaceName();
+            }
+        }
+        return hasOwn ? null : gone;
+    }
+
+    /** Why the links besides the interface can't serve, or null. */
+    private @Nullable String judgeOthers(InstanceSpec spec) {
+        String ofVirtual = virtual == null ? null : virtual.fault();
+        return ofVirtual == null ? deviceFault(spec) : ofVirtual;
+    }
+
+    /** Why another interface that holds some of the addresses can't serve, or null. */
+    private @Nullable String deviceFault(InstanceSpec spec) {
+        String fault = deviceFault(spec, spec.addresses());
+        return fault == null ? deviceFault(spec, spec.excludedAddresses()) : fault;
+    }
+
+    private @Nullable String deviceFault(InstanceSpec spec, List<VipAddress> addresses) {
+        for (VipAddress vip : addresses) {
+            if (vip.options().device().isPresent() && vip.options().track()) {
+                String fault = linkFault(spec.deviceOf(vip), host.network().link(spec.deviceOf(vip)));
+                if (fault != null) {
+                    return fault + ", which is to hold " + vip;
+                }
+            }
+        }
+        return null;
+    }
+
+    private static @Nullable String linkFault(String name, @Nullable Link link) {
+        if (link == null) {
+            return "interface " + name + " does not exist";
+        }
+        if (!link.isUp()) {
+            return "interface " + name + " is down";
+        }
+        return link.hasCarrier() ? null : "interface " + name + " has no carrier";
+    }
+
+    private static boolean speaksLinkLocally(InstanceSpec spec) {
+        return !(spec.transport() instanceof Transport.Unicast unicast)
+                || unicast.peers().isEmpty()
+                || unicast.peers().getFirst().address().isLinkLocal();
+    }
+
+    /**
+     * The configured address, or the one that was used until now, or the interface's first that is not virtual; an owner's may be the virtual one
+     * itself. Over IPv6 a link-local one, unless the peers are listed by global addresses: then they expect such a one.
+     */
+    private @Nullable IpAddress chooseSource(InstanceSpec spec, Link link) {
+        Optional<IpAddress> configured = spec.transport().source();
+        if (configured.isPresent()) {
+            IpAddress address = configured.get();
+            return host.network().isOwn(link.index(), address.family(), address.high(), address.low()) ? address : null;
+        }
+        IpAddress first = null;
+        IpAddress virtual = null;
+        for (HostAddress entry : host.network().addresses(link.index(), spec.family())) {
+            IpAddress address = entry.address();
+            boolean fits = spec.family() == IpFamily.IPV4
+                    || (address.isLinkLocal() == speaksLinkLocally(spec)
+                            && (entry.flags() & HostAddress.IFA_F_SECONDARY) == 0);
+            if (!fits || !entry.isUsable() || entry.isOurs()) {
+                continue;
+            }
+            if (host.isVirtual().test(link.name(), address)) {
+                virtual = virtual == null ? address : virtual;
+            } else if (address.equals(source)) {
+                return address;
+            } else {
+                first = first == null ? address : first;
+            }
+        }
+        return first != null || spec.priority() != RouterSettings.OWNER_PRIORITY ? first : virtual;
+    }
+}

@@ -1,0 +1,105 @@
+package dev.holdfast.vrrp.engine.host;
+
+import dev.holdfast.vrrp.engine.ffi.Errno;
+import dev.holdfast.vrrp.engine.netlink.Ipv4Conf;
+import dev.holdfast.vrrp.engine.netlink.NetlinkClient;
+import java.util.HashMap;
+import java.util.Map;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Stops the parent interface of a virtual MAC from using the virtual addresses in ARP, and restores its settings after
+ * the last virtual MAC is gone. By default Linux uses all addresses of the host in ARP on every link. Neighbours would
+ * then learn the parent's MAC for an address on the macvlan.
+ */
+public final class ArpSettings {
+    private static final Logger LOG = LoggerFactory.getLogger(ArpSettings.class);
+
+    /**
+     * The two settings of one interface.
+     *
+     * @param ignore arp_ignore
+     * @param announce arp_announce
+     */
+    record Values(int ignore, int announce) {
+        /** Raises the settings to the minimum needed; stricter values stay. */
+        private Values quiet() {
+            return new Values(ignore == 0 ? 1 : ignore, Math.max(announce, 2));
+        }
+
+        private Map<Ipv4Conf, Integer> settings() {
+            return Map.of(Ipv4Conf.ARP_IGNORE, ignore, Ipv4Conf.ARP_ANNOUNCE, announce);
+        }
+    }
+
+    private static final class Entry {
+        private final Values own;
+        private int users;
+
+        Entry(Values own) {
+            this.own = own;
+        }
+    }
+
+    private final NetlinkClient requests;
+    private final Map<Integer, Entry> byInterface = new HashMap<>();
+
+    /** Changes settings through the given client. */
+    public ArpSettings(NetlinkClient requests) {
+        this.requests = requests;
+    }
+
+    /** Records the settings that an interface had before an earlier agent changed them. */
+    void inherit(int ifindex, Values own) {
+        byInterface.putIfAbsent(ifindex, new Entry(own));
+    }
+
+    /** The original settings of an interface. */
+    Values own(int ifindex, String interfaceName) {
+        Entry entry = byInterface.get(ifindex);
+        return entry != null
+                ? entry.own
+                : new Values(Ipv4Conf.ARP_IGNORE.read(interfaceName), Ipv4Conf.ARP_ANNOUNCE.read(interfaceName));
+    }
+
+    /** One more virtual MAC on an interface; ends with {@link #release}. */
+    void hold(int ifindex, String interfaceName) {
+        Values own = own(ifindex, interfaceName);
+        Entry entry = byInterface.computeIfAbsent(ifindex, _ -> new Entry(own));
+        entry.users++;
+        if (entry.users == 1 && !own.equals(own.quiet())) {
+            set(ifindex, own.quiet());
+        }
+    }
+
+    /** Removes one virtual MAC; the last one restores the original settings. */
+    void release(int ifindex) {
+        Entry entry = byInterface.get(ifindex);
+        if (entry != null) {
+            entry.users--;
+            restoreUnused();
+        }
+    }
+
+    /** Restores the settings of interfaces without a virtual MAC. */
+    void restoreUnused() {
+        byInterface.entrySet().removeIf(inherited -> {
+            Entry entry = inherited.getValue();
+            if (entry.users > 0) {
+                return false;
+            }
+            if (!entry.own.equals(entry.own.quiet())) {
+                set(inherited.getKey(), entry.own);
+            }
+            return true;
+        });
+    }
+
+    private void set(int ifindex, Values values) {
+        int result = requests.setIpv4(ifindex, values.settings());
+        if (result < 0 && !Errno.ENODEV.is(result)) {
+            LOG.warn("interface {}: can't set {}: {}", ifindex, values, requests.describe(result));
+        }
+    }
+}

@@ -1,0 +1,202 @@
+package dev.holdfast.vrrp.engine.host;
+
+import dev.holdfast.vrrp.engine.netlink.HostAddress;
+import dev.holdfast.vrrp.engine.netlink.Link;
+import dev.holdfast.vrrp.engine.netlink.NetlinkMessage;
+import dev.holdfast.vrrp.engine.status.LinkState;
+import dev.holdfast.vrrp.wire.IpAddress;
+import dev.holdfast.vrrp.wire.IpFamily;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * What links and addresses this host has, kept up to date by the kernel's messages. Does no I/O. Looking an address up by
+ * its numbers allocates nothing, because it happens for each datagram.
+ */
+public final class HostNetwork {
+    private static final int REMEMBERED = 1024;
+
+    private final Map<Integer, Link> links = new HashMap<>();
+
+    /** Who removed an address last, by netlink port. */
+    private final Map<IpAddress, Integer> removers = new HashMap<>();
+
+    /** In the kernel's order, in which the first address of an interface is its primary one. */
+    private final List<HostAddress> addresses = new ArrayList<>();
+
+    /** Forgets everything, before a dump. */
+    public void clear() {
+        links.clear();
+        addresses.clear();
+    }
+
+    /**
+     * Applies a kernel message.
+     *
+     * @return whether something changed
+     */
+    public boolean accept(NetlinkMessage message) {
+        return switch (message) {
+            case NetlinkMessage.LinkIs(Link link) -> !link.equals(links.put(link.index(), link));
+            case NetlinkMessage.LinkGone(int ifindex) -> {
+                boolean hadAddresses = addresses.removeIf(a -> a.ifindex() == ifindex);
+                yield links.remove(ifindex) != null || hadAddresses;
+            }
+            case NetlinkMessage.AddressIs(HostAddress address) -> put(address);
+            case NetlinkMessage.AddressGone(HostAddress address, int port) -> {
+                if (removers.size() >= REMEMBERED) {
+                    removers.clear();
+                }
+                removers.put(address.address(), port);
+                yield addresses.removeIf(address::sameEntry);
+            }
+            case NetlinkMessage.OursIs _, NetlinkMessage.Answer _, NetlinkMessage.Done _ -> false;
+        };
+    }
+
+    private boolean put(HostAddress address) {
+        for (int i = 0; i < addresses.size(); i++) {
+            if (addresses.get(i).sameEntry(address)) {
+                return !address.equals(addresses.set(i, address));
+            }
+        }
+        addresses.add(address);
+        return true;
+    }
+
+    /** The link of that name, or null. */
+    public @Nullable Link link(String name) {
+        for (Link link : links.values()) {
+            if (link.name().equals(name)) {
+                return link;
+            }
+        }
+        return null;
+    }
+
+    /** Every link by its name. */
+    Map<String, LinkState> linkStates() {
+        Map<String, LinkState> states = new HashMap<>();
+        links.values().forEach(link -> states.put(link.name(), LinkState.of(link)));
+        return states;
+    }
+
+    /** The link of that index, or null. */
+    public @Nullable Link link(int ifindex) {
+        return links.get(ifindex);
+    }
+
+    /** All links. */
+    List<Link> links() {
+        return List.copyOf(links.values());
+    }
+
+    /** The link below a macvlan; 0 if it is none. */
+    int linkBelow(int ifindex) {
+        Link link = links.get(ifindex);
+        return link == null || link.macvlan() == null ? 0 : link.macvlan().base();
+    }
+
+    /** Whether a link of this host has that Ethernet address as its own, and not as a virtual one that others have too. */
+    public boolean hasMac(long mac) {
+        for (Link link : links.values()) {
+            if (link.mac() == mac && !isVirtualMac(link)) {
+                return true;
+            }
+        }
+        return false;
+    }
+
+    /** Whether an interface was made for a virtual MAC, so that it has no addresses but virtual ones. */
+    public boolean isVirtualMac(int ifindex) {
+        Link link = links.get(ifindex);
+        return link != null && isVirtualMac(link);
+    }
+
+    private static boolean isVirtualMac(Link link) {
+        return link.macvlan() != null && VirtualLinkAlias.parse(link.macvlan().alias()).isPresent();
+    }
+
+    /** The netlink port that removed the address last; 0 if that is not known. */
+    int removerOf(IpAddress address) {
+        return removers.getOrDefault(address, 0);
+    }
+
+    /** The addresses of one family on an interface, in the kernel's order. */
+    public List<HostAddress> addresses(int ifindex, IpFamily family) {
+        List<HostAddress> found = new ArrayList<>();
+        for (HostAddress address : addresses) {
+            if (address.ifindex() == ifindex && address.address().family() == family) {
+                found.add(address);
+            }
+        }
+        return found;
+    }
+
+    /** How many addresses there are, for {@link #entry}. */
+    public int size() {
+        return addresses.size();
+    }
+
+    /** One of the addresses, without a list around it. */
+    public HostAddress entry(int index) {
+        return addresses.get(index);
+    }
+
+    /** The entries with that address on an interface: none, one, or several that differ in the prefix length. */
+    public List<HostAddress> find(int ifindex, IpAddress address) {
+        List<HostAddress> found = new ArrayList<>();
+        for (HostAddress entry : addresses) {
+            if (entry.ifindex() == ifindex && entry.address().equals(address)) {
+                found.add(entry);
+            }
+        }
+        return found;
+    }
+
+    /** Whether an interface has the address, and uses it: duplicate address detection has not refused it. */
+    boolean uses(int ifindex, IpAddress address) {
+        for (int i = 0; i < addresses.size(); i++) {
+            HostAddress entry = addresses.get(i);
+            if (entry.ifindex() == ifindex && entry.address().equals(address) && !entry.isRefused()) {
+                return true;
+            }
+        }
+        return false;
+    }
+
+    /** Whether an interface has the address, with whatever prefix. */
+    public boolean has(int ifindex, IpAddress address) {
+        for (int i = 0; i < addresses.size(); i++) {
+            HostAddress entry = addresses.get(i);
+            if (entry.ifindex() == ifindex && entry.address().equals(address)) {
+                return true;
+            }
+        }
+        return false;
+    }
+
+    /**
+     * Whether this host has an address as its own, and not as a virtual one, on whatever interface; the numbers as in
+     * {@link IpAddress}.
+     *
+     * @param ifindex the link that is asked about: a link-local address is valid only on its link
+     */
+    public boolean isOwn(int ifindex, IpFamily family, long high, long low) {
+        for (int i = 0; i < addresses.size(); i++) {
+            HostAddress entry = addresses.get(i);
+            IpAddress address = entry.address();
+            if (address.low() == low
+                    && address.high() == high
+                    && address.family() == family
+                    && !entry.isOurs()
+                    && (entry.ifindex() == ifindex || !address.isLinkLocal())) {
+                return true;
+            }
+        }
+        return false;
+    }
+}

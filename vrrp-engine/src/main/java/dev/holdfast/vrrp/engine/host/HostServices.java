@@ -1,0 +1,32 @@
+package dev.holdfast.vrrp.engine.host;
+
+import dev.holdfast.vrrp.engine.ffi.Libc;
+import dev.holdfast.vrrp.engine.netlink.NetlinkClient;
+import dev.holdfast.vrrp.engine.raw.SendBatch;
+
+/** The shared services that read and change this host's network. Use them only on the event loop. */
+public interface HostServices {
+    /** Makes system calls. */
+    Libc libc();
+
+    /** The queued adverts. */
+    SendBatch outbox();
+
+    /** The current links and addresses. */
+    HostNetwork network();
+
+    /** Changes addresses. */
+    VipKeeper vips();
+
+    /** Changes routes and rules. */
+    RoutingKeeper.RoutingTables routing();
+
+    /** Sets promote_secondaries. */
+    SecondaryPromotion promotion();
+
+    /** Reads and changes links. */
+    NetlinkClient requests();
+
+    /** Changes the ARP settings of interfaces below virtual MACs. */
+    ArpSettings arpSettings();
+}

@@ -1,0 +1,338 @@
+package dev.holdfast.vrrp.engine.host;
+
+import dev.holdfast.vrrp.engine.loop.EngineLoop;
+import dev.holdfast.vrrp.engine.netlink.HostAddress;
+import dev.holdfast.vrrp.engine.netlink.Link;
+import dev.holdfast.vrrp.engine.spec.InstanceSpec;
+import dev.holdfast.vrrp.engine.spec.VipAddress;
+import dev.holdfast.vrrp.engine.status.InstanceErrorLog;
+import dev.holdfast.vrrp.fsm.RouterSettings;
+import dev.holdfast.vrrp.fsm.TimerMath;
+import dev.holdfast.vrrp.wire.IpFamily;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Locale;
+import java.util.function.IntSupplier;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+
+/**
+ * The addresses of one instance, on their interfaces if and only if it is MASTER. Failures are reported and retried.
+ *
+ * <p>They have a lifetime and are renewed while MASTER, so that the kernel removes them from a host whose agent was
+ * killed, stopped or hangs. Renewal happens after one third to two thirds of the lifetime.
+ */
+public final class InstanceAddresses implements VipKeeper.Devices {
+    private static final long RETRY_NANOS = 1_000_000_000;
+
+    private final HostServices host;
+    private final IntSupplier defaultIfindex;
+    private final InstanceErrorLog troubles;
+    private InstanceSpec spec;
+    private List<VipAddress> all;
+    private final RoutingKeeper routing;
+    private final RepairLimit repairs = new RepairLimit();
+    private final RemovalCause remover = new RemovalCause(Path.of("/"));
+    private long retryAtNanos = Long.MAX_VALUE;
+    private long renewAtNanos = Long.MAX_VALUE;
+    private long renewedAtNanos;
+
+    /** The MACs of their interfaces, as announced to the neighbours. */
+    private List<Long> macs = List.of();
+
+    /** The link that they were last added to. They are still there if it was renamed. */
+    private int placedOn;
+
+    /** Uses {@code defaultIfindex} for addresses that name no other device. */
+    public InstanceAddresses(HostServices host, IntSupplier defaultIfindex, InstanceErrorLog troubles, InstanceSpec spec) {
+        this.host = host;
+        this.defaultIfindex = defaultIfindex;
+        this.troubles = troubles;
+        this.spec = spec;
+        this.all = allOf(spec);
+        this.routing = new RoutingKeeper(host.network(), host.routing());
+    }
+
+    private static List<VipAddress> allOf(InstanceSpec spec) {
+        return Stream.concat(spec.addresses().stream(), spec.excludedAddresses().stream())
+                .distinct()
+                .toList();
+    }
+
+    /** Advertised and excluded ones, in the order of the configuration. */
+    public List<VipAddress> all() {
+        return all;
+    }
+
+    /** Those that are on their interfaces now. */
+    public List<VipAddress> held() {
+        return all.stream().filter(this::has).toList();
+    }
+
+    /** Whether an address is on its interface. */
+    private boolean has(VipAddress vip) {
+        int ifindex = ifindexOf(vip);
+        return ifindex != 0 && host.network().has(ifindex, vip.address());
+    }
+
+    @Override
+    public int ifindexOf(VipAddress vip) {
+        if (vip.options().device().isEmpty()) {
+            return defaultIfindex.getAsInt();
+        }
+        Link link = host.network().link(spec.deviceOf(vip));
+        return link == null ? 0 : link.index();
+    }
+
+    /** When {@link #mend} is to try again; {@link Long#MAX_VALUE}: never. */
+    public long retryAtNanos() {
+        return retryAtNanos;
+    }
+
+    /** When {@link #renew} is due; {@link Long#MAX_VALUE}: never. */
+    public long renewAtNanos() {
+        return renewAtNanos;
+    }
+
+    /** Releases the addresses, routes and rules that the next spec does not have. */
+    public void giveUp(long now, InstanceSpec next) {
+        tellFailures(now, routing.configure(spec.routing(), next.routing()));
+        List<VipAddress> kept = allOf(next);
+        release(now, all.stream().filter(vip -> !kept.contains(vip)).toList());
+    }
+
+    /** Applies a new spec. Whatever it no longer contains is already released. */
+    public void configure(InstanceSpec changed) {
+        if (!changed.promoteSecondaries()) {
+            host.promotion().leave(this);
+        }
+        spec = changed;
+        all = allOf(changed);
+    }
+
+    /** Adds missing addresses and gives existing ones the configured lifetime. */
+    public void hold(long now) {
+        retryAtNanos = Long.MAX_VALUE;
+        placedOn = defaultIfindex.getAsInt();
+        macs = macs();
+        VipKeeper.Outcome outcome = host.vips().hold(this, all, lifetimeSeconds());
+        tellFailures(now, outcome);
+        if (outcome.added().size() < all.size()) {
+            host.vips().renew(this, all, lifetimeSeconds(), this::renewalRefused);
+        }
+        renewed(now);
+        holdRouting(now);
+    }
+
+    /**
+     * After the addresses, one of which may be a route's source. Polled once a second, because no events arrive for
+     * them.
+     */
+    private void holdRouting(long now) {
+        if (spec.routing().isEmpty()) {
+            return;
+        }
+        RoutingKeeper.Outcome outcome = routing.hold(spec.routing());
+        if (!outcome.vanished().isEmpty()) {
+            troubles.tell(now, join(outcome.vanished()) + " vanished while MASTER; put back");
+        }
+        tellFailures(now, outcome);
+        retryAtNanos = Math.min(retryAtNanos, now + RETRY_NANOS);
+    }
+
+    /** Renews the lifetimes; only for a MASTER. */
+    public void renew(long now) {
+        if (hasExpired(now)) {
+            troubles.tell(now, join(all) + " " + howItVanished(now, all) + "; put back");
+        }
+        host.vips().renew(this, all, lifetimeSeconds(), this::renewalRefused);
+        renewed(now);
+    }
+
+    private void renewalRefused(VipKeeper.Failure failure) {
+        tellFailure(EngineLoop.now(), failure);
+    }
+
+    private void renewed(long now) {
+        renewedAtNanos = now;
+        renewAtNanos = spec.vipLifetime().isZero() ? Long.MAX_VALUE : now + renewAfterNanos(spec);
+    }
+
+    /**
+     * When a third of the lifetime has passed. With fast adverts, where the lifetime is many times Master_Down_Interval,
+     * later, up to two thirds: a MASTER that is late by Master_Down_Interval has lost its role anyhow, and what is left is
+     * still three times that.
+     */
+    static long renewAfterNanos(InstanceSpec spec) {
+        long lifetimeNanos = spec.vipLifetime().toNanos();
+        long masterDownNanos = TimerMath.masterDownNanos(
+                spec.version(), spec.priority(), spec.advertInterval().toNanos());
+        return Math.clamp(lifetimeNanos - 3 * masterDownNanos, lifetimeNanos / 3, lifetimeNanos * 2 / 3);
+    }
+
+    private int lifetimeSeconds() {
+        return (int) spec.vipLifetime().toSeconds();
+    }
+
+    /** Removes the addresses from their interfaces. */
+    public void release(long now) {
+        renewAtNanos = Long.MAX_VALUE;
+        retryAtNanos = Long.MAX_VALUE;
+        tellFailures(now, routing.release(spec.routing()));
+        if (!isOwner()) {
+            host.vips().releaseUnknown(this, all);
+        }
+        release(now, all);
+    }
+
+    /** Stops repairs until the release. */
+    public void leaveAsTheyAre() {
+        retryAtNanos = Long.MAX_VALUE;
+    }
+
+    /** Restores the settings that the instance changed. */
+    public void close() {
+        host.promotion().leave(this);
+    }
+
+    private void release(long now, List<VipAddress> addresses) {
+        if (placedOn != 0 && placedOn != defaultIfindex.getAsInt()) {
+            tellFailures(
+                    now,
+                    host.vips().release(vip -> vip.options().device().isEmpty() ? placedOn : 0, addresses, isOwner()));
+        }
+        tellFailures(now, host.vips().release(this, addresses, isOwner()));
+    }
+
+    /**
+     * Repairs changes that others made to the addresses, and retries failed changes.
+     *
+     * @return whether an address was put back, or is at another MAC now, so that it must be announced
+     */
+    public boolean mend(long now, boolean master) {
+        retryAtNanos = Long.MAX_VALUE;
+        if (spec.promoteSecondaries()) {
+            promoteSecondaries(now);
+        }
+        if (master) {
+            if (now < repairs.nextAtNanos()) {
+                // A program that keeps removing the address must not delay the adverts.
+                retryAtNanos = repairs.nextAtNanos();
+                return false;
+            }
+            VipKeeper.Outcome outcome = host.vips().hold(this, all, lifetimeSeconds());
+            if (!outcome.added().isEmpty()) {
+                troubles.tell(
+                        now,
+                        join(outcome.added()) + " " + howItVanished(now, outcome.added())
+                                + (hasExpired(now) ? "" : remover(outcome))
+                                + (repairs.isExceeded()
+                                        ? "; it keeps vanishing, put back once a second"
+                                        : "; put back"));
+                repairs.repaired(now);
+                if (outcome.added().size() == all.size()) {
+                    renewed(now);
+                }
+            }
+            tellFailures(now, outcome);
+            holdRouting(now);
+            List<Long> told = macs;
+            macs = macs();
+            return !outcome.added().isEmpty() || !macs.equals(told);
+        }
+        tellFailures(now, routing.release(spec.routing()));
+        VipKeeper.Outcome outcome = host.vips().release(this, all, isOwner());
+        if (!outcome.removed().isEmpty()) {
+            troubles.tell(
+                    now,
+                    join(outcome.removed()) + " was on " + devices(vipsOf(outcome.removed()))
+                            + " although this host is not MASTER; removed");
+        }
+        tellFailures(now, outcome);
+        return false;
+    }
+
+    private List<Long> macs() {
+        return all.stream()
+                .map(vip -> host.network().link(ifindexOf(vip)))
+                .map(link -> link == null ? 0 : link.mac())
+                .toList();
+    }
+
+    private void promoteSecondaries(long now) {
+        for (VipAddress vip : all) {
+            Link link = vip.address().family() == IpFamily.IPV4 ? host.network().link(ifindexOf(vip)) : null;
+            if (link != null) {
+                host.promotion().keep(this, link).ifPresent(failure -> troubles.tell(now, failure));
+            }
+        }
+    }
+
+    private String remover(VipKeeper.Outcome outcome) {
+        return remover.describe(
+                host.network().removerOf(outcome.added().getFirst().address()));
+    }
+
+    private boolean hasExpired(long now) {
+        return !spec.vipLifetime().isZero()
+                && now - renewedAtNanos >= spec.vipLifetime().toNanos();
+    }
+
+    private String howItVanished(long now, List<VipAddress> vanished) {
+        return hasExpired(now)
+                ? String.format(
+                        Locale.ROOT,
+                        "expired on %s while MASTER, because it could not be renewed for %.1f s",
+                        devices(vanished),
+                        (now - renewedAtNanos) / 1e9)
+                : "vanished from " + devices(vanished) + " while MASTER";
+    }
+
+    private List<VipAddress> vipsOf(List<HostAddress> entries) {
+        return all.stream()
+                .filter(vip ->
+                        entries.stream().anyMatch(entry -> entry.address().equals(vip.address())))
+                .toList();
+    }
+
+    /** The names of the interfaces that addresses belong on. */
+    private String devices(List<VipAddress> addresses) {
+        return addresses.stream().map(spec::deviceOf).distinct().collect(Collectors.joining(", "));
+    }
+
+    /** Whether this host has one of them as its own, so that it stays here whoever is MASTER. */
+    public boolean areOwn() {
+        return isOwner()
+                && all.stream()
+                        .flatMap(vip -> host.network().find(defaultIfindex.getAsInt(), vip.address()).stream())
+                        .anyMatch(entry -> !entry.isOurs());
+    }
+
+    private boolean isOwner() {
+        return spec.priority() == RouterSettings.OWNER_PRIORITY;
+    }
+
+    private static String join(List<?> addresses) {
+        return addresses.stream().map(Object::toString).collect(Collectors.joining(", "));
+    }
+
+    private void tellFailures(long now, RoutingKeeper.Outcome outcome) {
+        outcome.failed().forEach(failure -> troubles.tell(now, failure));
+        if (!outcome.failed().isEmpty()) {
+            retryAtNanos = now + RETRY_NANOS;
+        }
+    }
+
+    private void tellFailures(long now, VipKeeper.Outcome outcome) {
+        for (VipKeeper.Failure failure : outcome.failed()) {
+            tellFailure(now, failure);
+        }
+        if (!outcome.isComplete()) {
+            retryAtNanos = now + RETRY_NANOS;
+        }
+    }
+
+    private void tellFailure(long now, VipKeeper.Failure failure) {
+        troubles.tell(now, spec.deviceOf(failure.address()) + ": " + failure);
+    }
+}

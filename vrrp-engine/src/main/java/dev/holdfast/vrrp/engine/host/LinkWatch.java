@@ -1,0 +1,28 @@
+package dev.holdfast.vrrp.engine.host;
+
+import dev.holdfast.vrrp.engine.status.EngineListener;
+import dev.holdfast.vrrp.engine.status.LinkState;
+import java.util.HashMap;
+import java.util.Map;
+
+/** Reports changed links to the listener. It compares states, so a lost message does no harm. */
+public final class LinkWatch {
+    private Map<String, LinkState> told = Map.of();
+
+    /** Reports the links that changed since the last call. */
+    public void look(HostNetwork network, EngineListener listener) {
+        Map<String, LinkState> now = network.linkStates();
+        if (now.equals(told)) {
+            return;
+        }
+        Map<String, LinkState> before = told;
+        told = now;
+        Map<String, LinkState> changed = new HashMap<>(now);
+        before.keySet().forEach(name -> changed.putIfAbsent(name, LinkState.ABSENT));
+        changed.forEach((name, state) -> {
+            if (state != before.getOrDefault(name, LinkState.ABSENT)) {
+                listener.linkChanged(name, state);
+            }
+        });
+    }
+}

@@ -1,0 +1,5 @@
+/** The event loop, its clock and its deadlines. */
+@NullMarked
+package dev.holdfast.vrrp.engine.loop;
+
+import org.jspecify.annotations.NullMarked;

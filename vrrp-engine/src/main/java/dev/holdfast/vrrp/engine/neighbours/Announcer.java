@@ -1,0 +1,158 @@
+package dev.holdfast.vrrp.engine.neighbours;
+
+import dev.holdfast.vrrp.engine.neighbours.AnnounceSchedule.Due;
+import dev.holdfast.vrrp.engine.netlink.Link;
+import dev.holdfast.vrrp.engine.spec.Announcements;
+import dev.holdfast.vrrp.engine.spec.InstanceSpec;
+import dev.holdfast.vrrp.engine.spec.VipAddress;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+
+/** Tells the neighbours that an instance's addresses are here. */
+public final class Announcer implements AnnouncePacer.Voice {
+    /** The instance whose addresses are announced. */
+    public interface Owner {
+        /** The current configuration. */
+        InstanceSpec spec();
+
+        /** Its virtual addresses, including the excluded ones. */
+        List<VipAddress> addresses();
+
+        /** Whether it is MASTER and not handing over. */
+        boolean isMaster();
+
+        /** Whether another host is known to hold its addresses too. */
+        boolean isContested();
+
+        /** Runs work after the instance has updated its state. */
+        void turn(Runnable work);
+
+        /** Reports -errno of an announcement that could not be sent. */
+        void announceFailed(VipAddress vip, int failure);
+    }
+
+    private final NeighbourServices host;
+    private final Owner instance;
+    private final AnnounceSchedule schedule;
+
+    /** The time reserved for the due refresh. */
+    private long refreshAtNanos = Long.MAX_VALUE;
+
+    /** Creates an announcer with nothing scheduled. */
+    public Announcer(NeighbourServices host, Owner instance) {
+        this.host = host;
+        this.instance = instance;
+        this.schedule = new AnnounceSchedule(instance.spec().announcements());
+    }
+
+    /** Applies the instance's new spec. */
+    public void configure() {
+        schedule.configure(instance.spec().announcements());
+    }
+
+    /** Starts a burst for newly added addresses. */
+    public void start(long now) {
+        schedule.start(now);
+        announceDue(now);
+    }
+
+    /**
+     * Announces again because another host claimed the addresses. The first call after {@link #cancel} acts as a start.
+     * Adds nothing while announcements are queued, so a rival can't make the queue grow without limit.
+     */
+    public void again(long now) {
+        if (host.pacer().isBehind(this)) {
+            return;
+        }
+        schedule.again(now);
+        announceDue(now);
+    }
+
+    /** Stops all announcements, because the addresses are gone. */
+    public void cancel() {
+        schedule.cancel();
+        refreshAtNanos = Long.MAX_VALUE;
+        host.pacer().forget(this);
+    }
+
+    /** When {@link #announceDue} has something to send; {@link Long#MAX_VALUE}: never. */
+    public long deadlineNanos() {
+        return Math.min(schedule.deadlineNanos(), refreshAtNanos);
+    }
+
+    /** Announces if it is time and the instance is MASTER; in its turn. */
+    public void announceDue(long now) {
+        if (!instance.isMaster()) {
+            cancel();
+            return;
+        }
+        for (Due due = schedule.take(now); due != Due.NOTHING; due = schedule.take(now)) {
+            if (due != Due.REFRESH) {
+                announce(now, due == Due.NEWS);
+            } else if (refreshAtNanos == Long.MAX_VALUE) {
+                refreshAtNanos =
+                        host.pacer().refreshTurn(now, instance.addresses().size());
+            }
+        }
+        if (refreshAtNanos <= now) {
+            refreshAtNanos = Long.MAX_VALUE;
+            // During a conflict, a refresh would make the neighbours switch between the two hosts.
+            if (!instance.isContested() && !host.pacer().isBehind(this)) {
+                announce(now, false);
+            }
+        }
+    }
+
+    private void announce(long now, boolean news) {
+        Announcements how = instance.spec().announcements();
+        for (VipAddress vip : instance.addresses()) {
+            long interval = switch (vip.address().family()) {
+                case IPV4 -> how.arpInterval().toNanos();
+                case IPV6 -> how.naInterval().toNanos();
+            };
+            host.pacer()
+                    .announce(now, news, instance.spec().deviceOf(vip), new AnnouncePacer.Waiting(this, vip, interval));
+        }
+    }
+
+    /** The instance first checks that it is still MASTER. */
+    @Override
+    public int sayInTurn(VipAddress vip) {
+        int[] frames = {0};
+        instance.turn(() -> frames[0] = instance.isMaster() ? say(vip) : 0);
+        return frames[0];
+    }
+
+    @Override
+    public int say(VipAddress vip) {
+        Link link = host.network().link(instance.spec().deviceOf(vip));
+        // Never announce an address that this host does not hold.
+        if (link == null || link.mac() == 0 || !host.network().has(link.index(), vip.address())) {
+            return 0;
+        }
+        byte[] mac = link.macBytes();
+        int failure = switch (vip.address().family()) {
+            case IPV4 -> host.arp().announce(link.index(), mac, vip.address());
+            case IPV6 -> host.arp().advertise(link.index(), mac, vip.address(), forwards(link.name()));
+        };
+        if (failure < 0) {
+            instance.announceFailed(vip, failure);
+        }
+        return switch (vip.address().family()) {
+            case IPV4 -> 2;
+            case IPV6 -> 1;
+        };
+    }
+
+    /** Without the router flag, neighbours would stop using this host as their router. */
+    static boolean forwards(String interfaceName) {
+        try {
+            return Files.readString(Path.of("/proc/sys/net/ipv6/conf", interfaceName, "forwarding"))
+                    .startsWith("1");
+        } catch (IOException e) {
+            return false;
+        }
+    }
+}

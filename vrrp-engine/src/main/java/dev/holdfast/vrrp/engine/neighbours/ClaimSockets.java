@@ -1,0 +1,10 @@
+package dev.holdfast.vrrp.engine.neighbours;
+
+import dev.holdfast.vrrp.engine.ffi.SystemCallException;
+import dev.holdfast.vrrp.wire.IpFamily;
+
+/** Opens the sockets that listen for other hosts' claims to addresses. */
+public interface ClaimSockets {
+    /** Opens one, or throws {@link SystemCallException} and leaves nothing open. */
+    ClaimListener claims(IpFamily family, int ifindex);
+}

@@ -1,0 +1,35 @@
+package dev.holdfast.vrrp.engine.neighbours;
+
+import dev.holdfast.vrrp.engine.host.HostNetwork;
+import dev.holdfast.vrrp.engine.loop.DeadlineQueue;
+import dev.holdfast.vrrp.engine.loop.Watches;
+import dev.holdfast.vrrp.engine.status.SafeListener;
+import dev.holdfast.vrrp.wire.IpAddress;
+import java.util.function.BiPredicate;
+
+/** The shared services for announcements and conflict detection. Use them only on the event loop. */
+public interface NeighbourServices {
+    /** The deadline queue. */
+    DeadlineQueue deadlines();
+
+    /** Watches descriptors for input. */
+    Watches watches();
+
+    /** Opens listening sockets. */
+    ClaimSockets sockets();
+
+    /** The current links and addresses. */
+    HostNetwork network();
+
+    /** Sends announcements and probes. */
+    ArpSocket arp();
+
+    /** Limits the rate of announcements. */
+    AnnouncePacer pacer();
+
+    /** Receives the engine's events. */
+    SafeListener listener();
+
+    /** Tests whether an address on the named interface is virtual. */
+    BiPredicate<String, IpAddress> isVirtual();
+}

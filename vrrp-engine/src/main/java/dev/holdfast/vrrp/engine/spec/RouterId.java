@@ -1,0 +1,18 @@
+package dev.holdfast.vrrp.engine.spec;
+
+import dev.holdfast.vrrp.wire.IpFamily;
+
+/**
+ * What tells the virtual routers of this host apart on the network. The name of an instance is for people and may change.
+ *
+ * @param interfaceName the network interface that adverts use
+ * @param family of the adverts
+ * @param virtualRouterId 1..255
+ * @param number 0, and 1 and more for further instances that have all of this and talk to other peers
+ */
+public record RouterId(String interfaceName, IpFamily family, int virtualRouterId, int number) {
+    /** The id of an instance that shares its virtual router id with no other. */
+    public RouterId(String interfaceName, IpFamily family, int virtualRouterId) {
+        this(interfaceName, family, virtualRouterId, 0);
+    }
+}

@@ -1,0 +1,23 @@
+package dev.holdfast.vrrp.engine.advert;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.holdfast.vrrp.wire.IpAddress;
+import dev.holdfast.vrrp.wire.IpFamily;
+import java.nio.ByteBuffer;
+import java.util.HashSet;
+import java.util.Set;
+import org.junit.jupiter.api.Test;
+
+class NetworkScanTest {
+    @Test
+    void whoeverMakesUpRoutersDoesNotFillTheMemory() {
+        ByteBuffer advert = ByteBuffer.wrap(new byte[] {0x31, 51, 100, 1, 0, 100, 0, 0, 10, 0, 0, 70});
+        Set<ObservedAdvert> heard = new HashSet<>();
+        for (int i = 0; i < 10 * NetworkScan.MOST_HEARD; i++) {
+            NetworkScan.read(new IpAddress(IpFamily.IPV4, 0, i), false, advert, heard);
+        }
+        assertThat(heard).hasSize(NetworkScan.MOST_HEARD);
+        assertThat(heard.iterator().next().addresses()).containsExactly(IpAddress.parse("10.0.0.70"));
+    }
+}

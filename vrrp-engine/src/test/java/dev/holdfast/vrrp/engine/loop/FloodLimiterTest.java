@@ -1,0 +1,46 @@
+package dev.holdfast.vrrp.engine.loop;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.util.ArrayList;
+import java.util.List;
+import org.junit.jupiter.api.Test;
+
+class FloodLimiterTest {
+    private static final long SECOND = 1_000_000_000;
+
+    private final List<String> done = new ArrayList<>();
+    private final DeadlineQueue deadlines = new DeadlineQueue(0, () -> 0);
+    private final FloodLimiter gate = new FloodLimiter(deadlines, () -> done.add("shut"), () -> done.add("open"));
+
+    private void pass(int count, long now) {
+        for (int i = 0; i < count; i++) {
+            gate.passed(now);
+        }
+    }
+
+    @Test
+    void whatAnHonestNetworkSendsPasses() {
+        for (int second = 0; second < 10; second++) {
+            pass(FloodLimiter.MOST_PER_SECOND, second * SECOND);
+        }
+        assertThat(done).isEmpty();
+    }
+
+    @Test
+    void aFloodShutsItForAMomentAndShutsItAgainWhenItGoesOn() {
+        pass(FloodLimiter.MOST_PER_SECOND + 1, SECOND);
+        assertThat(done).containsExactly("shut");
+        deadlines.expireDue(SECOND + FloodLimiter.SHUT_NANOS);
+        assertThat(done).containsExactly("shut", "open");
+        pass(FloodLimiter.MOST_PER_SECOND + 1, SECOND + FloodLimiter.SHUT_NANOS);
+        assertThat(done).containsExactly("shut", "open", "shut");
+    }
+
+    @Test
+    void itIsShutAgainForWhatStillComes() {
+        pass(2 * (FloodLimiter.MOST_PER_SECOND + 1), SECOND);
+        deadlines.expireDue(SECOND + FloodLimiter.SHUT_NANOS);
+        assertThat(done).containsExactly("shut", "shut", "open");
+    }
+}
