@@ -7,10 +7,10 @@ import dev.holdfast.config.report.ConfigException;
 import dev.holdfast.config.report.ConfigWarning;
 import dev.holdfast.config.report.FaultReason;
 import dev.holdfast.config.report.WarningReason;
-import dev.holdfast.vrrp.engine.InstanceSpec;
-import dev.holdfast.vrrp.engine.Routing;
-import dev.holdfast.vrrp.engine.VirtualRoute;
-import dev.holdfast.vrrp.engine.VirtualRule;
+import dev.holdfast.vrrp.engine.spec.InstanceSpec;
+import dev.holdfast.vrrp.engine.spec.Routing;
+import dev.holdfast.vrrp.engine.spec.VirtualRoute;
+import dev.holdfast.vrrp.engine.spec.VirtualRule;
 import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
@@ -75,7 +75,7 @@ class RoutingReaderTest {
     @ParameterizedTest
     @CsvSource(delimiter = '|', quoteCharacter = '`', textBlock = """
             routes = ["default"]                  | routes[0] | OUT_OF_RANGE | needs via ADDRESS or dev INTERFACE
-            routes = ["10.0.0.1/8 dev eth0"]      | routes[0] | OUT_OF_RANGE | bits set behind its prefix
+            routes = ["10.0.0.1/8 dev eth0"]      | routes[0] | OUT_OF_RANGE | bits set after its prefix
             routes = [{ via = "10.0.0.1" }]       | routes[0] | WRONG_TYPE   | a list of routes
             routes = "default via 10.0.0.1"       | routes    | WRONG_TYPE   | a list of routes
             rules = ["from 10.0.0.70"]            | rules[0]  | OUT_OF_RANGE | needs table TABLE

@@ -1,11 +1,12 @@
 package dev.holdfast.vrrp.engine;
 
+import dev.holdfast.vrrp.engine.loop.DeadlineQueue;
 import dev.holdfast.vrrp.wire.IpFamily;
 import java.util.List;
 
 /**
- * Rehearses a take-over once more right before it comes, so that it finds what it runs through in the CPU's caches; the role
- * is given back when there is time. For the event loop alone.
+ * Rehearses a take-over just before the real one, to warm the CPU caches. The rehearsal is reset later. Use it only on
+ * the event loop.
  */
 final class LastRehearsal extends DeadlineQueue.Entry implements AutoCloseable {
     /** After the take-over and what it brings with it, and before the next can come: the least Master_Down is over 30 ms. */
@@ -21,9 +22,9 @@ final class LastRehearsal extends DeadlineQueue.Entry implements AutoCloseable {
     }
 
     /**
-     * A take-over comes in a moment. Of many at once the first one does it for all.
+     * Rehearses for an imminent take-over. One rehearsal serves several simultaneous take-overs.
      *
-     * @return whether it was played
+     * @return whether it ran
      */
     boolean play(IpFamily family, long now) {
         for (Rehearsal rehearsal : rehearsals) {
@@ -37,12 +38,12 @@ final class LastRehearsal extends DeadlineQueue.Entry implements AutoCloseable {
     }
 
     @Override
-    long deadlineNanos() {
+    protected long deadlineNanos() {
         return giveBackAt;
     }
 
     @Override
-    void expire(long now) {
+    protected void expire(long now) {
         giveBackAt = Long.MAX_VALUE;
         for (Rehearsal rehearsal : rehearsals) {
             rehearsal.giveBack();

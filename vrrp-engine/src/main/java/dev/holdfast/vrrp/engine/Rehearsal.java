@@ -1,20 +1,37 @@
 package dev.holdfast.vrrp.engine;
 
-import dev.holdfast.vrrp.engine.announce.ArpSocket;
-import dev.holdfast.vrrp.engine.announce.ClaimListener;
+import dev.holdfast.vrrp.engine.advert.AdvertSender;
+import dev.holdfast.vrrp.engine.advert.InterfacePort;
+import dev.holdfast.vrrp.engine.advert.Sockets;
 import dev.holdfast.vrrp.engine.ffi.Layouts;
 import dev.holdfast.vrrp.engine.ffi.Libc;
 import dev.holdfast.vrrp.engine.ffi.SystemCallException;
+import dev.holdfast.vrrp.engine.host.ArpSettings;
+import dev.holdfast.vrrp.engine.host.HostNetwork;
+import dev.holdfast.vrrp.engine.host.RoutingKeeper;
+import dev.holdfast.vrrp.engine.host.SecondaryPromotion;
+import dev.holdfast.vrrp.engine.host.VipKeeper;
+import dev.holdfast.vrrp.engine.loop.DeadlineQueue;
+import dev.holdfast.vrrp.engine.loop.EngineLoop;
+import dev.holdfast.vrrp.engine.neighbours.AnnouncePacer;
+import dev.holdfast.vrrp.engine.neighbours.ArpSocket;
+import dev.holdfast.vrrp.engine.neighbours.ClaimListener;
 import dev.holdfast.vrrp.engine.netlink.AddressRequest;
 import dev.holdfast.vrrp.engine.netlink.HostAddress;
 import dev.holdfast.vrrp.engine.netlink.Link;
-import dev.holdfast.vrrp.engine.netlink.RouteEntry;
-import dev.holdfast.vrrp.engine.netlink.NetlinkMessage;
 import dev.holdfast.vrrp.engine.netlink.NetlinkClient;
+import dev.holdfast.vrrp.engine.netlink.NetlinkMessage;
+import dev.holdfast.vrrp.engine.netlink.RouteEntry;
 import dev.holdfast.vrrp.engine.netlink.RuleEntry;
-import dev.holdfast.vrrp.engine.raw.SendBatch;
 import dev.holdfast.vrrp.engine.raw.RawSocket;
 import dev.holdfast.vrrp.engine.raw.Received;
+import dev.holdfast.vrrp.engine.raw.SendBatch;
+import dev.holdfast.vrrp.engine.spec.InstanceSpec;
+import dev.holdfast.vrrp.engine.spec.Transport;
+import dev.holdfast.vrrp.engine.spec.VipAddress;
+import dev.holdfast.vrrp.engine.status.EngineListener;
+import dev.holdfast.vrrp.engine.status.SafeListener;
+import dev.holdfast.vrrp.engine.status.VipConflict;
 import dev.holdfast.vrrp.fsm.TransitionReason;
 import dev.holdfast.vrrp.fsm.VrrpState;
 import dev.holdfast.vrrp.wire.Advertisement;
@@ -35,12 +52,12 @@ import java.util.function.Function;
 import java.util.function.IntConsumer;
 
 /**
- * Take-overs that nobody sees, so that the first real one finds all that it runs through loaded, compiled and in memory.
- * They are an instance's own, on a link that does not exist: each system call is made, and the kernel refuses those that
- * would be seen (nothing leaves this host, and no address of it changes). On any thread, beside the event loop.
+ * Runs dummy take-overs, so that the code for the first real one is loaded, compiled and in memory. It uses a real
+ * instance on a link that does not exist. Every system call is made, but the kernel refuses those with an effect: no
+ * packet leaves and no address changes. It can run on any thread.
  */
 final class Rehearsal implements AutoCloseable {
-    /** No interface gets so far. */
+    /** No real interface has such a high index. */
     private static final int NOWHERE = Integer.MAX_VALUE;
 
     /** Where sockets that are to hear nothing are bound to; the first interface of each network namespace. */
@@ -54,7 +71,7 @@ final class Rehearsal implements AutoCloseable {
     private static final int PRIORITY = 100;
     private static final Duration INTERVAL = Duration.ofSeconds(1);
 
-    /** Who is there, in one family; addresses of the documentation's. */
+    /** The routers of one family, with addresses reserved for documentation. */
     private record Scene(VrrpVersion version, IpAddress self, IpAddress other, VipAddress vip) {
         private static final List<Scene> ALL = List.of(
                 new Scene(
@@ -72,7 +89,7 @@ final class Rehearsal implements AutoCloseable {
             return self.family();
         }
 
-        /** Unicast, because no group can be joined on no link. */
+        /** Unicast, because joining a group needs a real link. */
         InstanceSpec spec() {
             return InstanceSpec.builder(LINK, LINK, VRID)
                     .version(version)
@@ -142,16 +159,16 @@ final class Rehearsal implements AutoCloseable {
     }
 
     /**
-     * Has the role come and go so many times, in either family.
+     * Runs the given number of take-overs in each family.
      *
-     * @return how often it came
+     * @return how many succeeded
      * @throws SystemCallException if the kernel refuses a socket
      */
     static int run(int takeOvers) {
         return run(takeOvers, NobodyToHear::new);
     }
 
-    /** Where a family's sockets can't be had, nobody can take over by it, and nothing is rehearsed. */
+    /** Skip a family without sockets: no real take-over can use it either. */
     static int run(int takeOvers, Function<Libc, Sockets> sockets) {
         int came = 0;
         for (Scene scene : Scene.ALL) {
@@ -163,7 +180,7 @@ final class Rehearsal implements AutoCloseable {
     }
 
     /**
-     * One for each family that stays open, for the calling thread alone.
+     * Opens one rehearsal per family, for use by the calling thread only.
      *
      * @throws SystemCallException if the kernel refuses a socket
      */
@@ -194,7 +211,7 @@ final class Rehearsal implements AutoCloseable {
         return came;
     }
 
-    /** What the event loop does besides: a method handle is compiled anew when it has been called often, which takes 1 ms. */
+    /** Also warms up the event loop's calls: a method handle is recompiled after many calls, which takes 1 ms. */
     private void keepTime() {
         EngineLoop.now();
         Libc.timerfdSettime(NO_TIMER, 0, timerSetting);
@@ -203,7 +220,7 @@ final class Rehearsal implements AutoCloseable {
     /**
      * Becomes MASTER.
      *
-     * @return whether the role came; it does not while it is here, nor without sockets
+     * @return false if it already was MASTER or has no sockets
      */
     boolean takeOver() {
         if (instance.router().state() != VrrpState.BACKUP) {

@@ -1,5 +1,12 @@
 package dev.holdfast.vrrp.engine;
 
+import dev.holdfast.vrrp.engine.advert.AdvertSender;
+import dev.holdfast.vrrp.engine.spec.EngineSpec;
+import dev.holdfast.vrrp.engine.spec.GroupSpec;
+import dev.holdfast.vrrp.engine.spec.InstanceSpec;
+import dev.holdfast.vrrp.engine.spec.RouterId;
+import dev.holdfast.vrrp.engine.spec.Transport;
+import dev.holdfast.vrrp.engine.spec.VirtualMac;
 import dev.holdfast.vrrp.wire.Authentication;
 import dev.holdfast.vrrp.wire.IpAddress;
 import java.util.ArrayList;
@@ -69,7 +76,7 @@ final class SpecCheck {
             wrong.add(spec.name() + ": " + name + " is already the name of another interface");
         }
         if (!VirtualMac.isStation(mac.address())) {
-            wrong.add(spec.name() + ": " + mac.addressText() + " is not the MAC address of a station");
+            wrong.add(spec.name() + ": " + mac.addressText() + " is not a unicast MAC address");
         }
         if (spec.transport() instanceof Transport.Unicast && mac.transmit() == VirtualMac.Transmit.VIRTUAL) {
             wrong.add(spec.name() + ": unicast adverts can't be sent with the virtual MAC");

@@ -1,10 +1,11 @@
 package dev.holdfast.vrrp.engine;
 
+import dev.holdfast.vrrp.engine.loop.DeadlineQueue;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.Optional;
 
-/** The time after the start in which all instances only listen. For the event loop alone. */
+/** The time after the start in which all instances only listen. Use it only on the event loop. */
 final class StartUpDelay extends DeadlineQueue.Entry {
     private final DeadlineQueue deadlines;
     private final Runnable begin;
@@ -47,12 +48,12 @@ final class StartUpDelay extends DeadlineQueue.Entry {
     }
 
     @Override
-    long deadlineNanos() {
+    protected long deadlineNanos() {
         return known && !over ? beginAtNanos : Long.MAX_VALUE;
     }
 
     @Override
-    void expire(long now) {
+    protected void expire(long now) {
         over = true;
         begin.run();
     }
