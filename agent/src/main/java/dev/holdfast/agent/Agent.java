@@ -274,8 +274,7 @@ public final class Agent {
                 others.swarmNodes().forEach(hosts::mention);
                 Optional<AgentStatus> status = statusIfWell();
                 if (status.isPresent()) {
-                    hosts.ask(
-                            others.addresses(status.get(), List.of()),
+                    hosts.ask(others.addresses(status.get(), OtherAgents.refusedSenders(status.get())),
                             config.node(),
                             config.http().listen().getPort());
                 }

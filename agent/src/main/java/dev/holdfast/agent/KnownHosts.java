@@ -50,6 +50,9 @@ final class KnownHosts {
     /** Hosts ask each other every few seconds. */
     private static final Duration SILENT = Duration.ofMinutes(1);
 
+    /** A little more than the time between two questions of a running agent. */
+    private static final Duration STILL_ASKS = Duration.ofSeconds(15);
+
     private final StateFolder folder;
     private final Predicate<InetAddress> isNear;
     /** Names by address. */
@@ -61,6 +64,9 @@ final class KnownHosts {
 
     /** The same, but by any agent. */
     private final Map<String, Long> aliveAt = new HashMap<>();
+
+    /** Since when a known host has not answered this agent, by address. */
+    private final Map<String, Long> silentSince = new HashMap<>();
 
     /** A host has a new name that is not on disk yet. Anybody can cause that, so the write waits for {@link #ask}. */
     private boolean renamed;
@@ -154,6 +160,7 @@ final class KnownHosts {
 
     private void alive(String address, int secondsAgo) {
         aliveAt.keySet().retainAll(hosts.keySet());
+silentSince.keySet().retainAll(hosts.keySet());
         if (hosts.containsKey(address) && secondsAgo >= 0) {
             aliveAt.merge(address, System.nanoTime() - TimeUnit.SECONDS.toNanos(secondsAgo), Math::max);
         }
@@ -178,6 +185,7 @@ final class KnownHosts {
             if (agent.has("status")) {
                 listed.add(agent.at("/status/node").asText());
                 alive(agent.path("address").asText(), 0);
+silentSince.remove(agent.path("address").asText());
             }
         }
         for (Iterator<JsonNode> each = agents.iterator(); each.hasNext(); ) {
@@ -191,8 +199,12 @@ final class KnownHosts {
                 each.remove();
             } else if (!name.isEmpty()) {
                 agent.put("node", name);
-                Long at = aliveAt.get(address);
-                if (at != null) {
+long since = silentSince.computeIfAbsent(address, _ -> System.nanoTime());
+Long at = aliveAt.get(address);
+if (at != null && at - since > 0 && System.nanoTime() - at < STILL_ASKS.toNanos()) {
+// It asks others, and nobody can ask it: a firewall.
+agent.put("alive", true);
+} else if (at != null) {
                     agent.put(
                             "answeredAt",
                             Instant.now()

@@ -1,5 +1,7 @@
 package dev.holdfast.agent;
 
+import dev.holdfast.vrrp.wire.RejectReason;
+
 import dev.holdfast.agent.status.AgentStatus;
 import dev.holdfast.swarm.Endpoint;
 import dev.holdfast.swarm.Manager;
@@ -93,6 +95,17 @@ final class OtherAgents {
         return local.get().stream()
                 .filter(address -> !virtual.contains(address) && !isForThisHostAlone(address))
                 .sorted(Comparator.comparing(InetAddress::getHostAddress))
+                .toList();
+    }
+
+    /** Hosts whose adverts are refused, for example for a wrong password. They belong in the view too. */
+    static List<InetAddress> refusedSenders(AgentStatus status) {
+        return status.instances().stream()
+                .flatMap(instance -> instance.vrrp().refused().stream())
+                .filter(sender -> sender.reason() != RejectReason.FOREIGN_ROUTER)
+                .map(sender -> sender.host().toInetAddress())
+                .distinct()
+                .limit(MOST_HEARD)
                 .toList();
     }
 

@@ -16,7 +16,10 @@ import org.jspecify.annotations.Nullable;
 final class RecentProblems implements Supplier<Optional<List<Problem>>> {
 
     private static final Duration FRESH = Duration.ofSeconds(5);
-    private static final Duration LONGEST_WAIT = Duration.ofMillis(500);
+    private static final Duration LONGEST_WAIT = Duration.ofMillis(200);
+
+/** Without a previous result: longer than the time-out for a silent host. */
+private static final Duration FIRST_WAIT = Duration.ofMillis(2500);
 
     /** Longer than the usual scrape intervals. */
     private static final Duration USABLE = Duration.ofSeconds(150);
@@ -38,7 +41,7 @@ final class RecentProblems implements Supplier<Optional<List<Problem>>> {
         if (youngerThan(FRESH).isEmpty() && (asking == null || !asking.isAlive())) {
             asking = Thread.ofVirtual().name("cluster-problems").start(new FutureTask<>(this::ask));
             try {
-                asking.join(LONGEST_WAIT);
+                asking.join(youngerThan(USABLE).isPresent() ? LONGEST_WAIT : FIRST_WAIT);
             } catch (InterruptedException e) {
                 Thread.currentThread().interrupt();
             }

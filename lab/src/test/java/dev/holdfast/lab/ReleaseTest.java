@@ -82,7 +82,9 @@ class ReleaseTest {
         Instant began = Instant.now();
         for (Debian host : hosts) {
             assertThat(on(host, INSTALL)).contains("Next: sudo holdfast init");
-            on(host, "holdfast init --vip " + Router.VIP + " && systemctl start holdfast");
+            on(host, "holdfast init --vip " + Router.VIP);
+assertThat(host.run("holdfast", "doctor").out()).contains("[agent-not-running]");
+on(host, "systemctl start holdfast");
             lab.awaitSoleHolder(first.host(), Router.VIP, SOON);
         }
         Await.untilEqual("hosts in an ordinary user's status", SOON,

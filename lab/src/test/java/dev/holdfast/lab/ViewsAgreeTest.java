@@ -1,5 +1,7 @@
 package dev.holdfast.lab;
 
+import java.util.function.Supplier;
+
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.holdfast.lab.Router.Mode;
@@ -70,6 +72,23 @@ class ViewsAgreeTest {
 
         a.reload(config(hostA, 200, "virtual-router-id = 52"));
         assertAllViewsSay(List.of(b, a), "two-masters", "address-conflict");
+    }
+
+    @Test
+    void hostsThatNeverAgreedFindEachOtherAndAFirewallIsNotADeadHost(Lab lab) {
+        Host hostA = lab.host("a");
+        Host hostB = lab.host("b");
+        String configB = Router.of(Mode.V2_PASS, 100).holdfast(hostB);
+        AgentProcess a = AgentProcess.start(hostA, Router.of(Mode.V2_PASS, 200).holdfast(hostA));
+        AgentProcess b = AgentProcess.start(hostB, configB.replace("1161", "wrong"));
+        Supplier<List<String>> problems = () -> a.cluster().path("problems").findValuesAsText("code");
+        Await.until("two MASTERs and the reason", SOON, () -> problems.get().containsAll(List.of("two-masters", "adverts-refused")));
+
+        b.reload(configB);
+        hostB.exec("iptables", "-A", "INPUT", "-i", "eth0", "-p", "tcp", "--dport", "9651", "-j", "DROP");
+
+        Await.until("the firewall to be named", SOON, () -> a.cluster().path("problems").toString().contains("Holdfast runs there"));
+        assertThat(problems.get()).doesNotContain("nobody-takes-over");
     }
 
     @Test

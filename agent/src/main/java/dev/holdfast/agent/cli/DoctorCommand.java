@@ -1,5 +1,8 @@
 package dev.holdfast.agent.cli;
 
+import dev.holdfast.agent.status.ProblemKind;
+import java.util.stream.Stream;
+
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.JsonNodeFactory;
@@ -34,11 +37,12 @@ record DoctorCommand(Output output) implements Subcommand {
     @Override
     public ExitCode run(ParseResult parsed) {
         try {
-            Doctor.Result result = examine(parsed);
+            Optional<JsonNode> agents = agents(parsed);
+Doctor.Result result = examine(parsed, agents);
             if (parsed.hasMatchedOption("--json")) {
                 output.json(json(result));
             } else {
-                output.text(text(result, parsed.hasMatchedOption("--verbose")));
+                output.text(text(result, agents.isPresent(), parsed.hasMatchedOption("--verbose")));
             }
             return result.findings().isEmpty() ? ExitCode.DONE : ExitCode.FAILED;
         } catch (ConfigException e) {
@@ -49,8 +53,7 @@ record DoctorCommand(Output output) implements Subcommand {
         }
     }
 
-    private Doctor.Result examine(ParseResult parsed) throws ConfigException, InterruptedException {
-        Optional<JsonNode> agents = agents(parsed);
+    private Doctor.Result examine(ParseResult parsed, Optional<JsonNode> agents) throws ConfigException, InterruptedException {
         if (ConfigFiles.isNamed(parsed)) {
             return Doctor.of(
                     ConfigFiles.judged(parsed),
@@ -67,10 +70,11 @@ record DoctorCommand(Output output) implements Subcommand {
         if (agents.isPresent() && !Files.isReadable(file)) {
             return Doctor.ofAgentsAlone(agents.get());
         }
-        return Files.exists(file)
-                ? Doctor.of(
-                        ConfigSource.judge(file), file, !ConfigSource.isKeepalived(file), agents, this::progress)
-                : Doctor.ofNothing(file);
+        if (!Files.exists(file)) { return Doctor.ofNothing(file); }
+Doctor.Result result = Doctor.of(ConfigSource.judge(file), file, !ConfigSource.isKeepalived(file), agents, this::progress);
+if (agents.isPresent()) { return result; }
+Problem stopped = new Problem(ProblemKind.AGENT_NOT_RUNNING, file.toString(), "the agent is not running, so this host can't hold an address", "sudo systemctl start holdfast");
+return new Doctor.Result(result.checks() + 1, Stream.concat(Stream.of(stopped), result.findings().stream()).toList(), result.unseen());
     }
 
     /** Shows progress, because the checks take some seconds. */
@@ -88,11 +92,11 @@ record DoctorCommand(Output output) implements Subcommand {
         }
     }
 
-    private static String text(Doctor.Result result, boolean verbose) {
+    private static String text(Doctor.Result result, boolean running, boolean verbose) {
         StringBuilder text = new StringBuilder();
         result.findings().forEach(finding -> text.append(finding.lines()));
         if (result.findings().isEmpty()) {
-            text.append("Nothing to complain about: ").append(result.checks()).append(" checks.\n");
+            text.append("Nothing to complain about: ").append(result.checks()).append(running ? " checks.\n" : " checks. But no agent is running here.\n");
         }
         if (verbose) {
             result.unseen()

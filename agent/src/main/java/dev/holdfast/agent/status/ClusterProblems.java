@@ -168,11 +168,20 @@ public final class ClusterProblems {
         problems.add(new Problem(
                 ProblemKind.HOST_SILENT,
                 host,
-                host + " is " + notResponding(agent, now)
-                        + ": it is down, Holdfast does not run there, or a firewall blocks its port 9651",
+                host + " is " + notResponding(agent, now) + ": " + whySilent(agent),
                 address.isEmpty()
                         ? "sudo holdfast doctor   # on that host; if it is gone for good, remove it from priorities"
                         : "ssh " + address + " sudo holdfast doctor" + forget));
+    }
+
+    private String whySilent(JsonNode agent) {
+        if (agent.has("alive")) {
+            return "Holdfast runs there, but a firewall blocks its port 9651";
+        }
+        boolean advertises = all.at("/agents/0/status/instances").valueStream().anyMatch(instance -> instance.at("/master/address").equals(agent.path("address")));
+        return advertises
+                ? "it is MASTER, but it runs keepalived, or a firewall blocks its port 9651"
+                : "it is down, Holdfast does not run there, or a firewall blocks its port 9651";
     }
 
     /** {@return "not responding", with the time if that is known and a minute or more} */
@@ -253,7 +262,7 @@ public final class ClusterProblems {
         }
         if (masters.size() == 1
                 && all.path("agents").size() > 1
-                && shared.next().isEmpty()) {
+                && shared.next().isEmpty() && all.path("agents").valueStream().noneMatch(agent -> agent.has("alive"))) {
             int absent = shared.members().size() - 1 + silent.size();
             String why = absent == 0
                     ? "only " + hosts(masters) + " is configured for it"

@@ -23,6 +23,8 @@ public enum ProblemKind {
     DUPLICATE_PRIORITY(Severity.WARNING),
     /** The weights of the checks are too small to move an address. */
     WEIGHT_TOO_SMALL(Severity.WARNING),
+    /** The host is configured, but its agent does not run. */
+    AGENT_NOT_RUNNING(Severity.ERROR),
     /** A manager could not heal the Swarm, because it has no usable witness. */
     HEALING_BLOCKED(Severity.WARNING),
     /** Two hosts have the same name. */
