@@ -274,7 +274,8 @@ public final class Agent {
                 others.swarmNodes().forEach(hosts::mention);
                 Optional<AgentStatus> status = statusIfWell();
                 if (status.isPresent()) {
-                    hosts.ask(others.addresses(status.get(), OtherAgents.refusedSenders(status.get())),
+                    hosts.ask(
+                            others.addresses(status.get(), OtherAgents.refusedSenders(status.get())),
                             config.node(),
                             config.http().listen().getPort());
                 }
@@ -717,13 +718,18 @@ public final class Agent {
         }
 
         @Override
-        public Page status() { return statusPage(Agent.this::json); }
+        public Page status() {
+            return statusPage(Agent.this::json);
+        }
 
-@Override
-public Page minimalStatus() { return statusPage(status -> StatusJson.minimal(json(status))); }
+        @Override
+        public Page minimalStatus() {
+            return statusPage(status -> StatusJson.minimal(json(status)));
+        }
 
-private Page statusPage(Function<AgentStatus, ObjectNode> json) {
-return statusIfWell().map(status -> new Page(200, "application/json", json.apply(status) + "\n"))
+        private Page statusPage(Function<AgentStatus, ObjectNode> json) {
+            return statusIfWell()
+                    .map(status -> new Page(200, "application/json", json.apply(status) + "\n"))
                     .orElseGet(() ->
                             new Page(503, "application/json", "{\"error\":\"the event loop does not answer\"}\n"));
         }

@@ -63,9 +63,10 @@ final class ClusterStatus {
         ArrayNode agents = answer.putArray("agents");
         agents.addObject().put("address", "this host").set("status", own);
         Set<String> known = new HashSet<>(Set.of(identity(own)));
-        boolean large = others.size() > MOST_HOSTS_IN_FULL || others.size() * own.path("instances").size() > MOST_INSTANCES_IN_FULL;
-String prefer = "Prefer: return=" + (large ? "minimal" : "representation");
-try (ExecutorService threads = Executors.newVirtualThreadPerTaskExecutor()) {
+        boolean large = others.size() > MOST_HOSTS_IN_FULL
+                || others.size() * own.path("instances").size() > MOST_INSTANCES_IN_FULL;
+        String prefer = "Prefer: return=" + (large ? "minimal" : "representation");
+        try (ExecutorService threads = Executors.newVirtualThreadPerTaskExecutor()) {
             AgentClient client = new AgentClient(limit, budget, others.size());
             Map<InetAddress, Future<AgentClient.Answer>> asked = new LinkedHashMap<>();
             others.forEach(address -> asked.put(address, threads.submit(() -> ask(client, address, port, prefer))));
@@ -90,7 +91,8 @@ try (ExecutorService threads = Executors.newVirtualThreadPerTaskExecutor()) {
         return answer;
     }
 
-    private static AgentClient.Answer ask(AgentClient client, InetAddress address, int port, String prefer) throws IOException {
+    private static AgentClient.Answer ask(AgentClient client, InetAddress address, int port, String prefer)
+            throws IOException {
         AgentClient.Answer answer = client.get(address, port, "/api/v1/status", prefer);
         ObjectNode status = answer.body();
         if (!status.path("instances").isArray()) {

@@ -32,7 +32,8 @@ final class HostSetup {
 
     private static final Duration ASK_WITNESSES_EVERY = Duration.ofSeconds(30);
 
-    private final WitnessProbe probe = new NetworkWitnessProbe(LocalAddresses.ofThisHost(), SwarmSupervisor::answersByArp);
+    private final WitnessProbe probe =
+            new NetworkWitnessProbe(LocalAddresses.ofThisHost(), SwarmSupervisor::answersByArp);
     private volatile @Nullable Healing healing;
 
     private record Healing(SwarmConfig config, long atNanos, ObjectNode json) {}

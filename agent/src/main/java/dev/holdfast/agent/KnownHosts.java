@@ -160,7 +160,7 @@ final class KnownHosts {
 
     private void alive(String address, int secondsAgo) {
         aliveAt.keySet().retainAll(hosts.keySet());
-silentSince.keySet().retainAll(hosts.keySet());
+        silentSince.keySet().retainAll(hosts.keySet());
         if (hosts.containsKey(address) && secondsAgo >= 0) {
             aliveAt.merge(address, System.nanoTime() - TimeUnit.SECONDS.toNanos(secondsAgo), Math::max);
         }
@@ -185,7 +185,7 @@ silentSince.keySet().retainAll(hosts.keySet());
             if (agent.has("status")) {
                 listed.add(agent.at("/status/node").asText());
                 alive(agent.path("address").asText(), 0);
-silentSince.remove(agent.path("address").asText());
+                silentSince.remove(agent.path("address").asText());
             }
         }
         for (Iterator<JsonNode> each = agents.iterator(); each.hasNext(); ) {
@@ -199,12 +199,12 @@ silentSince.remove(agent.path("address").asText());
                 each.remove();
             } else if (!name.isEmpty()) {
                 agent.put("node", name);
-long since = silentSince.computeIfAbsent(address, _ -> System.nanoTime());
-Long at = aliveAt.get(address);
-if (at != null && at - since > 0 && System.nanoTime() - at < STILL_ASKS.toNanos()) {
-// It asks others, and nobody can ask it: a firewall.
-agent.put("alive", true);
-} else if (at != null) {
+                long since = silentSince.computeIfAbsent(address, _ -> System.nanoTime());
+                Long at = aliveAt.get(address);
+                if (at != null && at - since > 0 && System.nanoTime() - at < STILL_ASKS.toNanos()) {
+                    // It asks others, and nobody can ask it: a firewall.
+                    agent.put("alive", true);
+                } else if (at != null) {
                     agent.put(
                             "answeredAt",
                             Instant.now()

@@ -1,7 +1,5 @@
 package dev.holdfast.agent;
 
-import dev.holdfast.vrrp.wire.RejectReason;
-
 import dev.holdfast.agent.status.AgentStatus;
 import dev.holdfast.swarm.Endpoint;
 import dev.holdfast.swarm.Manager;
@@ -10,6 +8,7 @@ import dev.holdfast.swarm.SwarmSnapshot;
 import dev.holdfast.vrrp.engine.spec.Transport;
 import dev.holdfast.vrrp.engine.spec.VipAddress;
 import dev.holdfast.vrrp.wire.IpAddress;
+import dev.holdfast.vrrp.wire.RejectReason;
 import java.net.InetAddress;
 import java.util.Comparator;
 import java.util.HashMap;

@@ -18,8 +18,8 @@ final class RecentProblems implements Supplier<Optional<List<Problem>>> {
     private static final Duration FRESH = Duration.ofSeconds(5);
     private static final Duration LONGEST_WAIT = Duration.ofMillis(200);
 
-/** Without a previous result: longer than the time-out for a silent host. */
-private static final Duration FIRST_WAIT = Duration.ofMillis(2500);
+    /** Without a previous result: longer than the time-out for a silent host. */
+    private static final Duration FIRST_WAIT = Duration.ofMillis(2500);
 
     /** Longer than the usual scrape intervals. */
     private static final Duration USABLE = Duration.ofSeconds(150);

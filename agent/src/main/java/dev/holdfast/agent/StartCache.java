@@ -57,7 +57,8 @@ final class StartCache {
         if (vmInfo.contains("sharing") || !Files.exists(lib.resolve("holdfast.aot"))) {
             return Optional.empty();
         }
-        return Optional.of("starts are slower than they could be: the files in " + lib
-                + " have lost their original modification times; keep the times when you copy them (cp -a, rsync -a, tar)");
+        return Optional.of(
+                "starts are slower than they could be: the files in " + lib
+                        + " have lost their original modification times; keep the times when you copy them (cp -a, rsync -a, tar)");
     }
 }

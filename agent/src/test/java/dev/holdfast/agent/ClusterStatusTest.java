@@ -73,8 +73,8 @@ class ClusterStatusTest {
         serve(3, 200, "{\"node\": \"c\", \"instances\": [\"" + "x".repeat(4 << 20) + "\"]}");
         serve(4, 200, large.append("]}").toString());
         ObjectNode own = (ObjectNode) new ObjectMapper().readTree(status("a", "1"));
-        ObjectNode all =
-                new ClusterStatus(Duration.ofSeconds(20)).gather(own, List.of(address(2), address(3), address(4)), port);
+        ObjectNode all = new ClusterStatus(Duration.ofSeconds(20))
+                .gather(own, List.of(address(2), address(3), address(4)), port);
         assertThat(all.at("/agents/1/error").asText()).isNotEmpty();
         assertThat(all.at("/agents/2/error").asText()).contains("more than 1024 KB");
         assertThat(all.at("/agents/3/status/instances")).hasSize(255);
@@ -126,7 +126,9 @@ class ClusterStatusTest {
         return new ClusterStatus(Duration.ofSeconds(20))
                 .gather(
                         own,
-                        IntStream.of(numbers).mapToObj(ClusterStatusTest::address).toList(),
+                        IntStream.of(numbers)
+                                .mapToObj(ClusterStatusTest::address)
+                                .toList(),
                         port);
     }
 

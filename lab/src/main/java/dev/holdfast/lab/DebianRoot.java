@@ -1,14 +1,13 @@
 package dev.holdfast.lab;
 
-import java.util.stream.Collectors;
-import java.util.stream.Stream;
-
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
 import java.time.Duration;
 import java.util.List;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /** The file system of a fresh Debian with systemd, unpacked by debootstrap once and shared by all labs, which never write to it. */
 final class DebianRoot {
@@ -24,8 +23,9 @@ final class DebianRoot {
      * @param more packages that it has too
      */
     static synchronized Path of(String release, String... more) {
-String extra = Stream.of(more).map(name -> "," + name).collect(Collectors.joining());
-        Path root = Path.of("target", "debian", release + extra.replace(',', '-')).toAbsolutePath();
+        String extra = Stream.of(more).map(name -> "," + name).collect(Collectors.joining());
+        Path root =
+                Path.of("target", "debian", release + extra.replace(',', '-')).toAbsolutePath();
         if (Files.isDirectory(root)) {
             return root;
         }

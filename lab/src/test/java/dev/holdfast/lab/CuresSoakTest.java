@@ -22,7 +22,12 @@ class CuresSoakTest {
         SwarmTrial.run("a name misses a task", lab, Setup.of(1).withWorkers(1).withClient(), trial -> {
             Dockerd worker = trial.cluster().workers().getFirst();
             awaitChecked(trial);
-            worker.docker("network", "disconnect", "--force", "backend", containers(worker, "page").getFirst());
+            worker.docker(
+                    "network",
+                    "disconnect",
+                    "--force",
+                    "backend",
+                    containers(worker, "page").getFirst());
             checkNow(trial);
             assertCured(trial, "refresh-service");
         });
@@ -32,10 +37,21 @@ class CuresSoakTest {
     void aTaskThatLostItsLinkIsRestartedAndNoOther(Lab lab) throws Exception {
         SwarmTrial.run("a task loses its link", lab, Setup.of(1).withClient(), trial -> {
             Dockerd engine = trial.manager(1);
-            engine.docker("service", "update", "--quiet", "--no-resolve-image", "--update-parallelism", "0", "--cap-add", "NET_ADMIN", "api");
-awaitChecked(trial);
-List<String> api = containers(engine, "api");
-            String device = engine.docker("exec", api.getFirst(), "/bin/busybox", "ip", "-o", "addr", "show", "to", "10.0.0.0/16").split(" +", -1)[1];
+            engine.docker(
+                    "service",
+                    "update",
+                    "--quiet",
+                    "--no-resolve-image",
+                    "--update-parallelism",
+                    "0",
+                    "--cap-add",
+                    "NET_ADMIN",
+                    "api");
+            awaitChecked(trial);
+            List<String> api = containers(engine, "api");
+            String device = engine.docker(
+                            "exec", api.getFirst(), "/bin/busybox", "ip", "-o", "addr", "show", "to", "10.0.0.0/16")
+                    .split(" +", -1)[1];
             engine.docker("exec", api.getFirst(), "/bin/busybox", "ip", "link", "set", device, "down");
             checkNow(trial);
             assertCured(trial, "restart-task");
@@ -45,25 +61,32 @@ List<String> api = containers(engine, "api");
 
     @Test
     void anEngineWithoutItsOverlayNetworkIsRestarted(Lab lab) throws Exception {
-        SwarmTrial.run("an engine starts without its overlay network", lab, Setup.of(1).withClient(), trial -> {
-            Dockerd engine = trial.manager(1);
-            engine.kill();
-            // An engine that finds this port taken at its start does not try again.
-            try (DatagramSocket _ = engine.host().call(() -> new DatagramSocket(7946))) {
-                engine.restart(lab);
-                trial.agent(engine).process().awaitLine("[network-dead]", CURE);
-            }
-            Await.holdsFor("clients get no answer", SwarmTrial.SOON, () -> !unanswered(trial).isEmpty());
-            // The command stops the engine, and the test starts it again as a supervisor would.
-            trial.configure(engine, "heal.restart-engine = [\"/bin/kill\", \"%d\"]".formatted(engine.pid()));
-            engine.process().awaitExit(CURE);
-            engine.restart(lab);
-            assertCured(trial, "restart-engine");
-        });
+        SwarmTrial.run(
+                "an engine starts without its overlay network", lab, Setup.of(1).withClient(), trial -> {
+                    Dockerd engine = trial.manager(1);
+                    engine.kill();
+                    // An engine that finds this port taken at its start does not try again.
+                    try (DatagramSocket _ = engine.host().call(() -> new DatagramSocket(7946))) {
+                        engine.restart(lab);
+                        trial.agent(engine).process().awaitLine("[network-dead]", CURE);
+                    }
+                    Await.holdsFor(
+                            "clients get no answer",
+                            SwarmTrial.SOON,
+                            () -> !unanswered(trial).isEmpty());
+                    // The command stops the engine, and the test starts it again as a supervisor would.
+                    trial.configure(engine, "heal.restart-engine = [\"/bin/kill\", \"%d\"]".formatted(engine.pid()));
+                    engine.process().awaitExit(CURE);
+                    engine.restart(lab);
+                    assertCured(trial, "restart-engine");
+                });
     }
 
     private static List<String> containers(Dockerd engine, String service) {
-        return engine.docker("ps", "--quiet", "--filter", "name=" + service + "\\.").lines().sorted().toList();
+        return engine.docker("ps", "--quiet", "--filter", "name=" + service + "\\.")
+                .lines()
+                .sorted()
+                .toList();
     }
 
     private static List<String> unanswered(SwarmTrial trial) {
@@ -77,7 +100,10 @@ List<String> api = containers(engine, "api");
 
     /** A new agent checks at once, a running one within ten minutes. */
     private static void checkNow(SwarmTrial trial) {
-        Await.until("clients to miss an answer", SwarmTrial.SOON, () -> !unanswered(trial).isEmpty());
+        Await.until(
+                "clients to miss an answer",
+                SwarmTrial.SOON,
+                () -> !unanswered(trial).isEmpty());
         AgentProcess agent = trial.agent(trial.manager(1));
         agent.terminate();
         agent.restart();
@@ -89,7 +115,10 @@ List<String> api = containers(engine, "api");
         agent.process().awaitLine("Swarm: " + action + ":", CURE);
         Await.untilEqual("missing answers", SwarmTrial.RAFT, () -> unanswered(trial), List.of());
         trial.took(action, start);
-        assertThat(agent.host().read("state/heal-journal.jsonl").lines().filter(line -> line.contains("\"event\":\"after\"")))
+        assertThat(agent.host()
+                        .read("state/heal-journal.jsonl")
+                        .lines()
+                        .filter(line -> line.contains("\"event\":\"after\"")))
                 .singleElement()
                 .asString()
                 .contains(action, "success");

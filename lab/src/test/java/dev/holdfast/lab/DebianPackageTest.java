@@ -44,7 +44,8 @@ class DebianPackageTest {
                         Duration.ofMinutes(3),
                         List.of(
                                 "env",
-                                "SOURCE_DATE_EPOCH=1767225600", "XZ_LEVEL=0",
+                                "SOURCE_DATE_EPOCH=1767225600",
+                                "XZ_LEVEL=0",
                                 Path.of("..", "deploy", "deb", "build")
                                         .toAbsolutePath()
                                         .toString(),

@@ -105,11 +105,14 @@ class DoctorTest {
     @Test
     void initAndDoctorKnowWiFi(Lab lab) {
         Host a = lab.host("a");
-        String holdfast = "mount -t tmpfs tmpfs /sys/class/net && mkdir -p /sys/class/net/eth0/wireless && " + AgentProcess.executable();
+        String holdfast = "mount -t tmpfs tmpfs /sys/class/net && mkdir -p /sys/class/net/eth0/wireless && "
+                + AgentProcess.executable();
         Path config = a.write("holdfast.conf", config(a, 100, ""));
 
-        assertThat(findings(a.run("unshare", "--mount", "sh", "-c", holdfast + " doctor -c " + config))).containsExactly("wifi-settings");
-        assertThat(a.exec("unshare", "--mount", "sh", "-c", holdfast + " init --output - --vip " + Router.VIP)).contains("down-timer-adverts = 8");
+        assertThat(findings(a.run("unshare", "--mount", "sh", "-c", holdfast + " doctor -c " + config)))
+                .containsExactly("wifi-settings");
+        assertThat(a.exec("unshare", "--mount", "sh", "-c", holdfast + " init --output - --vip " + Router.VIP))
+                .contains("down-timer-adverts = 8");
     }
 
     /** Nobody names them: they are known from the adverts and from each other. */

@@ -10,11 +10,11 @@ import dev.holdfast.peer.PeerState;
 import dev.holdfast.swarm.Inventory;
 import dev.holdfast.swarm.SwarmState;
 import dev.holdfast.swarm.peer.AgentReport;
-import dev.holdfast.swarm.peer.TaskAssignments;
-import dev.holdfast.swarm.peer.StateVersion;
+import dev.holdfast.swarm.peer.NodeStatus;
 import dev.holdfast.swarm.peer.PeerReply;
 import dev.holdfast.swarm.peer.PeerRequest;
-import dev.holdfast.swarm.peer.NodeStatus;
+import dev.holdfast.swarm.peer.StateVersion;
+import dev.holdfast.swarm.peer.TaskAssignments;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.nio.file.Path;
@@ -119,7 +119,8 @@ final class LyingAgent {
                         case PeerRequest.Standing _ ->
                             new PeerReply.Standing(cluster, new NodeStatus(NodeStatus.Kind.LIMBO, false));
                         case PeerRequest.Word _ ->
-                            new PeerReply.Word(new TaskAssignments("down", List.of(), List.of(), Map.of(), Map.of(), 5_000));
+                            new PeerReply.Word(
+                                    new TaskAssignments("down", List.of(), List.of(), Map.of(), Map.of(), 5_000));
                         case PeerRequest.Inventory _ -> new PeerReply.Inventory(cluster, new Inventory(List.of()));
                         case PeerRequest.Promise _ -> new PeerReply.NotPromised("stale-copy", "\u001b[2Jlies", HUGE);
                         default -> new PeerReply.Done("");

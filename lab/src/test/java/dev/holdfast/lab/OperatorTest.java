@@ -61,7 +61,10 @@ class OperatorTest {
         Await.until(
                 "b only to watch", RAFT, () -> agentB.command("heal", "status").contains("would force"));
         assertThat(agentB.command("heal", "status"))
-                .contains("This host: MASTER", "Policy: observe (set by an operator", "Next: nothing, because the policy");
+                .contains(
+                        "This host: MASTER",
+                        "Policy: observe (set by an operator",
+                        "Next: nothing, because the policy");
         assertThat(agentB.tryCommand("heal", "now").ok())
                 .as("an order without a yes")
                 .isFalse();

@@ -1,20 +1,20 @@
 package dev.holdfast.lab;
 
-import org.junit.jupiter.api.BeforeAll;
-import java.time.Duration;
-import com.sun.net.httpserver.HttpServer;
-import java.net.InetSocketAddress;
-import java.time.Instant;
-import java.util.List;
-import java.nio.file.Path;
-import org.junit.jupiter.api.Tag;
-import org.junit.jupiter.api.io.TempDir;
-import org.junit.jupiter.api.Test;
-import java.net.URL;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import com.sun.net.httpserver.HttpServer;
 import com.sun.net.httpserver.SimpleFileServer;
 import dev.holdfast.lab.Router.Mode;
+import java.net.InetSocketAddress;
+import java.net.URL;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.List;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
 
 /** Fresh hosts with a real systemd install and upgrade from a signed download site, which a lab host serves. */
 @EndToEnd
@@ -47,15 +47,28 @@ class ReleaseTest {
     }
 
     private static String shell(String script) {
-        return Command.run(Duration.ofMinutes(15), List.of("env", "--chdir=" + folder, "SOURCE_DATE_EPOCH=1767225600", "XZ_LEVEL=0",
-                        "deploy=" + Path.of("../deploy").toAbsolutePath(), "image=" + AgentProcess.executable().getParent().getParent(), "sh", "-ec", script))
-                .orThrow().out().strip();
+        return Command.run(
+                        Duration.ofMinutes(15),
+                        List.of(
+                                "env",
+                                "--chdir=" + folder,
+                                "SOURCE_DATE_EPOCH=1767225600",
+                                "XZ_LEVEL=0",
+                                "deploy=" + Path.of("../deploy").toAbsolutePath(),
+                                "image=" + AgentProcess.executable().getParent().getParent(),
+                                "sh",
+                                "-ec",
+                                script))
+                .orThrow()
+                .out()
+                .strip();
     }
 
     private static void serve(Lab lab) {
         offer(OLD);
         HttpServer server = lab.host("site", "eth0", "10.77.0.99/24").call(() -> {
-            HttpServer files = SimpleFileServer.createFileServer(new InetSocketAddress(8000), folder.resolve("site"), SimpleFileServer.OutputLevel.NONE);
+            HttpServer files = SimpleFileServer.createFileServer(
+                    new InetSocketAddress(8000), folder.resolve("site"), SimpleFileServer.OutputLevel.NONE);
             files.start();
             return files;
         });
@@ -83,14 +96,22 @@ class ReleaseTest {
         for (Debian host : hosts) {
             assertThat(on(host, INSTALL)).contains("Next: sudo holdfast init");
             on(host, "holdfast init --vip " + Router.VIP);
-assertThat(host.run("holdfast", "doctor").out()).contains("[agent-not-running]");
-on(host, "systemctl start holdfast");
+            assertThat(host.run("holdfast", "doctor").out()).contains("[agent-not-running]");
+            on(host, "systemctl start holdfast");
             lab.awaitSoleHolder(first.host(), Router.VIP, SOON);
         }
-        Await.untilEqual("hosts in an ordinary user's status", SOON,
-                () -> on(first, "setpriv --reuid=nobody --clear-groups holdfast").lines().filter(line -> line.endsWith(" of VI_1")).count(), 3L);
-        System.out.println("From nothing to an address on three hosts: " + Duration.between(began, Instant.now()).toSeconds() + " s");
-        Probe probe = new Probe(lab.host("client"), Router.VIP, hosts.stream().map(Debian::host).toList());
+        Await.untilEqual(
+                "hosts in an ordinary user's status",
+                SOON,
+                () -> on(first, "setpriv --reuid=nobody --clear-groups holdfast")
+                        .lines()
+                        .filter(line -> line.endsWith(" of VI_1"))
+                        .count(),
+                3L);
+        System.out.println("From nothing to an address on three hosts: "
+                + Duration.between(began, Instant.now()).toSeconds() + " s");
+        Probe probe = new Probe(
+                lab.host("client"), Router.VIP, hosts.stream().map(Debian::host).toList());
         lab.closeWithLab(probe);
         Await.until("an answer", SOON, () -> probe.answering().isPresent());
         Instant upgrade = Instant.now();
@@ -102,7 +123,9 @@ on(host, "systemctl start holdfast");
             lab.awaitSoleHolder(first.host(), Router.VIP, SOON);
         }
 
-        assertThat(probe.longestGapSince(upgrade).length()).as("a take-over without a hand-over takes three adverts").isLessThan(Duration.ofSeconds(2));
+        assertThat(probe.longestGapSince(upgrade).length())
+                .as("a take-over without a hand-over takes three adverts")
+                .isLessThan(Duration.ofSeconds(2));
     }
 
     /** Debian has dnf too. Its RPM database is empty, so an empty package stands in for the base system. */
@@ -132,7 +155,11 @@ on(host, "systemctl start holdfast");
         assertThat(host.run("sh", "-c", INSTALL).err()).contains("the signature is wrong");
         offer(OLD);
 
-        installUpgradeAndRemove(lab, host, "cd /tmp; curl -fsS " + URL + "/" + shell("cd " + NEW + " && ls *.tar.gz") + " | tar -xz; holdfast-*/install.sh --remove");
+        installUpgradeAndRemove(
+                lab,
+                host,
+                "cd /tmp; curl -fsS " + URL + "/" + shell("cd " + NEW + " && ls *.tar.gz")
+                        + " | tar -xz; holdfast-*/install.sh --remove");
     }
 
     private static void installUpgradeAndRemove(Lab lab, Debian host, String remove) {
@@ -151,7 +178,9 @@ on(host, "systemctl start holdfast");
         lab.awaitSoleHolder(host.host(), Router.VIP, SOON);
         assertThat(host.property("holdfast", "MainPID")).isNotEqualTo(process);
         assertThat(on(host, "cat " + CONFIG)).isEqualTo(config);
-        assertThat(on(host, "journalctl --unit holdfast")).contains("handed over").doesNotContain("slower");
+        assertThat(on(host, "journalctl --unit holdfast"))
+                .contains("handed over")
+                .doesNotContain("slower");
 
         on(host, remove);
 
@@ -163,10 +192,18 @@ on(host, "systemctl start holdfast");
     void theContainerImageHoldsAnAddress(Lab lab) {
         Host host = lab.host("a");
         Dockerd engine = Dockerd.start(host, lab);
-        shell("docker --host " + engine.url() + " load --input \"$(\"$deploy/oci/build\" \"$image\" " + NEW + " oci)\"");
+        shell("docker --host " + engine.url() + " load --input \"$(\"$deploy/oci/build\" \"$image\" " + NEW
+                + " oci)\"");
         Path config = host.write("holdfast.conf", Router.of(Mode.V3_FAST, 200).holdfast(host));
 
-        engine.docker("run", "--detach", "--network=host", "--cap-add=NET_ADMIN", "--volume", config + ":" + CONFIG, "holdfast:" + NEW);
+        engine.docker(
+                "run",
+                "--detach",
+                "--network=host",
+                "--cap-add=NET_ADMIN",
+                "--volume",
+                config + ":" + CONFIG,
+                "holdfast:" + NEW);
 
         lab.awaitSoleHolder(host, Router.VIP, SOON);
     }

@@ -1,8 +1,8 @@
 package dev.holdfast.lab;
 
-import java.util.ArrayList;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
 import java.util.stream.Stream;
@@ -86,7 +86,8 @@ final class ServiceClient implements AutoCloseable {
                 String page = WebPages.read(cluster.gateway(), host, WebPages.ASK_ALL + service);
                 int wanted = service.equals(NAME) ? NAMESAKES : present.size();
                 if (page.contains(WebPages.SILENT) || page.lines().count() < wanted) {
-                    unanswered.add(service + " at " + host + ": " + page.lines().sorted().toList());
+                    unanswered.add(service + " at " + host + ": "
+                            + page.lines().sorted().toList());
                     break;
                 }
             }

@@ -106,8 +106,6 @@ class ServicesRecoverSoakTest {
             trial.assertForces(forces);
         }
 
-        
-
         private void measure(String phase, List<Dockerd> present) {
             String name = "#%d %s %s (%s)".formatted(number, engine.host().name(), kind.text, phase);
             Instant start = Instant.now();
@@ -118,7 +116,11 @@ class ServicesRecoverSoakTest {
                 List<String> silent = ServiceClient.unanswered(trial.cluster(), present);
                 boolean settled = isSettled(present);
                 if (!silent.equals(before)) {
-                    LOG.info("{} in {}: no full answer from {}", name, trial.lab().id(), silent);
+                    LOG.info(
+                            "{} in {}: no full answer from {}",
+                            name,
+                            trial.lab().id(),
+                            silent);
                 }
                 before = silent;
                 SwarmTrial.pass(Duration.ofSeconds(1));

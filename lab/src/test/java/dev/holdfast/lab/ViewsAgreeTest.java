@@ -1,13 +1,12 @@
 package dev.holdfast.lab;
 
-import java.util.function.Supplier;
-
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.holdfast.lab.Router.Mode;
 import java.time.Duration;
 import java.util.List;
 import java.util.Set;
+import java.util.function.Supplier;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import org.junit.jupiter.api.Tag;
@@ -82,12 +81,18 @@ class ViewsAgreeTest {
         AgentProcess a = AgentProcess.start(hostA, Router.of(Mode.V2_PASS, 200).holdfast(hostA));
         AgentProcess b = AgentProcess.start(hostB, configB.replace("1161", "wrong"));
         Supplier<List<String>> problems = () -> a.cluster().path("problems").findValuesAsText("code");
-        Await.until("two MASTERs and the reason", SOON, () -> problems.get().containsAll(List.of("two-masters", "adverts-refused")));
+        Await.until(
+                "two MASTERs and the reason",
+                SOON,
+                () -> problems.get().containsAll(List.of("two-masters", "adverts-refused")));
 
         b.reload(configB);
         hostB.exec("iptables", "-A", "INPUT", "-i", "eth0", "-p", "tcp", "--dport", "9651", "-j", "DROP");
 
-        Await.until("the firewall to be named", SOON, () -> a.cluster().path("problems").toString().contains("Holdfast runs there"));
+        Await.until(
+                "the firewall to be named",
+                SOON,
+                () -> a.cluster().path("problems").toString().contains("Holdfast runs there"));
         assertThat(problems.get()).doesNotContain("nobody-takes-over");
     }
 

@@ -100,8 +100,7 @@ class AgentKeysTest {
         assertThat(a.channel().peers())
                 .singleElement()
                 .satisfies(peer -> assertThat(peer.detail())
-                        .isEqualTo("it claims to be b; if that host was reinstalled, remove " + file
-                                + " on this one"));
+                        .isEqualTo("it claims to be b; if that host was reinstalled, remove " + file + " on this one"));
         Files.delete(file);
         Rig.awaitConnected(a, "b");
         assertThat(file).exists();

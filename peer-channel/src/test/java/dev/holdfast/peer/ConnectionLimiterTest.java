@@ -108,8 +108,8 @@ class ConnectionLimiterTest {
     @Timeout(60)
     void nobodyWaitsForHandshakesFromElsewhereNorAPeerForItsHostsUsers() throws Exception {
         Duration any = Duration.ofSeconds(1);
-        ConnectionLimiter slow =
-                new ConnectionLimiter(new PeerLimits(128, 8, 32, Duration.ofHours(1), 4, 1024, any, any, any, any, any, any));
+        ConnectionLimiter slow = new ConnectionLimiter(
+                new PeerLimits(128, 8, 32, Duration.ofHours(1), 4, 1024, any, any, any, any, any, any));
         slow.enter(PEER, true, () -> {}).awaitTurn();
         slow.enter(InetAddress.ofLiteral("192.0.2.1"), false, () -> {}).awaitTurn();
         Place peer = slow.enter(PEER, true, () -> {});

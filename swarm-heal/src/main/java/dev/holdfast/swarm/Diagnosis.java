@@ -110,8 +110,9 @@ public record Diagnosis(Reason reason, String detail, List<String> steps) {
         String folder = known.dataFolder() + "/swarm";
         List<String> steps = new ArrayList<>();
         if (!known.others().isEmpty()) {
-            steps.add("docker node ls   # on " + Manager.names(known.others())
-                    + ": if one of them lists the nodes, skip the other steps; leave and join here: docker swarm leave --force");
+            steps.add(
+                    "docker node ls   # on " + Manager.names(known.others())
+                            + ": if one of them lists the nodes, skip the other steps; leave and join here: docker swarm leave --force");
         }
         steps.addAll(List.of(
                 STOP + "   # from here on only on one manager",

@@ -61,11 +61,7 @@ final class DiagnosisWatcher {
             return;
         }
         if (before == null || !now.steps().equals(before.steps())) {
-            LOG.warn(
-                    "Swarm: {} [{}]; to fix it: {}",
-                    now.text(),
-                    now.reason().label(),
-                    String.join("; ", now.steps()));
+            LOG.warn("Swarm: {} [{}]; to fix it: {}", now.text(), now.reason().label(), String.join("; ", now.steps()));
         }
         Long asked = askedNanos;
         if (asked == null || seen.observedNanos() - asked >= ASK_EVERY.toNanos()) {

@@ -123,10 +123,7 @@ final class NetworkRevival {
         }
         if (leads || left || node.untilNanos() - clock.nanos() <= 0) {
             journal.end(
-                    node.id(),
-                    Action.REVIVE_NETWORK,
-                    leads,
-                    (leads ? "this node leads again; " : "failed; ") + answer);
+                    node.id(), Action.REVIVE_NETWORK, leads, (leads ? "this node leads again; " : "failed; ") + answer);
             ended = null;
         }
     }

@@ -61,8 +61,7 @@ public enum Reason implements Labelled {
     /** {@link HealMode#QUORUM}: two agents compute a majority from different numbers, or one is a copy of the other. */
     PEERS_DIFFER("the agents disagree about the list of agents"),
     NO_MAJORITY("no majority of the agents has promised not to force"),
-    BYSTANDERS(
-            "most agents promised, but too few of them belong to this cluster: its other managers may be a quorum"),
+    BYSTANDERS("most agents promised, but too few of them belong to this cluster: its other managers may be a quorum"),
     MAJORITY_EXPIRED("the promises of the majority are too old to act on"),
     PEER_SEES_LEADER("another agent sees a leader"),
     PEER_NOT_SURE("another agent is not sure that there is no leader"),
@@ -164,8 +163,7 @@ public enum Reason implements Labelled {
     /** Two copies of one cluster have the same tokens, unless somebody changed them. */
     ANOTHER_TOKEN("the join token differs from this copy's; if you changed it, leave and join by hand"),
     /** The agent has not yet saved the CA from a leader. */
-    AUTHORITY_UNKNOWN(
-            "the CA of this node's swarm is unknown, so the swarm can't be verified; leave and join by hand"),
+    AUTHORITY_UNKNOWN("the CA of this node's swarm is unknown, so the swarm can't be verified; leave and join by hand"),
     MANAGERS_OUT_OF_REACH("no manager of the swarm to join can be reached from here"),
     CALL_FAILED("the call to the engine failed"),
     NO_LEADER("without a leader nothing can be changed"),

@@ -26,7 +26,8 @@ import picocli.CommandLine.ParseResult;
 record CheckCommand(Output output) implements Subcommand {
     @Override
     public CommandSpec spec() {
-        return CommonOptions.command("check", "Checks a configuration. Anything that is missing on this host is a warning.")
+        return CommonOptions.command(
+                        "check", "Checks a configuration. Anything that is missing on this host is a warning.")
                 .addPositional(PositionalParamSpec.builder()
                         .paramLabel("FILE")
                         .type(Path.class)

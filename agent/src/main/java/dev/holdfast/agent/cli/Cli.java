@@ -88,7 +88,9 @@ public final class Cli {
         commands.put("heal status", new HealStatusCommand(output));
         commands.put("heal observe", new HealPolicyCommand(output, "observe", "Only watches the Swarm."));
         commands.put("heal guarded", new HealPolicyCommand(output, "guarded", "Heals once every witness answers."));
-        commands.put("heal quorum", new HealPolicyCommand(output, "quorum", "Heals only when a majority of the agents agrees."));
+        commands.put(
+                "heal quorum",
+                new HealPolicyCommand(output, "quorum", "Heals only when a majority of the agents agrees."));
         commands.put("heal now", new HealNowCommand(output));
         commands.put("completion bash", new CompletionCommand(output, this::root));
     }
@@ -214,7 +216,8 @@ public final class Cli {
             String group = words.size() == 1 ? "" : words.getFirst();
             CommandSpec parent = groups.get(group);
             if (parent == null) {
-                parent = CommonOptions.command(group, group.equals("heal") ? "Healing of the Swarm." : "Completion in shells.");
+                parent = CommonOptions.command(
+                        group, group.equals("heal") ? "Healing of the Swarm." : "Completion in shells.");
                 groups.put(group, parent);
                 root.addSubcommand(group, parent);
             }

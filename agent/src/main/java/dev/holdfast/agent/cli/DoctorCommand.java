@@ -1,8 +1,5 @@
 package dev.holdfast.agent.cli;
 
-import dev.holdfast.agent.status.ProblemKind;
-import java.util.stream.Stream;
-
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.JsonNodeFactory;
@@ -12,11 +9,13 @@ import dev.holdfast.agent.control.ControlClient;
 import dev.holdfast.agent.control.ControlException;
 import dev.holdfast.agent.doctor.Doctor;
 import dev.holdfast.agent.status.Problem;
+import dev.holdfast.agent.status.ProblemKind;
 import dev.holdfast.config.report.ConfigException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Optional;
+import java.util.stream.Stream;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.ParseResult;
 
@@ -38,7 +37,7 @@ record DoctorCommand(Output output) implements Subcommand {
     public ExitCode run(ParseResult parsed) {
         try {
             Optional<JsonNode> agents = agents(parsed);
-Doctor.Result result = examine(parsed, agents);
+            Doctor.Result result = examine(parsed, agents);
             if (parsed.hasMatchedOption("--json")) {
                 output.json(json(result));
             } else {
@@ -53,7 +52,8 @@ Doctor.Result result = examine(parsed, agents);
         }
     }
 
-    private Doctor.Result examine(ParseResult parsed, Optional<JsonNode> agents) throws ConfigException, InterruptedException {
+    private Doctor.Result examine(ParseResult parsed, Optional<JsonNode> agents)
+            throws ConfigException, InterruptedException {
         if (ConfigFiles.isNamed(parsed)) {
             return Doctor.of(
                     ConfigFiles.judged(parsed),
@@ -70,11 +70,23 @@ Doctor.Result result = examine(parsed, agents);
         if (agents.isPresent() && !Files.isReadable(file)) {
             return Doctor.ofAgentsAlone(agents.get());
         }
-        if (!Files.exists(file)) { return Doctor.ofNothing(file); }
-Doctor.Result result = Doctor.of(ConfigSource.judge(file), file, !ConfigSource.isKeepalived(file), agents, this::progress);
-if (agents.isPresent()) { return result; }
-Problem stopped = new Problem(ProblemKind.AGENT_NOT_RUNNING, file.toString(), "the agent is not running, so this host can't hold an address", "sudo systemctl start holdfast");
-return new Doctor.Result(result.checks() + 1, Stream.concat(Stream.of(stopped), result.findings().stream()).toList(), result.unseen());
+        if (!Files.exists(file)) {
+            return Doctor.ofNothing(file);
+        }
+        Doctor.Result result =
+                Doctor.of(ConfigSource.judge(file), file, !ConfigSource.isKeepalived(file), agents, this::progress);
+        if (agents.isPresent()) {
+            return result;
+        }
+        Problem stopped = new Problem(
+                ProblemKind.AGENT_NOT_RUNNING,
+                file.toString(),
+                "the agent is not running, so this host can't hold an address",
+                "sudo systemctl start holdfast");
+        return new Doctor.Result(
+                result.checks() + 1,
+                Stream.concat(Stream.of(stopped), result.findings().stream()).toList(),
+                result.unseen());
     }
 
     /** Shows progress, because the checks take some seconds. */
@@ -96,7 +108,9 @@ return new Doctor.Result(result.checks() + 1, Stream.concat(Stream.of(stopped), 
         StringBuilder text = new StringBuilder();
         result.findings().forEach(finding -> text.append(finding.lines()));
         if (result.findings().isEmpty()) {
-            text.append("Nothing to complain about: ").append(result.checks()).append(running ? " checks.\n" : " checks. But no agent is running here.\n");
+            text.append("Nothing to complain about: ")
+                    .append(result.checks())
+                    .append(running ? " checks.\n" : " checks. But no agent is running here.\n");
         }
         if (verbose) {
             result.unseen()

@@ -31,9 +31,9 @@ record ForgetCommand(Output output) implements Subcommand {
                     .path("known")
                     .asBoolean();
             if (!known) {
-                return output.failed(
-                        "no host " + host + " is in the list of known hosts. The configuration, unicast peers and the Swarm also name hosts. "
-                                            + "Remove a dead node with docker node rm");
+                return output.failed("no host " + host
+                        + " is in the list of known hosts. The configuration, unicast peers and the Swarm also name hosts. "
+                        + "Remove a dead node with docker node rm");
             }
             output.out().println(host + " is forgotten here, until it is heard again. Run this on the other hosts too");
             return ExitCode.DONE;

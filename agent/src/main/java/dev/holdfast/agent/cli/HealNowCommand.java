@@ -20,7 +20,7 @@ record HealNowCommand(Output output) implements Subcommand {
         return CommonOptions.command(
                         "now",
                         "Forces a new cluster from this host. Shows the effects and asks first. Overrides the policy, hold, "
-                        + "pauses and witnesses, but never a leader, an election or managers that answer.")
+                                + "pauses and witnesses, but never a leader, an election or managers that answer.")
                 .addOption(CommonOptions.flag("--yes", "does not ask"))
                 .addOption(CommonOptions.runDir());
     }

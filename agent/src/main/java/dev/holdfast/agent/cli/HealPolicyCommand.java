@@ -16,7 +16,8 @@ record HealPolicyCommand(Output output, String policy, String description) imple
 
     @Override
     public CommandSpec spec() {
-        return CommonOptions.command(policy, description + " Applies until the agent stops, or a reload changes the policy.")
+        return CommonOptions.command(
+                        policy, description + " Applies until the agent stops, or a reload changes the policy.")
                 .addOption(CommonOptions.runDir());
     }
 

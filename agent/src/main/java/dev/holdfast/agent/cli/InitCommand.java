@@ -55,25 +55,31 @@ record InitCommand(Output output, Path keepalivedConf) implements Subcommand {
         return CommonOptions.command(
                         "init",
                         "Writes this host's first configuration. If another host already has the address, this host joins it."
-                        + " At a terminal, asks for missing options.")
+                                + " At a terminal, asks for missing options.")
                 .addOption(option(
-                        "--vip", "ADDRESS[/PREFIX]", "the virtual address (default prefix: that of this host's network)"))
-                .addOption(option("--interface", "NAME", "the network interface (default: the one in the network of the address)"))
+                        "--vip",
+                        "ADDRESS[/PREFIX]",
+                        "the virtual address (default prefix: that of this host's network)"))
+                .addOption(option(
+                        "--interface",
+                        "NAME",
+                        "the network interface (default: the one in the network of the address)"))
                 .addOption(option(
                         "--virtual-router-id",
                         "ID",
                         "1..255 (default: the id of the hosts that it joins, otherwise the first free id from 51)"))
-                .addOption(
-                        option(
-                                "--nodes",
-                                "NAME[=PRIORITY],...",
-                                "the nodes, highest priority first (default: the Swarm's nodes, or only this host)"))
+                .addOption(option(
+                        "--nodes",
+                        "NAME[=PRIORITY],...",
+                        "the nodes, highest priority first (default: the Swarm's nodes, or only this host)"))
                 .addOption(option(
                         "--peers",
                         "ADDRESS,...",
                         "for unicast: the addresses of all nodes, or swarm for the Swarm's nodes (default: multicast)"))
-                .addOption(
-                        CommonOptions.path("--output", "FILE", "the file to write, or - for standard output (" + ConfigFiles.DEFAULT + ")"))
+                .addOption(CommonOptions.path(
+                        "--output",
+                        "FILE",
+                        "the file to write, or - for standard output (" + ConfigFiles.DEFAULT + ")"))
                 .addOption(
                         CommonOptions.flag(
                                 "--force",
@@ -241,7 +247,9 @@ record InitCommand(Output output, Path keepalivedConf) implements Subcommand {
         Map<String, Integer> priorities = priorities(parsed, host, place);
         FirstConfiguration first = new FirstConfiguration(
                 Proposals.addresses(place.vip(), master, host),
-                place.card().name(), Host.isWireless(place.card().name()), id,
+                place.card().name(),
+                Host.isWireless(place.card().name()),
+                id,
                 master.map(ObservedAdvert::settings).orElse(ObservedAdvert.Settings.USUAL),
                 priorities,
                 peers,
@@ -256,7 +264,8 @@ record InitCommand(Output output, Path keepalivedConf) implements Subcommand {
                 file,
                 "Wrote " + file + ". To start Holdfast: sudo systemctl start holdfast\n"
                         + (master.isPresent()
-                                ? "This host will be a standby for " + address + ", unless you gave it the highest priority."
+                                ? "This host will be a standby for " + address
+                                        + ", unless you gave it the highest priority."
                                 : first.isForAll()
                                         ? "Then copy the file to the other nodes and start it there too."
                                         : "Then run holdfast init on the next host: it finds this one and joins it."));
@@ -305,7 +314,8 @@ record InitCommand(Output output, Path keepalivedConf) implements Subcommand {
                 text -> {
                     List<IpAddress> all = peers(text, true, family, host);
                     if (!all.contains(master.source())) {
-                        throw new IllegalArgumentException(master.source() + " is missing from the list; it has the address now");
+                        throw new IllegalArgumentException(
+                                master.source() + " is missing from the list; it has the address now");
                     }
                     return all;
                 });

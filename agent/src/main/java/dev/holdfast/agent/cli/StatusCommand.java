@@ -30,7 +30,8 @@ record StatusCommand(Output output) implements Subcommand {
                         .arity("0..1")
                         .description("details of one host: its name, its address, or " + THIS_HOST)
                         .build())
-                .addOption(CommonOptions.flag("--all", "all hosts (the default for text); with --json, the status of each"))
+                .addOption(CommonOptions.flag(
+                        "--all", "all hosts (the default for text); with --json, the status of each"))
                 .addOption(CommonOptions.flag("--json", "the same as /api/v1/status"))
                 .addOption(CommonOptions.flag("--watch", "refreshes every second until Ctrl-C; needs a terminal"))
                 .addOption(CommonOptions.runDir());
@@ -93,6 +94,8 @@ record StatusCommand(Output output) implements Subcommand {
 
     private static JsonNode one(ParseResult parsed, String host) throws ControlException {
         Path runDir = CommonOptions.runDir(parsed);
-        return host.equals(THIS_HOST) ? new ControlClient(runDir).ask("status") : ClusterTable.statusOf(all(parsed), host);
+        return host.equals(THIS_HOST)
+                ? new ControlClient(runDir).ask("status")
+                : ClusterTable.statusOf(all(parsed), host);
     }
 }

@@ -15,7 +15,8 @@ record WhatIfCommand(Output output) implements Subcommand {
 
     @Override
     public CommandSpec spec() {
-        return CommonOptions.command("whatif", "Shows what a loss would do to addresses, Swarm and services. Changes nothing.")
+        return CommonOptions.command(
+                        "whatif", "Shows what a loss would do to addresses, Swarm and services. Changes nothing.")
                 .addOption(OptionSpec.builder("--lose")
                         .required(true)
                         .paramLabel("WHAT")

@@ -14,7 +14,8 @@ import java.util.stream.Stream;
 
 /** Reads the virtual addresses of one instance: each a string, or an object with options. */
 final class AddressReader {
-    static final String FORM = "a list of ADDRESS/PREFIX, ADDRESS or { address = ADDRESS/PREFIX, ... }, each a host address";
+    static final String FORM =
+            "a list of ADDRESS/PREFIX, ADDRESS or { address = ADDRESS/PREFIX, ... }, each a host address";
 
     private static final String ADDRESS_FORM = "a host address, as ADDRESS/PREFIX or ADDRESS";
     private static final String SCOPE_FORM = "global, site, link, host, nowhere, or a whole number 0..255";

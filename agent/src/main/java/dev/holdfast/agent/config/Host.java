@@ -1,7 +1,5 @@
 package dev.holdfast.agent.config;
 
-import java.util.stream.Stream;
-
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.NetworkInterface;
@@ -10,6 +8,7 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Optional;
+import java.util.stream.Stream;
 
 /** The facts about a host that {@link HostChecks} needs. */
 public interface Host {
@@ -21,7 +20,8 @@ public interface Host {
 
     /** Whether an interface of this host is a Wi-Fi card. */
     static boolean isWireless(String interfaceName) {
-        return Stream.of("wireless", "phy80211").anyMatch(entry -> Files.exists(Path.of("/sys/class/net", interfaceName, entry)));
+        return Stream.of("wireless", "phy80211")
+                .anyMatch(entry -> Files.exists(Path.of("/sys/class/net", interfaceName, entry)));
     }
 
     /** Whether one of the interfaces has this address. */

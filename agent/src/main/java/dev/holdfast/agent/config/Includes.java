@@ -131,8 +131,8 @@ final class Includes implements ConfigIncluder, ConfigIncluderFile, ConfigInclud
 
     private ConfigObject read(Path file) {
         if (depth == MAX_DEPTH || ++files[0] > MAX_FILES) {
-            throw refused("at most " + MAX_DEPTH + " nested files and " + MAX_FILES
-                    + " in total; does one include itself?");
+            throw refused(
+                    "at most " + MAX_DEPTH + " nested files and " + MAX_FILES + " in total; does one include itself?");
         }
         String name = file.toString();
         ConfigSyntax syntax = SUFFIXES.entrySet().stream()

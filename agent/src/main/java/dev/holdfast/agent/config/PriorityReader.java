@@ -49,8 +49,8 @@ final class PriorityReader {
             report.warn(
                     WarningReason.NODE_WITHOUT_PRIORITY,
                     instance.path("priorities"),
-                    "this node, " + node + ", is not one of " + String.join(", ", byNode.keySet()) + "; its priority is "
-                            + general);
+                    "this node, " + node + ", is not one of " + String.join(", ", byNode.keySet())
+                            + "; its priority is " + general);
         }
         return byNode.getOrDefault(node, general);
     }

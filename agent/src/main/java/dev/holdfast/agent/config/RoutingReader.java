@@ -26,7 +26,8 @@ final class RoutingReader {
             try {
                 return parse.apply(text);
             } catch (IllegalArgumentException e) {
-                throw new Section.OutOfRangeException(what + " as described in docs/configuration.md: " + e.getMessage());
+                throw new Section.OutOfRangeException(
+                        what + " as described in docs/configuration.md: " + e.getMessage());
             }
         };
     }

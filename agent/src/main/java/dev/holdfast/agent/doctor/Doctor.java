@@ -298,9 +298,9 @@ public final class Doctor {
             add(NetworkCheck.card(spec, cards, virtual, setting));
             add(SystemCheck.port(spec, Host.ofThisHost()::masterOf, setting));
             if (Host.isWireless(spec.interfaceName())) {
-add(SystemCheck.wireless(spec, setting));
-}
-add(SystemCheck.kernel(spec, HostFacts::sysctl));
+                add(SystemCheck.wireless(spec, setting));
+            }
+            add(SystemCheck.kernel(spec, HostFacts::sysctl));
             add(SystemCheck.keepalived(spec, ofKeepalived));
             for (NetworkCard card : cards) {
                 if (card.name().equals(spec.interfaceName())) {

@@ -18,7 +18,12 @@ final class ProgramCheck {
      * @param writable what other users can change although the program runs as root
      * @param writers who may change it
      */
-    record Program(Path path, boolean exists, boolean executable, Optional<WritableByOthers> writable, ScriptWriters writers) {}
+    record Program(
+            Path path,
+            boolean exists,
+            boolean executable,
+            Optional<WritableByOthers> writable,
+            ScriptWriters writers) {}
 
     /** What is wrong with it. */
     static List<Problem> judge(Program program) {

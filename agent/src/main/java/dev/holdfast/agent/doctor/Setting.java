@@ -11,8 +11,10 @@ import java.nio.file.Path;
 record Setting(Path file, boolean hocon) {
     String command(String instance, String key, int value) {
         return hocon
-                ? "echo 'holdfast.vrrp.instances." + quoted(instance) + "." + key + " = " + value + "' >> " + file + " && systemctl reload holdfast"
- : edit("write " + key.replace('-', '_').replaceFirst("priorities\\..*", "priority") + " " + value + " in vrrp_instance " + instance);
+                ? "echo 'holdfast.vrrp.instances." + quoted(instance) + "." + key + " = " + value + "' >> " + file
+                        + " && systemctl reload holdfast"
+                : edit("write " + key.replace('-', '_').replaceFirst("priorities\\..*", "priority") + " " + value
+                        + " in vrrp_instance " + instance);
     }
 
     /** A command that opens the file in an editor. */

@@ -47,7 +47,7 @@ final class SystemCheck {
                     ProblemKind.REAL_TIME_REFUSED,
                     "CAP_SYS_NICE",
                     "this process lacks CAP_SYS_NICE: without it the agent gets no real-time scheduling, and may be late "
-                    + "on a busy host",
+                            + "on a busy host",
                     "sudo holdfast doctor   # in a container: --cap-add SYS_NICE"));
         }
         return findings;
@@ -64,8 +64,7 @@ final class SystemCheck {
                 .map(master -> new Problem(
                         ProblemKind.INTERFACE_IS_PORT,
                         name,
-                        spec.name() + ": " + name + " is a port of " + master
-                                + ", which receives all its packets",
+                        spec.name() + ": " + name + " is a port of " + master + ", which receives all its packets",
                         setting.edit("write " + master + " as interface of " + spec.name())))
                 .toList();
     }
@@ -74,12 +73,19 @@ final class SystemCheck {
     static List<Problem> wireless(InstanceSpec spec, Setting setting) {
         String start = spec.name() + ": " + spec.interfaceName() + " is Wi-Fi, ";
         if (spec.virtualMac().isPresent()) {
-            return List.of(new Problem(ProblemKind.WIFI_SETTINGS, spec.interfaceName(), start + "where a virtual MAC does not work",
+            return List.of(new Problem(
+                    ProblemKind.WIFI_SETTINGS,
+                    spec.interfaceName(),
+                    start + "where a virtual MAC does not work",
                     setting.edit("remove the virtual MAC of " + spec.name())));
         }
-        if (spec.transport() instanceof Transport.Multicast && spec.downTimerAdverts() <= RouterSettings.USUAL_DOWN_TIMER_ADVERTS) {
-            return List.of(new Problem(ProblemKind.WIFI_SETTINGS, spec.interfaceName(),
-                    start + "which often loses multicast, so this host may take over without need; use unicast, or wait for more adverts",
+        if (spec.transport() instanceof Transport.Multicast
+                && spec.downTimerAdverts() <= RouterSettings.USUAL_DOWN_TIMER_ADVERTS) {
+            return List.of(new Problem(
+                    ProblemKind.WIFI_SETTINGS,
+                    spec.interfaceName(),
+                    start
+                            + "which often loses multicast, so this host may take over without need; use unicast, or wait for more adverts",
                     setting.command(spec.name(), "down-timer-adverts", 8)));
         }
         return List.of();

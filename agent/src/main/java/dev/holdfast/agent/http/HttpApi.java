@@ -28,7 +28,7 @@ public final class HttpApi implements AutoCloseable {
     private final SharedPage health;
     private final SharedPage status;
     private final SharedPage minimalStatus;
-private final SharedPage cluster;
+    private final SharedPage cluster;
     private @Nullable HttpServer server;
     private boolean closed;
 
@@ -52,7 +52,7 @@ private final SharedPage cluster;
         this.health = new SharedPage(pages::health);
         this.status = new SharedPage(pages::status);
         this.minimalStatus = new SharedPage(pages::minimalStatus);
-this.cluster = new SharedPage(pages::cluster);
+        this.cluster = new SharedPage(pages::cluster);
         this.opener = Thread.ofVirtual().name("http-open").start(this::open);
     }
 
@@ -131,8 +131,7 @@ this.cluster = new SharedPage(pages::cluster);
                     new Pages.Page(
                             exchange.fault(),
                             TEXT,
-                            "bad request: expected HTTP/1.1 and at most " + HttpServer.MAX_REQUEST
-                                    + " bytes\n"));
+                            "bad request: expected HTTP/1.1 and at most " + HttpServer.MAX_REQUEST + " bytes\n"));
         } else if (!method.equals("GET") && !method.equals("HEAD")) {
             exchange.header("Allow", "GET, HEAD");
             send(exchange, new Pages.Page(405, TEXT, "only GET and HEAD: nothing can be changed here\n"));
@@ -149,7 +148,8 @@ this.cluster = new SharedPage(pages::cluster);
             case "/metrics" -> send(exchange, metrics.get());
             case "/healthz" -> send(exchange, health.get());
             case "/readyz" -> send(exchange, pages.readiness());
-            case "/api/v1/status" -> send(exchange, (exchange.asked("Prefer").equals("return=minimal") ? minimalStatus : status).get());
+            case "/api/v1/status" ->
+                send(exchange, (exchange.asked("Prefer").equals("return=minimal") ? minimalStatus : status).get());
             case "/api/v1/cluster" -> send(exchange, cluster.get());
             case "/api/v1/hosts" -> send(exchange, pages.hosts(exchange.from(), exchange.asked("Holdfast-Node")));
             case "/api/v1/events" -> send(exchange, new Pages.Page(200, "text/event-stream", ""));

@@ -25,8 +25,10 @@ public interface Pages {
     /** {@code /api/v1/status}: JSON. */
     Page status();
 
-/** The same for a request with {@code Prefer: return=minimal} (RFC 7240): only what a view of many hosts needs. */
-default Page minimalStatus() { return status(); }
+    /** The same for a request with {@code Prefer: return=minimal} (RFC 7240): only what a view of many hosts needs. */
+    default Page minimalStatus() {
+        return status();
+    }
 
     /**
      * {@code /api/v1/hosts}: JSON, the hosts that this agent knows.

@@ -39,7 +39,8 @@ public record AddressSurvey(Here here, Set<ObservedAdvert> heard, boolean answer
      * @param unicast whether unicast was requested
      * @throws RefusedException if it can't be known how to join
      */
-    public Optional<ObservedAdvert> toJoin(IpAddress vip, Optional<Integer> id, boolean unicast) throws RefusedException {
+    public Optional<ObservedAdvert> toJoin(IpAddress vip, Optional<Integer> id, boolean unicast)
+            throws RefusedException {
         switch (here) {
             case HOLDFAST ->
                 throw new RefusedException(
@@ -66,8 +67,8 @@ public record AddressSurvey(Here here, Set<ObservedAdvert> heard, boolean answer
                         Refusal.ADDRESS_TAKEN,
                         "another host has " + vip
                                 + ", and no VRRP advertisement of it arrives here. If a virtual router has it, a firewall drops "
-                                  + "protocol 112, or this host is missing in its list of unicast peers. If not, take another address. "
-                                  + "--force writes it anyway");
+                                + "protocol 112, or this host is missing in its list of unicast peers. If not, take another address. "
+                                + "--force writes it anyway");
             }
             return Optional.empty();
         }

@@ -32,7 +32,8 @@ import java.util.stream.Collectors;
  */
 public record FirstConfiguration(
         List<VipAddress> addresses,
-        String interfaceName, boolean wireless,
+        String interfaceName,
+        boolean wireless,
         int virtualRouterId,
         ObservedAdvert.Settings settings,
         Map<String, Integer> priorities,

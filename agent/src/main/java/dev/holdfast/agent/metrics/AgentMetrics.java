@@ -273,8 +273,8 @@ public final class AgentMetrics {
     }
 
     private static void managers(Samples samples, AgentStatus status) {
-        Samples.Family wanted =
-                samples.gauge("holdfast_swarm_managers_wanted", "Wanted number of managers; 0 if Holdfast does not maintain it");
+        Samples.Family wanted = samples.gauge(
+                "holdfast_swarm_managers_wanted", "Wanted number of managers; 0 if Holdfast does not maintain it");
         Samples.Family repairs = samples.counter("holdfast_swarm_repairs", "Calls that change who is a manager");
         Samples.Family once = samples.gauge("holdfast_swarm_once_tasks", "Tasks here that must not run twice");
         status.managers().ifPresent(kept -> {
@@ -321,8 +321,7 @@ public final class AgentMetrics {
         Samples.Family reloads = samples.counter("holdfast_reloads", "Configuration reloads");
         reloads.add(status.process().reloads(), "result", "success");
         reloads.add(status.process().reloadsRefused(), "result", "refused");
-        Samples.Family refused =
-                samples.counter("holdfast_http_refused", "Refused HTTP requests");
+        Samples.Family refused = samples.counter("holdfast_http_refused", "Refused HTTP requests");
         for (HttpRefusal reason : HttpRefusal.values()) {
             refused.add(status.process().httpRefusals().getOrDefault(reason, 0L), "reason", reason.label());
         }

@@ -178,7 +178,9 @@ public final class ClusterProblems {
         if (agent.has("alive")) {
             return "Holdfast runs there, but a firewall blocks its port 9651";
         }
-        boolean advertises = all.at("/agents/0/status/instances").valueStream().anyMatch(instance -> instance.at("/master/address").equals(agent.path("address")));
+        boolean advertises = all.at("/agents/0/status/instances")
+                .valueStream()
+                .anyMatch(instance -> instance.at("/master/address").equals(agent.path("address")));
         return advertises
                 ? "it is MASTER, but it runs keepalived, or a firewall blocks its port 9651"
                 : "it is down, Holdfast does not run there, or a firewall blocks its port 9651";
@@ -262,7 +264,8 @@ public final class ClusterProblems {
         }
         if (masters.size() == 1
                 && all.path("agents").size() > 1
-                && shared.next().isEmpty() && all.path("agents").valueStream().noneMatch(agent -> agent.has("alive"))) {
+                && shared.next().isEmpty()
+                && all.path("agents").valueStream().noneMatch(agent -> agent.has("alive"))) {
             int absent = shared.members().size() - 1 + silent.size();
             String why = absent == 0
                     ? "only " + hosts(masters) + " is configured for it"

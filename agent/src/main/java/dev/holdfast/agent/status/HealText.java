@@ -110,20 +110,20 @@ public final class HealText {
             case "socket-not-permitted" -> "nothing, until this process may use Docker's socket";
             case "quorum-still-possible", "quorum-without-us" ->
                 "a leader is expected without a force; if the managers that answer can't recover, stop Docker on "
-                + "them, and they count as dead after the hold";
+                        + "them, and they count as dead after the hold";
             case "other-master" -> "nothing here, as long as that host is MASTER and has no leader";
             case "agent-not-asked" ->
                 "the agent checks every 2 s: open port 9651 of that host to this one, or set up the channel between "
-                + "the agents. If no agent runs there: holdfast heal now";
+                        + "the agents. If no agent runs there: holdfast heal now";
             case "manager-hidden" ->
                 "the agent checks every 2 s: open port 2377 (TCP) between the hosts, also in this host's own "
-                + "firewall. If their engines are dead: holdfast heal now";
+                        + "firewall. If their engines are dead: holdfast heal now";
             case "witness-elsewhere" ->
                 "nothing, until swarm.heal.witnesses names a host on the network of the Swarm (reload after the "
-                + "change). If you know that this host is not cut off: holdfast heal now";
+                        + "change). If you know that this host is not cut off: holdfast heal now";
             case "witness-silent", "no-witness", "witness-is-self" ->
                 "the agent checks every 2 s, and heals when a usable witness answers. If you know that this host is "
-                + "not cut off: holdfast heal now";
+                        + "not cut off: holdfast heal now";
             case "advertise-address-unknown",
                     "advertise-address-is-vip",
                     "advertise-address-not-local",

@@ -63,10 +63,20 @@ public final class StatusJson {
 
     /** Removes counters, empty lists, usual settings and older events from a status. {@return the same object} */
     public static ObjectNode minimal(ObjectNode status) {
-        ObjectNode usual = NODES.objectNode().put("trackInterface", true).put("preempt", true).put("downTimerAdverts", 3);
+        ObjectNode usual = NODES.objectNode()
+                .put("trackInterface", true)
+                .put("preempt", true)
+                .put("downTimerAdverts", 3);
         for (JsonNode instance : status.path("instances")) {
             ((ObjectNode) instance)
-                    .remove(List.of("reason", "family", "heldAddresses", "advertsSent", "advertsReceived", "transitions", "hooks"))
+                    .remove(List.of(
+                            "reason",
+                            "family",
+                            "heldAddresses",
+                            "advertsSent",
+                            "advertsReceived",
+                            "transitions",
+                            "hooks"))
                     .removeIf(field -> field.isContainerNode() && field.isEmpty())
                     .properties()
                     .removeAll(usual.properties());

@@ -197,7 +197,9 @@ public final class StatusTable {
                                 : swarm.path("state").asText("not checked yet"))
                 .append('\n');
         if (!swarm.path("plan").asText("nothing-to-do").equals("nothing-to-do")) {
-            text.append("  now: ").append(swarm.path("explanation").asText()).append("; more: sudo holdfast heal status\n");
+            text.append("  now: ")
+                    .append(swarm.path("explanation").asText())
+                    .append("; more: sudo holdfast heal status\n");
         }
         spare(text, swarm);
     }

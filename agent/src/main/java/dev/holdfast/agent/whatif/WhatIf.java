@@ -115,10 +115,13 @@ public final class WhatIf {
                     .anyMatch(Set.of("address-conflict", "adverts-refused")::contains)) {
                 notes.add("Some hosts don't hear each other now, so this forecast may be wrong. See: holdfast status");
             }
-            if (agent.at("/status/swarm/state").asText().equals("HAS_LEADER") && !agent.path("status").has("healing")) {
-notes.add(host + " has not asked its witnesses yet, so the forecast of healing may be wrong. Try again in ten seconds.");
-}
-if (managers.isEmpty() && !agent.at("/status/swarm/nodeId").asText().isEmpty()) {
+            if (agent.at("/status/swarm/state").asText().equals("HAS_LEADER")
+                    && !agent.path("status").has("healing")) {
+                notes.add(
+                        host
+                                + " has not asked its witnesses yet, so the forecast of healing may be wrong. Try again in ten seconds.");
+            }
+            if (managers.isEmpty() && !agent.at("/status/swarm/nodeId").asText().isEmpty()) {
                 notes.add("No agent sees a leader of the Swarm now. Ask a manager: sudo holdfast heal status");
             }
             if (agent.at("/status/instances").findValuesAsText("kind").stream()

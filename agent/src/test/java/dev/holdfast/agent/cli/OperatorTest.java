@@ -7,8 +7,8 @@ import com.fasterxml.jackson.databind.ObjectMapper;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import dev.holdfast.agent.control.ControlServer;
 import dev.holdfast.agent.control.RunDir;
-import dev.holdfast.agent.status.ClusterTable;
 import dev.holdfast.agent.status.ClusterProblems;
+import dev.holdfast.agent.status.ClusterTable;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.io.StringWriter;
@@ -279,7 +279,8 @@ class OperatorTest {
         assertThat(run(Terminal.NONE, "status", "d")).isEqualTo(ExitCode.FAILED);
         assertThat(err.toString())
                 .contains(
-                        "10.0.0.3 does not answer: connection refused", "no host d is known here. Known hosts: a, b, 10.0.0.3");
+                        "10.0.0.3 does not answer: connection refused",
+                        "no host d is known here. Known hosts: a, b, 10.0.0.3");
     }
 
     @Test

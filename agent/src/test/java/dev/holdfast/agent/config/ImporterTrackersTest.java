@@ -177,7 +177,8 @@ class ImporterTrackersTest {
                         gone -> assertThat(gone).endsWith("gone does not exist"),
                         noLine -> assertThat(noLine).endsWith("it has no line \"script\""),
                         nobody -> assertThat(nobody).endsWith("this host has no user no-such-user"),
-                        bare -> assertThat(bare).endsWith("true has no path; only scripts that run as root may omit it"));
+                        bare -> assertThat(bare)
+                                .endsWith("true has no path; only scripts that run as root may omit it"));
         assertThat(load(Importer.importFile(file)).scripts())
                 .as("an import is for any host")
                 .extracting(ScriptConfig::name)

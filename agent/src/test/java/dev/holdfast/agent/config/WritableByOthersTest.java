@@ -110,7 +110,8 @@ class WritableByOthersTest {
         }) {
             assertThat(WritableByOthers.of(command)).as(command.toString()).isPresent();
         }
-        assertThat(WritableByOthers.of(Command.of("/bin/sh", "-c", "cat " + script))).isEmpty();
+        assertThat(WritableByOthers.of(Command.of("/bin/sh", "-c", "cat " + script)))
+                .isEmpty();
         assertThat(WritableByOthers.of(Command.of("/bin/sh", "-c", "pgrep node >/dev/null 2>&1")))
                 .isEmpty();
         Path data = Files.writeString(inner.resolve("data"), "1");

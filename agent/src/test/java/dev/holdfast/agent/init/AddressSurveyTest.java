@@ -88,8 +88,7 @@ class AddressSurveyTest {
     void anAdvertCanNotMakeTheGatewayOrTheOwnAddressVirtual(int last, String what) throws RefusedException {
         NetworkCard card = new NetworkCard(2, "eth0", true, true, List.of(VipAddress.parse("10.0.0.61/24")));
         RouteTable.DefaultRoute route = new RouteTable.DefaultRoute("eth0", InetAddress.ofLiteral("10.0.0.1"));
-        HostSurvey host =
-                new HostSurvey("a", List.of(card), Optional.of(route), false, List.of(), List.of(), false);
+        HostSurvey host = new HostSurvey("a", List.of(card), Optional.of(route), false, List.of(), List.of(), false);
 
         AddressSurvey.checkAddresses(advert("60/51/100/71"), VIP, host);
         assertThatThrownBy(() -> AddressSurvey.checkAddresses(advert("60/51/100/" + last), VIP, host))

@@ -161,7 +161,8 @@ class FirstConfigurationTest {
             boolean inSwarm) {
         return new FirstConfiguration(
                 List.of(VipAddress.parse(vip)),
-                "eth0.5", false,
+                "eth0.5",
+                false,
                 51,
                 ObservedAdvert.Settings.USUAL,
                 Proposals.priorities(List.of("cube01", "cube02.example.org")),
@@ -231,7 +232,8 @@ class FirstConfigurationTest {
                 new ObservedAdvert.Settings(version, Duration.ofMillis(millis), Optional.of(authentication), false);
         FirstConfiguration joins = new FirstConfiguration(
                 List.of(VipAddress.parse(vip)),
-                "eth0", false,
+                "eth0",
+                false,
                 7,
                 settings,
                 Map.of("cube02", 89),

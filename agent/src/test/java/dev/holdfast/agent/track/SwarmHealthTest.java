@@ -71,10 +71,13 @@ class SwarmHealthTest {
         SwarmSnapshot seen = look(1, SwarmState.HAS_LEADER, null, me(state, availability, false), other(true));
         assertThat(verdict(SwarmHealth.health(new LatestSwarmSnapshot.Look(seen, false), SwarmTracking.ON, _ -> false)))
                 .isEqualTo(on);
-        assertThat(verdict(SwarmHealth.health(new LatestSwarmSnapshot.Look(seen, false), tracking(ALL, -50, 0), _ -> false)))
+        assertThat(verdict(SwarmHealth.health(
+                        new LatestSwarmSnapshot.Look(seen, false), tracking(ALL, -50, 0), _ -> false)))
                 .isEqualTo(all);
         assertThat(verdict(SwarmHealth.health(
-                        new LatestSwarmSnapshot.Look(seen, false), tracking(Set.of(Condition.DOCKER), 0, 0), _ -> false)))
+                        new LatestSwarmSnapshot.Look(seen, false),
+                        tracking(Set.of(Condition.DOCKER), 0, 0),
+                        _ -> false)))
                 .isEqualTo("well");
     }
 
@@ -98,14 +101,16 @@ class SwarmHealthTest {
         SwarmSnapshot seen = look(1, state, fault);
         assertThat(verdict(SwarmHealth.health(new LatestSwarmSnapshot.Look(seen, false), SwarmTracking.ON, _ -> true)))
                 .isEqualTo(on);
-        assertThat(verdict(SwarmHealth.health(new LatestSwarmSnapshot.Look(seen, false), tracking(ALL, -50, 0), _ -> true)))
+        assertThat(verdict(SwarmHealth.health(
+                        new LatestSwarmSnapshot.Look(seen, false), tracking(ALL, -50, 0), _ -> true)))
                 .isEqualTo(all);
     }
 
     @Test
     void beforeItsFirstSwarmAHostIsWellForElseNobodyCouldMakeIt() {
         SwarmSnapshot seen = look(1, SwarmState.INACTIVE, null);
-        assertThat(verdict(SwarmHealth.health(new LatestSwarmSnapshot.Look(seen, true), tracking(ALL, -50, 0, 80), _ -> false)))
+        assertThat(verdict(SwarmHealth.health(
+                        new LatestSwarmSnapshot.Look(seen, true), tracking(ALL, -50, 0, 80), _ -> false)))
                 .isEqualTo("well");
     }
 
@@ -114,7 +119,8 @@ class SwarmHealthTest {
     void aSilentPortCountsOnlyWhereTheSwarmCanHelpIt(SwarmState state) {
         SwarmSnapshot seen = look(1, state, null, me("ready", "active", false), other(true));
         SwarmTracking tracking = tracking(Set.of(Condition.DOCKER), 0, 0, 80, 443);
-        String verdict = verdict(SwarmHealth.health(new LatestSwarmSnapshot.Look(seen, false), tracking, port -> port == 80));
+        String verdict =
+                verdict(SwarmHealth.health(new LatestSwarmSnapshot.Look(seen, false), tracking, port -> port == 80));
         assertThat(verdict)
                 .isEqualTo(
                         switch (state) {

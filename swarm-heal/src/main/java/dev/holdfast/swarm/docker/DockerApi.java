@@ -7,8 +7,8 @@ import com.fasterxml.jackson.core.exc.StreamConstraintsException;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import com.fasterxml.jackson.databind.node.ObjectNode;
-import com.github.dockerjava.transport.DockerHttpClient;
 import com.github.dockerjava.httpclient5.ApacheDockerHttpClient;
+import com.github.dockerjava.transport.DockerHttpClient;
 import dev.holdfast.swarm.ApiReply;
 import dev.holdfast.swarm.Endpoint;
 import dev.holdfast.swarm.EngineFault;
@@ -30,8 +30,6 @@ import java.nio.file.AccessDeniedException;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
-import java.security.KeyManagementException;
-import java.security.NoSuchAlgorithmException;
 import java.time.Duration;
 import java.util.List;
 import java.util.Locale;
@@ -43,7 +41,6 @@ import java.util.concurrent.TimeoutException;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import javax.net.ssl.SSLContext;
-import javax.net.ssl.TrustManager;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -80,13 +77,13 @@ final class DockerApi implements AutoCloseable {
     private final URI dockerHost;
     private final Duration readTimeout;
     private @Nullable DockerHttpClient client;
-private boolean closed;
+    private boolean closed;
 
     /** Connects at the first request; {@code DOCKER_TLS_VERIFY} and {@code DOCKER_CERT_PATH} are honoured. */
     DockerApi(URI dockerHost, Duration readTimeout) {
         this.dockerHost = dockerHost;
         this.readTimeout = readTimeout;
-        }
+    }
 
     /** Made for the first request, so that missing certificates fail that request and not the agent's start. */
     private synchronized DockerHttpClient client() throws IOException {
@@ -119,7 +116,7 @@ private boolean closed;
 
     /** Without this, the client loads all system certificates even for a Unix socket. */
     private static SSLContext noTls() {
-return new SSLContext(null, null, "none") {};
+        return new SSLContext(null, null, "none") {};
     }
 
     /**
@@ -223,9 +220,11 @@ return new SSLContext(null, null, "none") {};
 
     @Override
     public synchronized void close() {
-closed = true;
-try {
-if (client != null) { client.close(); }
+        closed = true;
+        try {
+            if (client != null) {
+                client.close();
+            }
         } catch (IOException e) {
             LOG.debug("closing the connection to the engine: {}", e.toString());
         }

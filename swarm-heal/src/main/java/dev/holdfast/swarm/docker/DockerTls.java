@@ -1,21 +1,20 @@
 package dev.holdfast.swarm.docker;
 
-import java.security.cert.CertificateFactory;
-import java.nio.file.Files;
-import java.security.GeneralSecurityException;
+import com.github.dockerjava.transport.SSLConfig;
 import java.io.IOException;
 import java.io.InputStream;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.security.GeneralSecurityException;
 import java.security.KeyFactory;
 import java.security.KeyManagementException;
-import java.security.spec.PKCS8EncodedKeySpec;
-import java.nio.file.Path;
-import java.security.PrivateKey;
-import javax.net.ssl.SSLContext;
-
-import com.github.dockerjava.transport.SSLConfig;
 import java.security.KeyStore;
+import java.security.PrivateKey;
 import java.security.cert.Certificate;
+import java.security.cert.CertificateFactory;
+import java.security.spec.PKCS8EncodedKeySpec;
 import javax.net.ssl.KeyManagerFactory;
+import javax.net.ssl.SSLContext;
 import javax.net.ssl.TrustManagerFactory;
 import org.bouncycastle.asn1.pkcs.PrivateKeyInfo;
 import org.bouncycastle.openssl.PEMKeyPair;
@@ -58,7 +57,9 @@ record DockerTls(Path folder) implements SSLConfig {
 
     private Certificate[] certificates(String file) throws IOException, GeneralSecurityException {
         try (InputStream pem = Files.newInputStream(folder.resolve(file))) {
-            Certificate[] read = CertificateFactory.getInstance("X.509").generateCertificates(pem).toArray(Certificate[]::new);
+            Certificate[] read = CertificateFactory.getInstance("X.509")
+                    .generateCertificates(pem)
+                    .toArray(Certificate[]::new);
             if (read.length == 0) {
                 throw new IOException(file + " is empty");
             }
@@ -70,7 +71,8 @@ record DockerTls(Path folder) implements SSLConfig {
     private PrivateKey key(String algorithm) throws IOException, GeneralSecurityException {
         try (PEMParser pem = new PEMParser(Files.newBufferedReader(folder.resolve("key.pem")))) {
             for (Object block = pem.readObject(); block != null; block = pem.readObject()) {
-                if ((block instanceof PEMKeyPair pair ? pair.getPrivateKeyInfo() : block) instanceof PrivateKeyInfo key) {
+                if ((block instanceof PEMKeyPair pair ? pair.getPrivateKeyInfo() : block)
+                        instanceof PrivateKeyInfo key) {
                     return KeyFactory.getInstance(algorithm).generatePrivate(new PKCS8EncodedKeySpec(key.getEncoded()));
                 }
             }

@@ -289,8 +289,7 @@ class ProposerTest {
         Plan.Refuse ruling = a.proposer.ask(a.view(), managers("node-c", "node-d"));
         assertThat(refused(ruling)).isEqualTo(Reason.BYSTANDERS);
         assertThat(ruling.detail())
-                .isEqualTo("2 of 3 agents promised, 1 of them in this cluster, and 2 of its 3 managers did"
-                        + " not");
+                .isEqualTo("2 of 3 agents promised, 1 of them in this cluster, and 2 of its 3 managers did" + " not");
         // Nothing stays promised.
         majority(b.ask());
     }

@@ -51,8 +51,7 @@ public final class HmacKey {
             secret = HexFormat.of().parseHex(text.substring(HEX.length()));
         } catch (IllegalArgumentException e) {
             // Without its cause, which quotes a piece of the text.
-            throw new IllegalArgumentException(
-                    "HMAC key " + id + " must consist of pairs of hexadecimal digits");
+            throw new IllegalArgumentException("HMAC key " + id + " must consist of pairs of hexadecimal digits");
         }
         return new HmacKey(id, secret);
     }

@@ -48,7 +48,14 @@ class ArchitectureTest {
                 .resideInAnyPackage("..engine.ffi", "..engine.raw", "..engine.netlink")
                 .should()
                 .dependOnClassesThat()
-                .resideInAnyPackage("dev.holdfast.vrrp.engine", "..engine.spec", "..engine.status", "..engine.loop", "..engine.host", "..engine.neighbours", "..engine.advert")
+                .resideInAnyPackage(
+                        "dev.holdfast.vrrp.engine",
+                        "..engine.spec",
+                        "..engine.status",
+                        "..engine.loop",
+                        "..engine.host",
+                        "..engine.neighbours",
+                        "..engine.advert")
                 .check(CLASSES);
         noClasses()
                 .that()

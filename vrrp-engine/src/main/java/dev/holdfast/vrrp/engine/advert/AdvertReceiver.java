@@ -9,7 +9,8 @@ import org.jspecify.annotations.Nullable;
 /** An instance, as an {@link InterfacePort} sees it. */
 public interface AdvertReceiver extends ClaimReceiver {
     /** Handles a datagram with its virtual router id; returns why it was refused, or null. Must not allocate. */
-    @Nullable RejectReason received(long at, long arrived, Received from);
+    @Nullable
+    RejectReason received(long at, long arrived, Received from);
 
     /** Whether the datagram is for this instance, when several share a virtual router id. */
     boolean isMeant(RawSocket by);

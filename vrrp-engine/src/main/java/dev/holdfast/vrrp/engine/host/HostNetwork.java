@@ -117,7 +117,8 @@ public final class HostNetwork {
     }
 
     private static boolean isVirtualMac(Link link) {
-        return link.macvlan() != null && VirtualLinkAlias.parse(link.macvlan().alias()).isPresent();
+        return link.macvlan() != null
+                && VirtualLinkAlias.parse(link.macvlan().alias()).isPresent();
     }
 
     /** The netlink port that removed the address last; 0 if that is not known. */

@@ -44,7 +44,8 @@ public final class InstanceAddresses implements VipKeeper.Devices {
     private int placedOn;
 
     /** Uses {@code defaultIfindex} for addresses that name no other device. */
-    public InstanceAddresses(HostServices host, IntSupplier defaultIfindex, InstanceErrorLog troubles, InstanceSpec spec) {
+    public InstanceAddresses(
+            HostServices host, IntSupplier defaultIfindex, InstanceErrorLog troubles, InstanceSpec spec) {
         this.host = host;
         this.defaultIfindex = defaultIfindex;
         this.troubles = troubles;

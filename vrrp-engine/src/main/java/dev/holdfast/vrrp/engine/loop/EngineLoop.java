@@ -216,7 +216,8 @@ public final class EngineLoop implements Watches {
             this.libc = libc;
             this.setting = arena.allocate(Layouts.ITIMERSPEC);
             this.fd = SystemCallException.check(
-                    "a timer cannot be created", libc.timerfdCreate(BootClock.ID, Linux.TFD_NONBLOCK | Linux.TFD_CLOEXEC));
+                    "a timer cannot be created",
+                    libc.timerfdCreate(BootClock.ID, Linux.TFD_NONBLOCK | Linux.TFD_CLOEXEC));
         }
 
         void fired() {

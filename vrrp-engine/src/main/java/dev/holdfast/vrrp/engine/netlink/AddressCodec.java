@@ -107,8 +107,9 @@ public final class AddressCodec {
     private static void markedBody(ByteBuffer out, AddressRequest address) {
         HostAddress entry = address.entry();
         addressBody(out, entry.ifindex(), entry.address(), entry.prefixLength(), entry.scope());
-        boolean marksFlags =
-                entry.isOurs() && !AddressOwnership.KEEPS_PROTOCOL && entry.address().family() == IpFamily.IPV4;
+        boolean marksFlags = entry.isOurs()
+                && !AddressOwnership.KEEPS_PROTOCOL
+                && entry.address().family() == IpFamily.IPV4;
         attribute(out, IFA_FLAGS, Integer.BYTES);
         out.putInt((entry.flags() & OUR_FLAGS) | (marksFlags ? AddressOwnership.FLAG : 0));
         if (!entry.isOurs()) {
@@ -226,7 +227,9 @@ public final class AddressCodec {
             case NLMSG_DONE -> new NetlinkMessage.Done(sequence, (flags & NLM_F_DUMP_INTR) == 0);
             case RTM_NEWLINK -> isOfWireless(in, body, end) ? null : readLink(in, body, end);
             case RTM_DELLINK ->
-                end - body < IFINFOMSG || isOfBridge(in, body) ? null : new NetlinkMessage.LinkGone(in.getInt(body + 4));
+                end - body < IFINFOMSG || isOfBridge(in, body)
+                        ? null
+                        : new NetlinkMessage.LinkGone(in.getInt(body + 4));
             case RTM_NEWADDR, RTM_DELADDR -> readAddressChange(in, type, body, end);
             case RoutingCodec.RTM_NEWROUTE, RoutingCodec.RTM_NEWRULE ->
                 RoutingCodec.isCut(body, end) ? null : RoutingCodec.readOurs(in, type, body, end);
@@ -265,7 +268,8 @@ public final class AddressCodec {
         return family != Linux.AF_INET && family != Linux.AF_INET6;
     }
 
-    private static NetlinkMessage.@Nullable Answer readAnswer(ByteBuffer in, int flags, int sequence, int body, int end) {
+    private static NetlinkMessage.@Nullable Answer readAnswer(
+            ByteBuffer in, int flags, int sequence, int body, int end) {
         if (end - body < 4) {
             return null;
         }
@@ -306,7 +310,9 @@ public final class AddressCodec {
         if (address == null) {
             return null;
         }
-        return type == RTM_NEWADDR ? new NetlinkMessage.AddressIs(address) : new NetlinkMessage.AddressGone(address, port);
+        return type == RTM_NEWADDR
+                ? new NetlinkMessage.AddressIs(address)
+                : new NetlinkMessage.AddressGone(address, port);
     }
 
     private static @Nullable HostAddress readAddress(ByteBuffer in, int body, int end) {

@@ -87,7 +87,8 @@ final class RoutingCodec {
     }
 
     private static void route(ByteBuffer out, int type, int flags, int sequence, RouteEntry route) {
-        int start = AddressCodec.header(out, type, AddressCodec.NLM_F_REQUEST | AddressCodec.NLM_F_ACK | flags, sequence);
+        int start =
+                AddressCodec.header(out, type, AddressCodec.NLM_F_REQUEST | AddressCodec.NLM_F_ACK | flags, sequence);
         out.put((byte) number(route.destination().family()));
         out.put((byte) route.prefixLength()).put((byte) 0).put((byte) 0);
         // A table id above 255 goes only into the attribute.
@@ -137,7 +138,8 @@ final class RoutingCodec {
     }
 
     private static void rule(ByteBuffer out, int type, int flags, int sequence, RuleEntry rule) {
-        int start = AddressCodec.header(out, type, AddressCodec.NLM_F_REQUEST | AddressCodec.NLM_F_ACK | flags, sequence);
+        int start =
+                AddressCodec.header(out, type, AddressCodec.NLM_F_REQUEST | AddressCodec.NLM_F_ACK | flags, sequence);
         out.put((byte) number(rule.family()));
         out.put((byte) rule.destinationLength()).put((byte) rule.sourceLength()).put((byte) 0);
         out.put((byte) (rule.table() < 256 ? rule.table() : 0)).putShort((short) 0);

@@ -55,7 +55,8 @@ public final class AdvertFrames implements AutoCloseable {
      * @param hmac what signs it; null if nothing does
      * @param sender is notified of send errors
      */
-    public AdvertFrames(Advertisement advertisement, Way way, @Nullable HmacAuthentication hmac, SendBatch.Sender sender) {
+    public AdvertFrames(
+            Advertisement advertisement, Way way, @Nullable HmacAuthentication hmac, SendBatch.Sender sender) {
         boolean signs = hmac != null && hmac.trailerLength() > 0;
         int length = AdvertisementCodec.length(advertisement) + (signs ? HmacAuthentication.TRAILER_LENGTH : 0);
         this.source = way.source();

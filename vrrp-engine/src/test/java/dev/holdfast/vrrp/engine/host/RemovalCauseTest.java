@@ -23,7 +23,9 @@ class RemovalCauseTest {
     void withoutANumberTheUsualSuspectsThatRunAreNamed() throws IOException {
         assertThat(new RemovalCause(root).describe(0)).isEmpty();
         Files.createDirectories(root.resolve("run/NetworkManager/devices"));
-        assertThat(new RemovalCause(root).describe(0)).contains("NetworkManager").doesNotContain("networkd");
+        assertThat(new RemovalCause(root).describe(0))
+                .contains("NetworkManager")
+                .doesNotContain("networkd");
         assertThat(new RemovalCause(root).describe(-4097)).contains("NetworkManager");
     }
 }

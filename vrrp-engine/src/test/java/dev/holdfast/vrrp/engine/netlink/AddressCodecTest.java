@@ -64,7 +64,8 @@ class AddressCodecTest {
                         new NetlinkMessage.AddressGone(address(3, "10.77.0.1", 24, permanent, 0), PORT)),
                 Arguments.of(
                         "ipv6-address-added",
-                        new NetlinkMessage.AddressIs(address(3, "fd00::1", 64, permanent | HostAddress.IFA_F_NODAD, 0))),
+                        new NetlinkMessage.AddressIs(
+                                address(3, "fd00::1", 64, permanent | HostAddress.IFA_F_NODAD, 0))),
                 Arguments.of("point-to-point", new NetlinkMessage.AddressIs(address(2, "10.0.0.1", 32, permanent, 0))),
                 Arguments.of(
                         "link-not-running-yet", new NetlinkMessage.LinkIs(new Link(2, "e1", 0x11003, 0x020000000002L))),

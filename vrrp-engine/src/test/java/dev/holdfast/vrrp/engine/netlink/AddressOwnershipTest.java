@@ -26,11 +26,14 @@ class AddressOwnershipTest {
     @Test
     void beforeThatOursAreKnownByWhatNobodyElseGivesAnAddress() {
         int nodad = HostAddress.IFA_F_NODAD;
-        assertThat(AddressOwnership.protocol(IpFamily.IPV4, AddressOwnership.FLAG | nodad, 0)).isEqualTo(HostAddress.HOLDFAST);
+        assertThat(AddressOwnership.protocol(IpFamily.IPV4, AddressOwnership.FLAG | nodad, 0))
+                .isEqualTo(HostAddress.HOLDFAST);
         assertThat(AddressOwnership.protocol(IpFamily.IPV4, nodad, 0)).isZero();
-        assertThat(AddressOwnership.protocol(IpFamily.IPV6, nodad, AddressOwnership.USUAL_METRIC)).isEqualTo(HostAddress.HOLDFAST);
+        assertThat(AddressOwnership.protocol(IpFamily.IPV6, nodad, AddressOwnership.USUAL_METRIC))
+                .isEqualTo(HostAddress.HOLDFAST);
         // As with "ip addr add ... nodad".
         assertThat(AddressOwnership.protocol(IpFamily.IPV6, nodad, 0)).isZero();
-        assertThat(AddressOwnership.protocol(IpFamily.IPV6, 0, AddressOwnership.USUAL_METRIC)).isZero();
+        assertThat(AddressOwnership.protocol(IpFamily.IPV6, 0, AddressOwnership.USUAL_METRIC))
+                .isZero();
     }
 }
