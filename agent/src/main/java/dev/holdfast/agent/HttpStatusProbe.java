@@ -78,9 +78,8 @@ final class HttpStatusProbe implements OpenStatusProbe {
         }
         Set<String> beside = more.stream().map(InetAddress::getHostAddress).collect(Collectors.toSet());
         synchronized (this) {
-            addresses.values().forEach(list -> list.forEach(text -> more.add(InetAddress.ofLiteral(text))));
+            addresses.keySet().forEach(asked -> more.addAll(namedAt(asked)));
         }
-        Set<String> known = more.stream().map(InetAddress::getHostAddress).collect(Collectors.toSet());
         try {
             List<AgentReport> reports = new ArrayList<>();
             source.ask(List.copyOf(more)).path("agents").valueStream().skip(1).forEach(agent -> {
@@ -91,7 +90,9 @@ final class HttpStatusProbe implements OpenStatusProbe {
                     if (beside.contains(address)) {
                         remember(address, status);
                     }
-                    reports.add(report(status, known.contains(address) ? address : ""));
+                    String nodeId = status.at("/swarm/nodeId").asText();
+                    boolean own = managers.stream().anyMatch(one -> one.id().equals(nodeId) && isAt(one, address));
+                    reports.add(report(status, own ? address : ""));
                 }
             });
             return reports;
@@ -99,6 +100,24 @@ final class HttpStatusProbe implements OpenStatusProbe {
             Thread.currentThread().interrupt();
             return List.of();
         }
+    }
+
+    /** Whether this is the manager's address in the Swarm, or one that the agent there has named. */
+    private boolean isAt(Manager manager, String address) {
+        Endpoint endpoint = manager.endpoint();
+        InetAddress own = endpoint == null ? null : endpoint.address();
+        return own != null
+                && (own.getHostAddress().equals(address)
+                        || namedAt(own.getHostAddress()).stream()
+                                .anyMatch(other -> other.getHostAddress().equals(address)));
+    }
+
+    /** Checks the saved addresses again: one with a scope becomes invalid when its interface goes. */
+    private synchronized List<InetAddress> namedAt(String asked) {
+        return addresses.getOrDefault(asked, List.of()).stream()
+                .filter(HttpStatusProbe::isLiteral)
+                .map(InetAddress::ofLiteral)
+                .toList();
     }
 
     /** Under the address that was asked: whoever answers there speaks for himself, whatever he calls himself. */
@@ -133,7 +152,7 @@ final class HttpStatusProbe implements OpenStatusProbe {
     /**
      * {@return what an agent tells everybody, in the form of a report over the channel}
      *
-     * @param address where it was asked; empty if no manager's agent is known to be there
+     * @param address where it was asked; empty if that is not an address of the manager that it names
      */
     static AgentReport report(JsonNode status, String address) {
         JsonNode swarm = status.path("swarm");

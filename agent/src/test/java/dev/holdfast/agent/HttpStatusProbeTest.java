@@ -53,6 +53,26 @@ class HttpStatusProbeTest {
     }
 
     @Test
+    void oneManagersHostCannotAnswerForAnother() {
+        List<Manager> both =
+                List.of(MANAGERS.getFirst(), new Manager("m3", "c", new Endpoint("10.1.0.3", 2377), "", false));
+        for (String address : List.of("10.1.0.3", "10.2.0.2")) {
+            assertThat(answeringAt(address).ask(both).getFirst().nodeAddress()).isEmpty();
+        }
+        // Now the manager itself names the second address.
+        answeringAt("10.1.0.2").ask(both);
+        assertThat(answeringAt("10.2.0.2").ask(both).getFirst().nodeAddress()).isEqualTo("10.2.0.2");
+    }
+
+    @Test
+    void aSavedAddressOnAnInterfaceThatIsGoneIsSkipped() throws Exception {
+        StateFolder.in(folder).save(HttpStatusProbe.FILE, json("""
+                {"agents": {"10.1.0.2": ["fe80::1%gone0"]}}
+                """));
+        assertThat(answeringAt("10.1.0.2").ask(MANAGERS)).hasSize(1);
+    }
+
+    @Test
     void whatAnAgentTellsEverybodyIsAReport() {
         assertThat(answeringAt("10.1.0.2").ask(MANAGERS))
                 .containsExactly(new AgentReport(

@@ -110,7 +110,7 @@ final class PeerCoordinator {
      */
     void consult(HealConfig config, boolean asking, List<AgentReport> open) {
         List<AgentReport> heard = heardWithin(SwarmSnapshot.MAX_AGE);
-        // An HTTP report without an address did not come from a manager's address.
+        // An HTTP report without an address did not come from the manager that it names.
         Set<String> nodes = Stream.concat(
                         heard.stream().filter(this::isWhereItSays),
                         open.stream()
