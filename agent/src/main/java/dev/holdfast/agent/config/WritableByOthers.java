@@ -160,8 +160,7 @@ public record WritableByOthers(Path path, ScriptWriters who, String text, String
 
     /** Checks whether other users could create a missing file just before it is run. */
     private static Optional<WritableByOthers> mayMake(Path folder, Path missing) throws IOException {
-        boolean byOthers = (number(Files.readAttributes(folder, "unix:mode"), "mode") & BY_OTHERS) != 0;
-        return byOthers
+        return isOpenToAll(folder)
                 ? Optional.of(new WritableByOthers(
                         missing,
                         ScriptWriters.EVERYBODY,
@@ -181,6 +180,14 @@ public record WritableByOthers(Path path, ScriptWriters who, String text, String
         }
         if (number(attributes, "uid") != 0) {
             String owner = Files.getOwner(path, LinkOption.NOFOLLOW_LINKS).getName();
+            Path folder = path.getParent();
+            if (folder != null && isOpenToAll(folder)) {
+                return Optional.of(new WritableByOthers(
+                        path,
+                        ScriptWriters.EVERYBODY,
+                        "any user could have created " + path + ", and it belongs to " + owner,
+                        "keep programs where only root can write"));
+            }
             return found(path, ScriptWriters.GROUP, "the user " + owner, "chown -h root ");
         }
         if (permissionsCount && (mode & BY_GROUP) != 0 && number(attributes, "gid") != 0) {
@@ -188,6 +195,10 @@ public record WritableByOthers(Path path, ScriptWriters who, String text, String
             return found(path, ScriptWriters.GROUP, "the group " + group, "chmod g-w ");
         }
         return Optional.empty();
+    }
+
+    private static boolean isOpenToAll(Path folder) throws IOException {
+        return (number(Files.readAttributes(folder, "unix:mode"), "mode") & BY_OTHERS) != 0;
     }
 
     private static int number(Map<String, Object> attributes, String name) {
