@@ -168,12 +168,14 @@ final class HookQueue {
      */
     private List<Path> programs(Path directory) {
         try (Stream<Path> files = Files.list(directory)) {
-            return files.filter(Files::isRegularFile)
+            List<Path> programs = files.filter(Files::isRegularFile)
                     .filter(Files::isExecutable)
                     .filter(file ->
                             !LEFTOVER.matcher(file.getFileName().toString()).find())
                     .sorted(Comparator.comparing(file -> file.getFileName().toString()))
                     .toList();
+            counters.listed(subject, directory, programs);
+            return programs;
         } catch (IOException | UncheckedIOException e) {
             counters.failed(subject, directory, "each state failed: the directory can't be listed: " + e);
             LOG.warn("({}) the hooks in {} can't be listed: {}", subject, directory, e.toString());

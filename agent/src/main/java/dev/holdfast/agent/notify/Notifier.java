@@ -74,7 +74,7 @@ public final class Notifier {
 
     /** The hook results so far. */
     public NotifyTotals totals() {
-        return counters.totals();
+        return counters.totals(hooks);
     }
 
     /**

@@ -86,6 +86,49 @@ class NotifierTest {
     }
 
     @Test
+    void aHookThatAReloadRemovedIsNoLongerFailing() throws InterruptedException {
+        NotifyConfig broken = onlyAny(Hook.of("/bin/false"));
+        notifier.replaceHooks(Map.of("VI_1", broken));
+        notifier.transition(new NotifyEvent("VI_1", State.MASTER, 1));
+        notifier.close(LIMIT);
+        notifier.replaceHooks(Map.of("VI_1", broken));
+        assertThat(notifier.totals().failing()).hasSize(1);
+        notifier.replaceHooks(Map.of("VI_1", onlyAny(Hook.of("/bin/true")), "VI_2", broken));
+        assertThat(notifier.totals().failing()).isEmpty();
+    }
+
+    @Test
+    void aRepairedDirectoryOfHooksIsNoLongerFailing() throws Exception {
+        Path directory = folder.resolve("notify.d");
+        NotifyEvent event = new NotifyEvent("VI_1", State.MASTER, 1);
+        notifier.replaceHooks(Map.of("VI_1", onlyAny(Hook.of(directory.toString()))));
+        notifier.transition(event);
+        await().until(() -> notifier.totals().failing().size() == 1);
+        Path broken = Files.createSymbolicLink(Files.createDirectory(directory).resolve("10-a"), Path.of("/bin/false"));
+        notifier.transition(event);
+        await().until(() -> notifier.totals().failing().toString().contains("10-a"));
+        assertThat(notifier.totals().failing()).hasSize(1);
+        Files.delete(broken);
+        notifier.transition(event);
+        notifier.close(LIMIT);
+        assertThat(notifier.totals().failing()).isEmpty();
+    }
+
+    @Test
+    void aProgramThatAnyUserCouldHaveCreatedDoesNotRunAsRoot() throws Exception {
+        assumeTrue("root".equals(System.getProperty("user.name")), "only root is worth an attack");
+        Path sticky = Files.setAttribute(Files.createDirectory(folder.resolve("tmp")), "unix:mode", 01777);
+        Path planted = Files.writeString(sticky.resolve("hook"), "#!/bin/sh\necho ran >" + log + "\n");
+        Files.setAttribute(planted, "unix:mode", 0755);
+        Files.setAttribute(planted, "unix:uid", 65534);
+        notifier.replaceHooks(Map.of("VI_1", onlyAny(Hook.of(planted.toString()), Hook.of(sticky.toString()))));
+        notifier.transition(new NotifyEvent("VI_1", State.MASTER, 1));
+        notifier.close(LIMIT);
+        assertThat(log).doesNotExist();
+        assertThat(notifier.totals().failed()).containsEntry("VI_1", 2L);
+    }
+
+    @Test
     void aDirectoryOfHooksRunsItsProgramsInTheOrderOfTheirNames() throws Exception {
         Path directory = Files.createDirectory(folder.resolve("notify.d"));
         for (String name :
