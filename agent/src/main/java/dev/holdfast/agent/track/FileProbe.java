@@ -41,26 +41,25 @@ record FileProbe(FileConfig config) implements ConfiguredProbe {
     }
 
     @Override
-    public void look(Consumer<Reading> outcome) {
+    public void look(Consumer<Reading> outcome) throws IOException {
         Path file = config.file();
         try {
             if (Files.exists(file) && !Files.isRegularFile(file)) {
                 // Opening a FIFO would wait for a writer.
-                LOG.debug("File {}: {} is not a regular file", name(), file);
-                return;
+                throw new IOException(file + " is not a regular file");
             }
             try (InputStream in = Files.newInputStream(file)) {
                 String text = new String(in.readNBytes(MAX_BYTES), StandardCharsets.ISO_8859_1);
                 Matcher matcher = NUMBER.matcher(text + "\n");
                 if (matcher.matches()) {
                     outcome.accept(value(matcher.group(1)));
+                } else if (!text.isEmpty()) {
+                    // An empty file is probably being written.
+                    throw new IOException(file + " contains no number");
                 }
-                // Otherwise the file is being written or is invalid. Keep the last number.
             }
         } catch (NoSuchFileException | NotDirectoryException e) {
             outcome.accept(new Reading(true, 0, "no such file, value 0"));
-        } catch (IOException e) {
-            LOG.debug("File {}: {} can't be read: {}", name(), file, e.toString());
         }
     }
 

@@ -7,6 +7,7 @@ import dev.holdfast.agent.config.ScriptConfig;
 import dev.holdfast.agent.config.TrackerConfig;
 import dev.holdfast.agent.config.TrackerKind;
 import dev.holdfast.vrrp.policy.RiseFall;
+import java.io.IOException;
 import java.time.Duration;
 import java.util.function.Consumer;
 
@@ -42,8 +43,9 @@ sealed interface Probe permits ConfiguredProbe, InterfaceProbe, SwarmProbe {
      * Checks once, and returns when the next check may start.
      *
      * @param outcome receives the result once; not called if there is no result
+     * @throws IOException if there is no result because of a fault; the last result stays
      */
-    void look(Consumer<Reading> outcome) throws InterruptedException;
+    void look(Consumer<Reading> outcome) throws IOException, InterruptedException;
 
     /** Creates the probe for a configured tracker. */
     static Probe of(TrackerConfig config) {

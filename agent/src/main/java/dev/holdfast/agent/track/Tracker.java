@@ -2,6 +2,8 @@ package dev.holdfast.agent.track;
 
 import dev.holdfast.agent.config.TrackerKind;
 import dev.holdfast.vrrp.policy.RiseFall;
+import java.io.IOException;
+import java.nio.file.AccessDeniedException;
 import java.time.Duration;
 import java.util.concurrent.locks.LockSupport;
 import org.jspecify.annotations.Nullable;
@@ -91,6 +93,14 @@ final class Tracker implements AutoCloseable {
     private void look() throws InterruptedException {
         try {
             probe.look(this::record);
+        } catch (IOException e) {
+            TrackerStatus last = status;
+            String why = e instanceof AccessDeniedException ? "permission denied" : e.getMessage();
+            String detail = "can't be read, keeps value " + last.value() + ": " + why;
+            if (!detail.equals(last.detail())) {
+                LOG.warn("{} {} {}", title(probe.kind()), probe.name(), detail);
+                status = new TrackerStatus(probe.name(), probe.kind(), last.state(), last.value(), detail);
+            }
         } catch (RuntimeException | Error e) {
             LOG.debug("{} {} can't be checked", title(probe.kind()), probe.name(), e);
             record(Reading.of(false, "can't be checked: " + e));

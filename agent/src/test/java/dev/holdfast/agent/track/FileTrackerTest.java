@@ -72,6 +72,20 @@ class FileTrackerTest {
         awaitOutcome(new EffectivePriority(priority, fault ? List.of("file f") : List.of()));
     }
 
+    @ParameterizedTest
+    @CsvSource({"/dev/null, not a regular file", "/proc/version, no number", "number, symbolic links"})
+    void anUnreadableFileKeepsItsValueAndSaysWhy(Path target, String why) throws IOException {
+        Path file = Files.writeString(folder.resolve("number"), "5");
+        track(config(file, Optional.empty(), false), 1, false);
+        awaitOutcome(new EffectivePriority(105, List.of()));
+        Files.move(Files.createSymbolicLink(folder.resolve("new"), target), file, StandardCopyOption.ATOMIC_MOVE);
+        await().until(() -> status().detail().contains(why));
+        assertThat(status().value()).isEqualTo(5);
+        assertThat(status().state()).isEqualTo(RiseFall.State.UP);
+        Files.move(Files.writeString(folder.resolve("new"), "5"), file, StandardCopyOption.ATOMIC_MOVE);
+        await().until(() -> status().detail().equals("value 5"));
+    }
+
     @Test
     void eachChangeOfTheFileCountsAndAMissingFileIsZero() throws IOException {
         Path file = folder.resolve("later").resolve("number");
