@@ -121,7 +121,7 @@ public enum Reason implements Labelled {
     /** The engine does not answer, or the node is still starting. */
     ENGINE_NOT_READY("the engine is not ready yet"),
     LEADER_REACHES_IT("the leader reaches this manager, so nothing is to be repaired"),
-    GRACE("a manager that dropped out has two minutes to rejoin by itself"),
+    GRACE("a manager that dropped out gets time to rejoin by itself"),
     LIMBO("the leader lists this node as a manager, but raft does not have it"),
     EVICTED("the cluster was forced elsewhere, and its list lacks this node, which nobody demoted"),
     /** Its raft does not start. */
