@@ -32,11 +32,22 @@ case ${1:-} in
   *) die "the only option is --remove" ;;
 esac
 
+if dpkg-query --search /etc/holdfast/holdfast.conf >/dev/null 2>&1; then
+  die "a removed package still owns the configuration. Save /etc/holdfast and /var/lib/holdfast, run apt purge holdfast, and put them back"
+fi
+
 # Copy and try it first: a full disk or a C library that is too old must not stop a running agent.
 rm -rf "$home.new"
 trap 'rm -rf "$home.new"' EXIT
 cp -R --preserve=mode,timestamps ".$home" "$home.new"
 "$home.new/bin/holdfast" version >/dev/null || die "this build does not run here: it needs another processor or a newer C library"
+other_files | while read -r file; do
+  mkdir -p "/${file%/*}"
+  cp -P --remove-destination "$file" "/$file"
+done
+[ -e /etc/holdfast/holdfast.conf ] || install -D -m 644 etc/holdfast/holdfast.conf /etc/holdfast/holdfast.conf
+# Finish whatever happens to the terminal: the hand-over ends an SSH session to the virtual address.
+trap '' HUP INT PIPE
 step=after-install
 if [ -x "$home/lib/setup" ]; then
   step=after-upgrade
@@ -44,11 +55,6 @@ if [ -x "$home/lib/setup" ]; then
 fi
 rm -rf "$home"
 mv "$home.new" "$home"
-other_files | while read -r file; do
-  mkdir -p "/${file%/*}"
-  cp -P --remove-destination "$file" "/$file"
-done
-[ -e /etc/holdfast/holdfast.conf ] || install -D -m 644 etc/holdfast/holdfast.conf /etc/holdfast/holdfast.conf
 ! command -v restorecon >/dev/null || restorecon -R "$home"
 [ "$step" = after-upgrade ] || systemctl --quiet enable holdfast.service
 "$home/lib/setup" "$step"

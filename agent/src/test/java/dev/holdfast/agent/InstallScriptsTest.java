@@ -1,0 +1,128 @@
+package dev.holdfast.agent;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Upgrades that go wrong. The scripts run in a temporary folder, with stubs for systemd and the agent. */
+class InstallScriptsTest {
+    private static final String SETUP = "usr/lib/holdfast/lib/setup";
+    private static final String UPGRADE = SETUP + " before-upgrade && " + SETUP + " after-upgrade";
+
+    @TempDir
+    private Path root;
+
+    @BeforeEach
+    void install() throws IOException {
+        String agent = """
+                case $1 in
+                  check) grep -q good "$ROOT/etc/holdfast/holdfast.conf" ;;
+                  handover) test -e "$ROOT/backup" ;;
+                esac
+                """;
+        String systemctl = """
+                cd "$ROOT"
+                case $* in
+                  *is-active*) grep -qE 'old|new' service ;;
+                  *is-failed*) grep -q failed service ;;
+                  stop*) printf stopped >service ;;
+                  restart*) if usr/bin/holdfast check; then printf new; else printf failed; fi >service ;;
+                esac
+                """;
+        for (String tree : new String[] {"", "tar/"}) {
+            write(tree + SETUP, script("common/setup"));
+            write(tree + "usr/bin/holdfast", agent);
+            write(tree + "usr/lib/holdfast/bin/holdfast", agent);
+        }
+        write("tar/install.sh", script("tar/install.sh"));
+        write("bin/systemctl", systemctl);
+        write("bin/deb-systemd-invoke", systemctl);
+        write("bin/id", "echo 0");
+        write("bin/restorecon", "true");
+        write("bin/rpm", "false");
+        write("bin/dpkg-query", "false");
+        write("run/systemd/system/unit", "");
+        write("run/holdfast/state", "VI_1 MASTER 100");
+        write("etc/holdfast/holdfast.conf", "good");
+        write("service", "old");
+    }
+
+    @Test
+    void theLastMasterKeepsRunningIfTheNewVersionRejectsTheConfiguration() throws Exception {
+        write("etc/holdfast/holdfast.conf", "bad");
+        assertThat(serviceAfter(UPGRADE)).isEqualTo("old");
+        write("etc/holdfast/holdfast.conf", "good");
+        assertThat(serviceAfter(UPGRADE)).isEqualTo("new");
+    }
+
+    @Test
+    void aFailedStartIsReportedAndTheNextUpgradeTriesAgain() throws Exception {
+        write("backup", "");
+        write("etc/holdfast/holdfast.conf", "bad");
+        assertThat(serviceAfter(UPGRADE)).isEqualTo("failed");
+        assertThat(root.resolve("output")).content().contains("is not running");
+        write("etc/holdfast/holdfast.conf", "good");
+        assertThat(serviceAfter(UPGRADE)).isEqualTo("new");
+        write("service", "stopped");
+        assertThat(serviceAfter(UPGRADE)).isEqualTo("stopped");
+    }
+
+    @Test
+    void anAgentWhoseRoleIsUnknownIsNotStoppedEarly() throws Exception {
+        Files.delete(root.resolve("run/holdfast/state"));
+        assertThat(serviceAfter(SETUP + " before-upgrade")).isEqualTo("old");
+    }
+
+    @Test
+    void theArchiveStopsNothingIfItCannotCopyAFile() throws Exception {
+        write("backup", "");
+        write("tar/usr/share/page", "");
+        write("usr/share", "not a folder");
+        assertThat(serviceAfter("tar/install.sh")).isEqualTo("old");
+        Files.delete(root.resolve("usr/share"));
+        assertThat(serviceAfter("tar/install.sh")).isEqualTo("new");
+    }
+
+    @Test
+    void theArchiveFinishesAfterAHangUp() throws Exception {
+        write(SETUP, script("common/setup") + "kill -HUP $PPID\n");
+        assertThat(serviceAfter("tar/install.sh")).isEqualTo("new");
+    }
+
+    @Test
+    void theArchiveRefusesAConfigurationThatAPurgeWouldDelete() throws Exception {
+        write("bin/dpkg-query", "echo $2 | grep -q holdfast.conf");
+        assertThat(serviceAfter("tar/install.sh")).isEqualTo("old");
+        assertThat(root.resolve("output")).content().contains("apt purge");
+    }
+
+    /** Moves the script's absolute paths into the temporary folder. */
+    private static String script(String name) throws IOException {
+        return Files.readString(Path.of("../deploy", name))
+                .replaceAll("(?<=[ =\"])/(?=usr/|etc/|run/|\\$)", "\\$ROOT/")
+                .replace("${home#/}", "usr/lib/holdfast")
+                .replace(".$home", "usr/lib/holdfast");
+    }
+
+    private void write(String name, String content) throws IOException {
+        Path file = root.resolve(name);
+        Files.createDirectories(file.getParent());
+        Files.writeString(file, content).toFile().setExecutable(true);
+    }
+
+    private String serviceAfter(String command) throws IOException, InterruptedException {
+        ProcessBuilder shell = new ProcessBuilder("sh", "-c", command)
+                .directory(root.toFile())
+                .redirectErrorStream(true)
+                .redirectOutput(root.resolve("output").toFile());
+        shell.environment().put("ROOT", root.toString());
+        shell.environment().put("PATH", root + "/bin:/usr/bin:/bin");
+        shell.start().waitFor();
+        return Files.readString(root.resolve("service"));
+    }
+}
