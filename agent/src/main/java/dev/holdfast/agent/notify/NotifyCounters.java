@@ -13,6 +13,7 @@ final class NotifyCounters {
     private final Map<String, LongAdder> succeeded = new ConcurrentHashMap<>();
     private final Map<String, LongAdder> failed = new ConcurrentHashMap<>();
     private final Map<String, LongAdder> dropped = new ConcurrentHashMap<>();
+
     private record Key(String instance, Path program) {
         /** Whether the program is this hook, or is in this hook directory. */
         boolean belongsTo(Path hook) {
@@ -39,15 +40,17 @@ final class NotifyCounters {
     /** Forgets the failures of a directory that could be listed, and of the programs that are no longer in it. */
     void listed(String instance, Path directory, List<Path> programs) {
         failing.keySet()
-                .removeIf(key ->
-                        key.instance().equals(instance) && key.belongsTo(directory) && !programs.contains(key.program()));
+                .removeIf(key -> key.instance().equals(instance)
+                        && key.belongsTo(directory)
+                        && !programs.contains(key.program()));
     }
 
     /** Drops the failures of removed hooks here and not at the reload, because such a hook may still fail after it. */
     NotifyTotals totals(Map<String, NotifyConfig> hooks) {
-        failing.keySet().removeIf(key -> hooks.getOrDefault(key.instance(), NotifyConfig.NONE)
-                .all()
-                .noneMatch(hook -> key.belongsTo(hook.command().program())));
+        failing.keySet()
+                .removeIf(key -> hooks.getOrDefault(key.instance(), NotifyConfig.NONE)
+                        .all()
+                        .noneMatch(hook -> key.belongsTo(hook.command().program())));
         return new NotifyTotals(read(succeeded), read(failed), read(dropped), List.copyOf(failing.values()));
     }
 

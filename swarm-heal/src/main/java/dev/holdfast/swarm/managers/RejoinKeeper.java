@@ -314,9 +314,9 @@ final class RejoinKeeper implements Keeper {
      * passes.
      */
     private boolean isTokenOfOwnCopy(Secret token) {
-        return !(ports.administration().tokens() instanceof ApiReply.Ok<SwarmAdministration.JoinTokens>(var mine))
-                || token.equals(mine.manager())
-                || token.equals(mine.worker());
+        return ports.administration().tokens() instanceof ApiReply.Ok<SwarmAdministration.JoinTokens>(var mine)
+                ? token.equals(mine.manager()) || token.equals(mine.worker())
+                : !foundLeader;
     }
 
     private JoinAccess wayBack(PendingJoin join) {

@@ -184,6 +184,10 @@ class LyingAgentTest {
         String made = handedOut.manager().reveal() + "0";
         handedOut = new SwarmAdministration.JoinTokens(new Secret(made), new Secret(made));
         assertThat(rounds(keepers, Duration.ofMinutes(5), THREE[0])).isEqualTo("another-token");
+        var ownTokens = engine.tokens;
+        engine.tokens = new ApiReply.Refused<>(503, "busy");
+        rounds(keepers, Duration.ofMinutes(5), THREE[0]);
+        engine.tokens = ownTokens;
         assertThat(engine.calls).isEmpty();
         handedOut = Looks.tokens(Looks.TRUST_ROOT);
         rounds(keepers, Duration.ofMinutes(5), THREE[0]);
