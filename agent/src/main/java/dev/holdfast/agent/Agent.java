@@ -85,6 +85,9 @@ public final class Agent {
     /** The timeout for a request to the VRRP engine. */
     private static final Duration ENGINE_LIMIT = Duration.ofSeconds(5);
 
+    /** The same at the start, when a small host is busy booting and no code has run yet. */
+    private static final Duration START_LIMIT = Duration.ofMinutes(1);
+
     /** How long the hand-overs of a planned stop may take together; version 2 takes 3 s at most. */
     private static final Duration LEAVE_LIMIT = Duration.ofSeconds(10);
 
@@ -247,7 +250,7 @@ public final class Agent {
         if (rehearsesFirst) {
             engine.rehearse(REHEARSALS_UNTIL_COMPILED);
         }
-        await(engine.apply(config.vrrp().engineSpec()));
+        await(engine.apply(config.vrrp().engineSpec()), START_LIMIT);
         applied = true;
         if (!rehearsesFirst) {
             // Runs in parallel with the rest of the start, which takes longer.
