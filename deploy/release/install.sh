@@ -29,7 +29,7 @@ with_apt() {
   [ "$(dpkg --print-architecture)" = "$arch" ] || die "this system has 32-bit programs; Holdfast needs a 64-bit system"
   list=/etc/apt/sources.list.d/holdfast.list
   key | write /etc/apt/keyrings/holdfast.asc
-  echo "deb [signed-by=/etc/apt/keyrings/holdfast.asc] $url/apt ./" | write "$list"
+  echo "deb [signed-by=/etc/apt/keyrings/holdfast.asc] $url apt/" | write "$list"
   # Only this repository, so that another one that is down does not matter.
   as_root apt-get update -qq --error-on=any -o Dir::Etc::SourceList="$list" -o Dir::Etc::SourceParts=- -o APT::Get::List-Cleanup=0
   as_root apt-get install -y -q -o Dpkg::Options::=--force-confold holdfast

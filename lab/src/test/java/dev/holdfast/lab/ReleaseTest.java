@@ -90,7 +90,7 @@ class ReleaseTest {
         List<Debian> hosts = List.of(
                 Debian.boot(lab.host("a"), lab, DebianRoot.of("trixie")),
                 Debian.boot(lab.host("b"), lab, DebianRoot.of("trixie")),
-                Debian.boot(lab.host("c"), lab, DebianRoot.of("bookworm", "dnf")));
+                Debian.boot(lab.host("c"), lab, DebianRoot.of("bookworm", "dnf", "rpm")));
         Debian first = hosts.getFirst();
         Instant began = Instant.now();
         for (Debian host : hosts) {
@@ -132,7 +132,7 @@ class ReleaseTest {
     @Test
     void withDnf(Lab lab) {
         serve(lab);
-        Debian host = Debian.boot(lab.host("a"), lab, DebianRoot.of("bookworm", "dnf"));
+        Debian host = Debian.boot(lab.host("a"), lab, DebianRoot.of("bookworm", "dnf", "rpm"));
         shell("""
                 printf '%s\\n' 'Name: base' 'Version: 1' 'Release: 1' 'Summary: base' 'License: none' 'BuildArch: noarch' \\
                   'Provides: system-release, glibc = 2.36, coreutils, grep, /bin/sh, libz.so.1()(64bit)' %description base %files >base.spec
@@ -147,7 +147,7 @@ class ReleaseTest {
     @Test
     void withoutAPackageManager(Lab lab) {
         serve(lab);
-        Debian host = Debian.boot(lab.host("a"), lab, DebianRoot.of("bookworm", "dnf"));
+        Debian host = Debian.boot(lab.host("a"), lab, DebianRoot.of("bookworm", "dnf", "rpm"));
         on(host, "rm /usr/bin/apt-get /usr/bin/dnf");
         shell("cd site && for file in *.tar.gz; do echo >>$file; done");
         assertThat(host.run("sh", "-c", INSTALL).err()).contains("the checksum is wrong");
