@@ -2,6 +2,7 @@ package dev.holdfast.lab.conf;
 
 import dev.holdfast.lab.LabException;
 import java.io.IOException;
+import java.nio.file.DirectoryStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -82,8 +83,16 @@ final class Comparison {
     }
 
     private Path write(String text) {
-        try {
-            return Files.writeString(folder.resolve("keepalived.conf"), text);
+        try (DirectoryStream<Path> stale = Files.newDirectoryStream(folder, "*.inc")) {
+            for (Path file : stale) {
+                Files.delete(file);
+            }
+            String[] files = text.split("(?m)^" + RandomConf.FILE + "(?=\\w+\\.inc\\R)", -1);
+            for (int i = 1; i < files.length; i++) {
+                String[] nameAndText = files[i].split("\\R", 2);
+                Files.writeString(folder.resolve(nameAndText[0]), nameAndText[1]);
+            }
+            return Files.writeString(folder.resolve("keepalived.conf"), files[0]);
         } catch (IOException e) {
             throw new LabException("cannot write into " + folder, e);
         }

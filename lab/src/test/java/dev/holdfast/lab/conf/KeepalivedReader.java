@@ -87,7 +87,7 @@ final class KeepalivedReader {
         List<String> log = new ArrayList<>();
         try {
             Process process = builder.start();
-            try (BufferedReader out = process.inputReader(StandardCharsets.ISO_8859_1)) {
+            try (BufferedReader out = process.inputReader(StandardCharsets.UTF_8)) {
                 for (String line = out.readLine(); line != null; line = out.readLine()) {
                     Matcher logged = LOGGED.matcher(line);
                     String text = logged.matches() ? logged.group(1) : line;

@@ -11,8 +11,8 @@ import java.util.function.Supplier;
  * <p>What it names must exist on the host of {@link KeepalivedReader}, and must harm nobody when it is run.
  */
 final class RandomConf {
-    /** Behind such a line, up to the next one, stands the text of a file that the first one may include. */
-    static final String FILE = "#### ";
+    /** Starts an included file. Its name follows, and its text runs up to the next such line. */
+    static final String FILE = "#### included: ";
 
     private static final String TRUE = "/usr/bin/true";
 
@@ -71,7 +71,27 @@ final class RandomConf {
             parts.add(chance(0.5) ? 0 : parts.size(), this::group);
         }
         parts.forEach(Runnable::run);
-        return String.join(chance(0.05) ? "\r\n" : "\n", untidy()) + "\n";
+        return String.join(chance(0.05) ? "\r\n" : "\n", withIncludes(untidy())) + "\n";
+    }
+
+    /** Moves random ranges of lines into included files. A range can cut a block, or contain an earlier include. */
+    private List<String> withIncludes(List<String> main) {
+        List<String> included = new ArrayList<>();
+        int count = pick(0, 0, 0, 1, 2, 3);
+        for (int i = 0; i < count; i++) {
+            int from = random.nextInt(main.size());
+            List<String> moved = main.subList(from, random.nextInt(from, main.size()) + 1);
+            int half = random.nextInt(moved.size() + 1);
+            included.add(FILE + "part" + i + "a.inc");
+            included.addAll(moved.subList(0, half));
+            included.add(FILE + "part" + i + "b.inc");
+            included.addAll(moved.subList(half, moved.size()));
+            moved.clear();
+            String start = "include " + pick("", "./", "${_PWD}/") + "part" + i;
+            moved.add(start + pick("*.inc", "?.inc", "[ab].inc", "{a,b}.inc", "a.inc\n" + start + "b.inc"));
+        }
+        main.addAll(included);
+        return main;
     }
 
     private void globals() {
