@@ -2,6 +2,7 @@ package dev.holdfast.keepalived;
 
 import dev.holdfast.config.report.WarningReason;
 import dev.holdfast.keepalived.HoconWriter.Item;
+import dev.holdfast.vrrp.engine.announce.Announcements;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
@@ -31,6 +32,7 @@ final class GarpOptions {
             "garp_interval", "arp-interval",
             "gna_interval", "na-interval");
 
+    private static final String CAPPED = "is lowered to Holdfast's limit of ";
     private static final List<String> INTERVALS = List.of("arp-interval", "na-interval");
 
     private final Diagnostics diagnostics;
@@ -72,15 +74,32 @@ final class GarpOptions {
     private void setting(String key, Statement statement, String label) {
         Source source = new Source(statement.at(), label);
         if (key.endsWith("repeat")) {
-            values.number(statement, label).ifPresent(item -> set(key, atLeastOnce(key, item)));
+            values.number(statement, label).ifPresent(item -> set(key, atLeastOnce(key, capped(item))));
         } else {
-            values.seconds(statement, label).ifPresent(time -> {
+            Duration max = INTERVALS.contains(key) ? Announcements.MAX_INTERVAL : Announcements.MAX_DELAY;
+            values.seconds(statement, label).map(time -> capped(time, max, source)).ifPresent(time -> {
                 set(key, ValueParser.time(time, source));
                 if (key.equals("refresh")) {
                     refresh = Optional.of(time);
                 }
             });
         }
+    }
+
+    private Item capped(Item count) {
+        if (Integer.parseInt(count.rendered()) <= Announcements.MAX_REPEAT) {
+            return count;
+        }
+        diagnostics.notCarried(count.source().position(), count.source().label(), CAPPED + Announcements.MAX_REPEAT);
+        return new Item(String.valueOf(Announcements.MAX_REPEAT), count.source());
+    }
+
+    private Duration capped(Duration time, Duration max, Source source) {
+        if (time.compareTo(max) <= 0) {
+            return time;
+        }
+        diagnostics.notCarried(source.position(), source.label(), CAPPED + max.toSeconds() + " s");
+        return max;
     }
 
     /** keepalived reads 0 as 1, except for the lower-priority count, where it means never. */
@@ -121,6 +140,7 @@ final class GarpOptions {
         Statement seconds = new Statement(statement.at(), statement.keyword(), words, statement.block());
         values.seconds(seconds, label)
                 .filter(every -> !every.isZero())
+                .map(every -> capped(every, Announcements.MAX_DELAY, new Source(statement.at(), label)))
                 .ifPresent(every -> extra = Optional.of(new Extra(every, new Source(statement.at(), label))));
     }
 

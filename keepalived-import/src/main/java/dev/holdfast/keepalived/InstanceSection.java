@@ -264,6 +264,7 @@ final class InstanceSection {
                 ? ipv6 || generalVersion.equals("3")
                 : ownVersion.rendered().equals("3");
         interval(three);
+        requireInterfaceAndAddress(three);
         if (hmac != null && !hmac.isComplete()) {
             hmac = null;
         }
@@ -342,6 +343,28 @@ final class InstanceSection {
         tracks.write(writer, held());
         hooks.write(writer);
         writer.close();
+    }
+
+    /** keepalived can run without these. The loader refuses both too, but does not say why. */
+    private void requireInterfaceAndAddress(boolean three) {
+        if (transport.hasPeers() && !settings.containsKey("interface")) {
+            diagnostics.fault(
+                    FaultReason.MISSING,
+                    at,
+                    label() + ": interface",
+                    "",
+                    "the interface on which the peers' adverts arrive. Holdfast listens on only one;"
+                            + " with a wrong guess, two hosts would hold " + held());
+        }
+        if (three && addresses.isEmpty()) {
+            diagnostics.fault(
+                    FaultReason.MISSING,
+                    at,
+                    label() + ": virtual_ipaddress",
+                    "",
+                    "an address, or version 2, on all hosts. Holdfast drops version 3 adverts without an address,"
+                            + " so two hosts would be MASTER");
+        }
     }
 
     private @Nullable Item versionOverIpv6(boolean strict) {

@@ -329,7 +329,7 @@ public final class Keywords {
         carried(all, GLOBAL_DEFS, "startup-delay", "vrrp_startup_delay");
         left(all, GLOBAL_DEFS, "startup-delay counts from the agent's start", "vrrp_delay_after_boot");
         left(all, GLOBAL_DEFS, "adverts of other routers are not logged", "log_unknown_vrids");
-        left(all, GLOBAL_DEFS, "nothing is random here", "random_seed");
+        left(all, GLOBAL_DEFS, "the host's name is the seed", "random_seed");
         left(all, GLOBAL_DEFS, RELOAD, "reload_check_config", "reload_time_file", "reload_repeat", "reload_file");
         left(all, GLOBAL_DEFS, "a missing file is a warning; includea makes it a fault", "include_check");
         left(

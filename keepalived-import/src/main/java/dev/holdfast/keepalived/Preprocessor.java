@@ -16,6 +16,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.SortedSet;
+import java.util.SplittableRandom;
 import java.util.TreeSet;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
@@ -40,6 +41,7 @@ final class Preprocessor {
     // The quantifier is possessive, because backtracking would use stack space for each word.
     private static final Pattern USE =
             Pattern.compile("\\$(?:\\{([A-Za-z_]\\w*)((?:[ \\t]+\\w+)*+)}|([A-Za-z_]\\w*)(?=[\\s,)]|$))");
+    private static final Pattern BOUNDS = Pattern.compile("(\\d{1,18})?(?:\\s+(\\d{1,18}))?");
     private static final Pattern INCLUDE = Pattern.compile("include([rmwba]?)\\s+(.*)", Pattern.DOTALL);
     private static final Pattern REPEATED = Pattern.compile("~(?:SEQx?|LST)\\b.*", Pattern.DOTALL);
     /** Outside of quotes: a command may well hold such braces. */
@@ -52,6 +54,8 @@ final class Preprocessor {
     private final List<Line> lines = new ArrayList<>();
     private final Deque<Path> reading = new ArrayDeque<>();
     private final SortedSet<Position> forOthers = new TreeSet<>();
+    private final SplittableRandom random;
+    private boolean seeded;
     private int files;
     private final WorkLimit limit = new WorkLimit();
     private boolean toldTooMuch;
@@ -69,6 +73,7 @@ final class Preprocessor {
     Preprocessor(String file, ImportContext context, Diagnostics diagnostics) {
         this.file = file;
         this.context = context;
+        this.random = new SplittableRandom(context.configId().hashCode());
         this.diagnostics = diagnostics;
     }
 
@@ -174,6 +179,7 @@ final class Preprocessor {
                 }
                 continue;
             }
+            seeded |= next.text().startsWith("random_seed");
             // What follows a brace is a line of its own, with its own condition.
             int cut = afterBrace(next.text());
             lines.add(new Line(next.at(), next.text().substring(0, cut)));
@@ -315,15 +321,7 @@ final class Preprocessor {
             case "_HASH" -> "#";
             case "_BANG" -> "!";
             case "_ENV" -> environment(at, parameter);
-            case "_RANDOM" -> {
-                diagnostics.fault(
-                        FaultReason.MALFORMED,
-                        at,
-                        "${_RANDOM}",
-                        "",
-                        "a number of your choice, because this one would change with each reload");
-                yield "0";
-            }
+            case "_RANDOM" -> random(at, parameter);
             default -> null;
         };
         if (value == null) {
@@ -332,6 +330,28 @@ final class Preprocessor {
         Definition definition = new Definition(false);
         definition.lines.add(new Line(at, value));
         return definition;
+    }
+
+    /** {@code ${_RANDOM [MIN [MAX]]}}; null if the bounds are not numbers. */
+    private @Nullable String random(Position at, String parameter) {
+        Matcher bounds = BOUNDS.matcher(parameter);
+        if (!bounds.matches()) {
+            return null;
+        }
+        if (seeded) {
+            diagnostics.fault(
+                    FaultReason.CONFLICT,
+                    at,
+                    "${_RANDOM}",
+                    "",
+                    "the number that keepalived picks with this random_seed; with another, two hosts could be MASTER");
+        } else {
+            diagnostics.meaning(
+                    new Source(at, "${_RANDOM}"), "depends on the host's name, so a restart does not change it");
+        }
+        long min = bounds.group(1) == null ? 0 : Long.parseLong(bounds.group(1));
+        long max = bounds.group(2) == null ? 32_767 : Long.parseLong(bounds.group(2));
+        return String.valueOf(random.nextLong(min, Math.max(min, max) + 1));
     }
 
     private String environment(Position at, String variable) {

@@ -68,6 +68,10 @@ final class TransportOptions {
         return true;
     }
 
+    boolean hasPeers() {
+        return !peers.isEmpty();
+    }
+
     private Optional<Item> source(Statement statement, String label) {
         return values.string(statement, label)
                 .map(item -> new Item(

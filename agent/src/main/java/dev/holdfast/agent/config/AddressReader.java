@@ -41,9 +41,11 @@ final class AddressReader {
 
     private static VipAddress vip(String text) {
         VipAddress vip = VipAddress.parse(text);
-        if (!Names.isHostAddress(vip.address())) {
+        // People use an address like 127.0.0.2 as a placeholder where a hook moves the real one.
+        boolean placeholder = vip.address().toString().matches("127\\.(?!0\\.0\\.1$).*");
+        if (!placeholder && !Names.isHostAddress(vip.address())) {
             throw new Section.OutOfRangeException(
-                    "the address of a host: not multicast, broadcast, loopback or 0.0.0.0");
+                    "the address of a host: not multicast, broadcast, localhost or 0.0.0.0");
         }
         return vip;
     }

@@ -12,6 +12,7 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashMap;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -61,7 +62,23 @@ public final class Importer {
      * @param configId the name that {@code @id} lines are compared with
      */
     public static Imported importFile(Path file, String configId) throws ConfigException {
-        return imported(convert(file, configId, (_, _) -> Optional.empty()));
+        Set<ConfigWarning> warnings = new LinkedHashSet<>();
+        // The result may be for another host, so it keeps the checks that this one can't run.
+        Imported imported = imported(convert(file, configId, (program, user) -> {
+            CannotRun.why(program, user).ifPresent(why -> warnings.add(keptCheck(file, why)));
+            return Optional.empty();
+        }));
+        warnings.addAll(imported.warnings());
+        return new Imported(imported.hocon(), List.copyOf(warnings));
+    }
+
+    private static ConfigWarning keptCheck(Path file, String why) {
+        return new ConfigWarning(
+                WarningReason.KEEPALIVED_MEANING,
+                Position.of(file.toString()),
+                "vrrp_script",
+                why.replaceAll("\\p{Cc}", "?") + ". keepalived ignores this check here, but the converted file keeps it."
+                        + " If it fails on all hosts, nobody holds the addresses that track it without a weight");
     }
 
     /** As {@link #importFile(Path)}, but without the checks that this host can't run, which keepalived ignores. */

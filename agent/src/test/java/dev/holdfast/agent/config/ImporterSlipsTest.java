@@ -210,6 +210,18 @@ class ImporterSlipsTest {
     }
 
     @Test
+    void theEnvironmentIsLookedUpInTheFileNameOfAKey() {
+        ImportContext host = new ImportContext(
+                Optional.empty(), "h", Optional.empty(), (_, _) -> Optional.empty(), Map.of("KEYS", "/run/keys"));
+
+        Conversion conversion =
+                Conversion.of("k.conf", BEGIN + "auth_hmac {\nkey 1 file:${_ENV KEYS}/one\nactive_key 1\n}\n}", host);
+
+        assertThat(conversion.faults()).isEmpty();
+        assertThat(conversion.hocon()).contains("{ file = \"/run/keys/one\" }");
+    }
+
+    @Test
     void whatIsLeftOutForOneReasonIsOneLineBehindWhatConcernsAddresses() throws ConfigException {
         assertThat(load("global_defs {\nsmtp_server 10.0.0.1\nsmtp_connect_timeout 30\nsmtp_alert\n}\n" + BEGIN
                                 + "priority 300\n}")

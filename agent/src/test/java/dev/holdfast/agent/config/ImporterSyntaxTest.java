@@ -12,8 +12,10 @@ import dev.holdfast.vrrp.engine.InstanceSpec;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -343,8 +345,60 @@ class ImporterSyntaxTest {
     }
 
     @Test
-    void aRandomNumberIsAFault() throws Exception {
-        assertThat(refused(INSTANCE.formatted("priority ${_RANDOM 1 5}")).faults())
+    void aRandomNumberDiffersBetweenHostsAndSurvivesAReload() throws Exception {
+        Path file = write("keepalived.conf", INSTANCE.formatted("priority ${_RANDOM 7 9}"));
+        Set<Integer> priorities = new HashSet<>();
+        for (int host = 0; host < 20; host++) {
+            String hocon = Importer.importFile(file, "node" + host).hocon();
+            assertThat(Importer.importFile(file, "node" + host).hocon()).isEqualTo(hocon);
+            priorities.add(LOADER.load("imported", hocon).config().vrrp().specs().getFirst().priority());
+        }
+        assertThat(priorities).containsExactlyInAnyOrder(7, 8, 9);
+    }
+
+    @Test
+    void importWarnsFirstAboutACheckThatThisHostCannotRun() throws Exception {
+        String text = "vrrp_script a {\nscript %s\n}\n" + INSTANCE.formatted("smtp_alert\ntrack_script { a }");
+
+        assertThat(imported(text.formatted("/bin/true")).warnings()).hasSize(1);
+        assertThat(imported(text.formatted("/no/check")).warnings().getFirst().message())
+                .contains("/no/check does not exist", "nobody holds");
+    }
+
+    @Test
+    void hugeAnnouncementNumbersAreCapped() throws Exception {
+        Importer.Imported imported = imported("global_defs {\nvrrp_garp_interval 60\n}\n"
+                + INSTANCE.formatted("garp_master_repeat 5000\ngarp_master_delay 999999\ngarp_extra_if 999999"));
+
+        assertThat(imported.warnings())
+                .extracting(warning -> warning.text().replace("is lowered to Holdfast's limit of ", ""))
+                .containsExactly("10 s", "1000", "86400 s", "86400 s");
+    }
+
+    @Test
+    void aLoopbackAddressIsAcceptedExceptLocalhost() throws Exception {
+        String text = INSTANCE.formatted("");
+
+        assertThat(imported(text.replace("10.0.0.70/24", "127.0.0.2")).hocon()).contains("127.0.0.2");
+        assertThat(refused(text.replace("10.0.0.70/24", "127.0.0.1"))).hasMessageContaining("localhost");
+    }
+
+    @ParameterizedTest
+    @CsvSource(delimiter = '|', textBlock = """
+            interface         | unicast_src_ip 10.0.0.1;unicast_peer { 10.0.0.2 }
+            virtual_ipaddress | version 3;no_virtual_ipaddress
+            """)
+    void aMissingLineThatWouldMakeTwoMastersSaysSo(String missing, String lines) throws Exception {
+        String text = INSTANCE.replaceFirst(missing + " .*", "").formatted(lines.replace(';', '\n'));
+
+        assertThat(refused(text).faults())
+                .singleElement()
+                .satisfies(fault -> assertThat(fault.accepted()).contains("two hosts"));
+    }
+
+    @Test
+    void aSeededRandomNumberIsAFault() throws Exception {
+        assertThat(refused("global_defs {\nrandom_seed 1\n}\n" + INSTANCE.formatted("priority ${_RANDOM 1 5}")).faults())
                 .anySatisfy(fault -> assertThat(fault.key()).isEqualTo("${_RANDOM}"));
     }
 

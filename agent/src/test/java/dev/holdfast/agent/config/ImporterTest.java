@@ -86,7 +86,9 @@ class ImporterTest {
         LoadedConfig direct = asItRuns(file);
         assertThat(direct.config().vrrp())
                 .isEqualTo(LOADER.load("imported", imported.hocon()).config().vrrp());
-        assertThat(direct.warnings()).isEqualTo(imported.warnings());
+        assertThat(imported.warnings())
+                .filteredOn(warning -> !warning.text().contains("the converted file keeps it"))
+                .isEqualTo(direct.warnings());
         assertThat(direct.warnings())
                 .allSatisfy(warning -> assertThat(warning.position().file()).isEqualTo(file.toString()));
     }
