@@ -2,7 +2,7 @@ package dev.holdfast.keepalived;
 
 import dev.holdfast.config.report.WarningReason;
 import dev.holdfast.keepalived.HoconWriter.Item;
-import dev.holdfast.vrrp.engine.announce.Announcements;
+import dev.holdfast.vrrp.engine.spec.Announcements;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
@@ -77,12 +77,14 @@ final class GarpOptions {
             values.number(statement, label).ifPresent(item -> set(key, atLeastOnce(key, capped(item))));
         } else {
             Duration max = INTERVALS.contains(key) ? Announcements.MAX_INTERVAL : Announcements.MAX_DELAY;
-            values.seconds(statement, label).map(time -> capped(time, max, source)).ifPresent(time -> {
-                set(key, ValueParser.time(time, source));
-                if (key.equals("refresh")) {
-                    refresh = Optional.of(time);
-                }
-            });
+            values.seconds(statement, label)
+                    .map(time -> capped(time, max, source))
+                    .ifPresent(time -> {
+                        set(key, ValueParser.time(time, source));
+                        if (key.equals("refresh")) {
+                            refresh = Optional.of(time);
+                        }
+                    });
         }
     }
 

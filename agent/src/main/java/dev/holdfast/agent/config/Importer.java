@@ -77,7 +77,8 @@ public final class Importer {
                 WarningReason.KEEPALIVED_MEANING,
                 Position.of(file.toString()),
                 "vrrp_script",
-                why.replaceAll("\\p{Cc}", "?") + ". keepalived ignores this check here, but the converted file keeps it."
+                why.replaceAll("\\p{Cc}", "?")
+                        + ". keepalived ignores this check here, but the converted file keeps it."
                         + " If it fails on all hosts, nobody holds the addresses that track it without a weight");
     }
 

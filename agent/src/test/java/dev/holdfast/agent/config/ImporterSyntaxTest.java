@@ -351,7 +351,12 @@ class ImporterSyntaxTest {
         for (int host = 0; host < 20; host++) {
             String hocon = Importer.importFile(file, "node" + host).hocon();
             assertThat(Importer.importFile(file, "node" + host).hocon()).isEqualTo(hocon);
-            priorities.add(LOADER.load("imported", hocon).config().vrrp().specs().getFirst().priority());
+            priorities.add(LOADER.load("imported", hocon)
+                    .config()
+                    .vrrp()
+                    .specs()
+                    .getFirst()
+                    .priority());
         }
         assertThat(priorities).containsExactlyInAnyOrder(7, 8, 9);
     }
@@ -398,7 +403,8 @@ class ImporterSyntaxTest {
 
     @Test
     void aSeededRandomNumberIsAFault() throws Exception {
-        assertThat(refused("global_defs {\nrandom_seed 1\n}\n" + INSTANCE.formatted("priority ${_RANDOM 1 5}")).faults())
+        assertThat(refused("global_defs {\nrandom_seed 1\n}\n" + INSTANCE.formatted("priority ${_RANDOM 1 5}"))
+                        .faults())
                 .anySatisfy(fault -> assertThat(fault.key()).isEqualTo("${_RANDOM}"));
     }
 
