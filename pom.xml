@@ -33,29 +33,29 @@
     <!-- Fixed, so that two builds of the same tree give the same bytes. -->
     <project.build.outputTimestamp>2026-01-01T00:00:00Z</project.build.outputTimestamp>
 
-    <archunit.version>1.5.0</archunit.version>
+    <archunit.version>1.5.1</archunit.version>
     <assertj.version>3.27.7</assertj.version>
-    <awaitility.version>4.3.0</awaitility.version>
+    <awaitility.version>4.4.0</awaitility.version>
     <bouncycastle.version>1.87</bouncycastle.version>
     <docker-java.version>3.7.1</docker-java.version>
     <errorprone.version>2.50.0</errorprone.version>
     <httpclient.version>5.6.5</httpclient.version>
     <httpcore.version>5.4.4</httpcore.version>
     <immutables.version>2.12.0</immutables.version>
-    <jackson.version>2.22.4</jackson.version>
+    <jackson.version>2.23.1</jackson.version>
     <jspecify.version>1.0.1</jspecify.version>
     <jazzer.version>0.30.0</jazzer.version>
     <junit.version>6.1.3</junit.version>
-    <logback.version>1.6.6</logback.version>
+    <logback.version>1.6.10</logback.version>
     <micrometer.version>1.17.2</micrometer.version>
-    <netty.version>4.2.18.Final</netty.version>
+    <netty.version>4.2.22.Final</netty.version>
     <nullaway.version>0.14.3</nullaway.version>
     <palantir-java-format.version>2.103.0</palantir-java-format.version>
     <picocli.version>4.7.7</picocli.version>
     <!-- The one that Micrometer asks for. -->
     <prometheus.version>1.7.0</prometheus.version>
     <slf4j.version>2.0.20</slf4j.version>
-    <typesafe-config.version>1.4.9</typesafe-config.version>
+    <typesafe-config.version>1.4.10</typesafe-config.version>
 
     <!-- Tags of tests that don't run: ./dev soak runs those tagged soak, ./dev unit leaves out those tagged e2e too. -->
     <holdfast.tests.left-out>soak,attack</holdfast.tests.left-out>
@@ -379,6 +379,9 @@
                     <version>[25,)</version>
                     <message>Holdfast is built with JDK 25 or later; ./dev finds one for you.</message>
                   </requireJavaVersion>
+                  <requireMavenVersion>
+                    <version>3.6.3</version>
+                  </requireMavenVersion>
                   <requireUpperBoundDeps/>
                 </rules>
               </configuration>
