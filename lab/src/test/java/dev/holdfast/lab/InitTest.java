@@ -61,7 +61,8 @@ class InitTest {
                 .containsOnly(51);
         assertThat(agents)
                 .extracting(agent -> agent.status().at("/instances/0/priority").asInt())
-                .containsExactly(100, 88, 87);
+                // The third goes further down if the MASTER has heard of the second by then.
+                .isIn(List.of(100, 88, 87), List.of(100, 88, 75));
 
         assertRefused(init(a, Router.VIP), "--force");
         assertRefused(init(a, Router.VIP, "--force"), "Holdfast runs on this host and has " + Router.VIP);

@@ -5,6 +5,7 @@ import com.fasterxml.jackson.databind.DeserializationFeature;
 import com.fasterxml.jackson.databind.json.JsonMapper;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
+import java.nio.file.AccessDeniedException;
 import java.nio.file.Path;
 import java.security.MessageDigest;
 import java.security.NoSuchAlgorithmException;
@@ -103,7 +104,10 @@ public interface StateFolder {
             return true;
         } catch (IOException e) {
             if (FAILING.add(where(name))) {
-                LOG.warn("Swarm: cannot save {}: {}", where(name), e.toString());
+                LOG.warn(
+                        "Cannot save {}: {}",
+                        where(name),
+                        e instanceof AccessDeniedException ? "permission denied" : e.getMessage());
             }
             return false;
         }
