@@ -14,6 +14,7 @@ import java.util.Set;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.parallel.Isolated;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
@@ -22,6 +23,8 @@ import org.junit.jupiter.params.provider.MethodSource;
  * through.
  */
 @EndToEnd
+// It measures fractions of a second, and its floods would disturb the other tests too.
+@Isolated
 class AttackTest {
     private static final Duration SOON = Duration.ofSeconds(60);
     private static final String SECRET = "hex:" + "5a".repeat(32);

@@ -82,14 +82,14 @@ class ImageTest {
         assertThat(text).doesNotContain(ROOT.toString());
     }
 
-    /** It is 143 MB with the JDKs that it was built with. Debian's would bring 700 MB of symbols for debuggers. */
+    /** It is 101 MB with Temurin. Debian's would bring 700 MB of symbols for debuggers. */
     @Test
     void itIsNoLargerThanItsJavaAndItsJars() throws IOException {
         try (Stream<Path> files = Files.walk(IMAGE)) {
             long bytes = files.filter(Files::isRegularFile)
                     .mapToLong(file -> file.toFile().length())
                     .sum();
-            assertThat(bytes).isBetween(50_000_000L, 200_000_000L);
+            assertThat(bytes).isBetween(50_000_000L, 130_000_000L);
         }
     }
 

@@ -9,6 +9,7 @@ import java.util.Locale;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.parallel.Isolated;
@@ -52,12 +53,14 @@ class ThirtyAgentsTest {
             Duration before = idle.info().totalCpuDuration().orElseThrow();
             SwarmTrial.pass(MEASURED);
             Duration cpu = idle.info().totalCpuDuration().orElseThrow().minus(before);
-            long status = millis(() -> first.command("status"));
+            List<Long> status = Stream.generate(() -> millis(() -> first.command("status")))
+                    .limit(5)
+                    .toList();
             long page = millis(
                     () -> assertThat(first.cluster().findValues("status")).hasSize(count));
             System.out.printf(
                     Locale.ROOT,
-                    "%d agents: status %d ms, page %d ms, an agent uses %.2f %% of a core%n",
+                    "%d agents: status %s ms, page %d ms, an agent uses %.2f %% of a core%n",
                     count,
                     status,
                     page,

@@ -30,6 +30,7 @@ enum Suite {
                         new ManyAdverts(),
                         new StartTogether(1000),
                         new StartTogether(100),
+                        new StartTogether(10),
                         new BusyCores(),
                         new AfterKill(),
                         new StartUp(),
