@@ -234,7 +234,7 @@ public final class Agent {
         commands.put(
                 "test",
                 _ -> ServiceTest.run(
-                        statusOf(List.of()), swarmLooks.latest(), config.swarm().dockerHost()));
+                        statusOf(List.of()), swarmLooks.latest(), config.swarm().dockerHost(), peers.peers()));
         commands.put(
                 "forget",
                 request -> JsonNodeFactory.instance
@@ -292,9 +292,13 @@ public final class Agent {
     private void schedule(boolean realTime) {
         // An event loop is an ordinary thread at first.
         if (realTime || applied) {
-            var _ = engine.realTime(realTime)
-                    .thenAccept(refused -> refused.ifPresent(
-                            reason -> LOG.warn("{} (to turn this off, set holdfast.vrrp.real-time = false)", reason)));
+            // Before the first advert: on a busy host, a garbage collection without it stopped the event loop for 150
+            // ms.
+            await(
+                    engine.realTime(realTime)
+                            .thenAccept(refused -> refused.ifPresent(reason ->
+                                    LOG.warn("{} (to turn this off, set holdfast.vrrp.real-time = false)", reason))),
+                    START_LIMIT);
         }
     }
 

@@ -64,6 +64,8 @@ final class AgentPeers implements AutoCloseable {
                 healing,
                 PeerRequest.Release.class,
                 healing,
+                PeerRequest.Services.class,
+                healing,
                 PeerRequest.Heal.class,
                 healing,
                 PeerRequest.Standing.class,

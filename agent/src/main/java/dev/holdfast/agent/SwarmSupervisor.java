@@ -5,6 +5,7 @@ import dev.holdfast.agent.config.ScriptWriters;
 import dev.holdfast.agent.script.ScriptResult;
 import dev.holdfast.agent.script.ScriptRunner;
 import dev.holdfast.swarm.ApiReply;
+import dev.holdfast.swarm.Endpoint;
 import dev.holdfast.swarm.EngineFault;
 import dev.holdfast.swarm.HealClock;
 import dev.holdfast.swarm.HealListener;
@@ -12,6 +13,7 @@ import dev.holdfast.swarm.HealPorts;
 import dev.holdfast.swarm.HealStatus;
 import dev.holdfast.swarm.LocalAddresses;
 import dev.holdfast.swarm.OpenStatusProbe;
+import dev.holdfast.swarm.RaftReconnector;
 import dev.holdfast.swarm.Reason;
 import dev.holdfast.swarm.StateFolder;
 import dev.holdfast.swarm.SwarmConfig;
@@ -33,9 +35,11 @@ import dev.holdfast.swarm.peer.Peers;
 import dev.holdfast.swarm.peer.StateVersion;
 import dev.holdfast.vrrp.engine.ffi.SystemCallException;
 import dev.holdfast.vrrp.engine.neighbours.ArpPing;
+import dev.holdfast.vrrp.engine.netlink.StalledSockets;
 import dev.holdfast.vrrp.wire.IpAddress;
 import java.io.UncheckedIOException;
 import java.net.InetAddress;
+import java.net.InetSocketAddress;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
@@ -143,6 +147,7 @@ final class SwarmSupervisor implements AutoCloseable {
                 }
             });
             fresh.start();
+            fresh.startReconnecting(new KernelConnections());
             guardian.start();
         }
     }
@@ -223,6 +228,30 @@ final class SwarmSupervisor implements AutoCloseable {
                 ? new ApiReply.Ok<>(words + " succeeded")
                 : new ApiReply.Failed<>(
                         EngineFault.NOT_RUNNING, words + ": " + result.get().explain());
+    }
+
+    private static final class KernelConnections implements RaftReconnector.Connections {
+        @Override
+        public boolean isStalled(Endpoint manager) {
+            InetAddress address = manager.address();
+            try {
+                return address != null && StalledSockets.existTo(new InetSocketAddress(address, manager.port()));
+            } catch (SystemCallException e) {
+                LOG.debug("Swarm: {}", e.getMessage());
+                return false;
+            }
+        }
+
+        @Override
+        public ApiReply<String> reset(Endpoint manager) {
+            try {
+                return new ApiReply.Ok<>("connections reset: "
+                        + StalledSockets.resetTo(new InetSocketAddress(manager.host(), manager.port())));
+            } catch (SystemCallException e) {
+                return new ApiReply.Failed<>(
+                        EngineFault.NO_ANSWER, e.getMessage() + "; TCP tries again within two minutes");
+            }
+        }
     }
 
     /** For witnesses: a gateway often drops ICMP and can't drop ARP. */

@@ -63,23 +63,43 @@ class CuresSoakTest {
     void anEngineWithoutItsOverlayNetworkIsRestarted(Lab lab) throws Exception {
         SwarmTrial.run(
                 "an engine starts without its overlay network", lab, Setup.of(1).withClient(), trial -> {
-                    Dockerd engine = trial.manager(1);
-                    engine.kill();
-                    // An engine that finds this port taken at its start does not try again.
-                    try (DatagramSocket _ = engine.host().call(() -> new DatagramSocket(7946))) {
-                        engine.restart(lab);
-                        trial.agent(engine).process().awaitLine("[network-dead]", CURE);
-                    }
-                    Await.holdsFor(
-                            "clients get no answer",
-                            SwarmTrial.SOON,
-                            () -> !unanswered(trial).isEmpty());
-                    // The command stops the engine, and the test starts it again as a supervisor would.
-                    trial.configure(engine, "heal.restart-engine = [\"/bin/kill\", \"%d\"]".formatted(engine.pid()));
-                    engine.process().awaitExit(CURE);
-                    engine.restart(lab);
+                    startWithoutOverlayNetwork(trial, trial.manager(1));
                     assertCured(trial, "restart-engine");
                 });
+    }
+
+    @Test
+    void aWorkerChecksNamesAndRestartsItsEngineWithoutOverlayNetwork(Lab lab) throws Exception {
+        SwarmTrial.run(
+                "a worker starts without its overlay network",
+                lab,
+                Setup.of(1).withWorkers(1).withPromises().withClient(),
+                trial -> {
+                    Dockerd worker = trial.cluster().workers().getFirst();
+                    AgentProcess agent = trial.agent(worker);
+                    agent.process().awaitLine("the services are whole", CURE);
+                    assertThat(agent.command("test")).contains("this host: name api", "The services are whole");
+                    startWithoutOverlayNetwork(trial, worker);
+                    assertCured(trial, agent, "restart-engine");
+                });
+    }
+
+    /** Returns when the agent has had the engine restarted. */
+    private static void startWithoutOverlayNetwork(SwarmTrial trial, Dockerd engine) throws Exception {
+        engine.kill();
+        // An engine that finds this port taken at its start does not try again.
+        try (DatagramSocket _ = engine.host().call(() -> new DatagramSocket(7946))) {
+            engine.restart(trial.lab());
+            trial.agent(engine).process().awaitLine("[network-dead]", CURE);
+        }
+        Await.holdsFor(
+                "clients get no answer",
+                SwarmTrial.SOON,
+                () -> !unanswered(trial).isEmpty());
+        // The command stops the engine, and the test starts it again as a supervisor would.
+        trial.configure(engine, "heal.restart-engine = [\"/bin/kill\", \"%d\"]".formatted(engine.pid()));
+        engine.process().awaitExit(CURE);
+        engine.restart(trial.lab());
     }
 
     private static List<String> containers(Dockerd engine, String service) {
@@ -110,8 +130,11 @@ class CuresSoakTest {
     }
 
     private static void assertCured(SwarmTrial trial, String action) {
+        assertCured(trial, trial.agent(trial.manager(1)), action);
+    }
+
+    private static void assertCured(SwarmTrial trial, AgentProcess agent, String action) {
         Instant start = Instant.now();
-        AgentProcess agent = trial.agent(trial.manager(1));
         agent.process().awaitLine("Swarm: " + action + ":", CURE);
         Await.untilEqual("missing answers", SwarmTrial.RAFT, () -> unanswered(trial), List.of());
         trial.took(action, start);

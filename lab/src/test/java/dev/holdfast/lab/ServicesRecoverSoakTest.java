@@ -111,8 +111,10 @@ class ServicesRecoverSoakTest {
             Instant start = Instant.now();
             Instant lastGap = start;
             Instant lastChange = start;
+            Duration without = Duration.ZERO;
             List<String> before = List.of();
             while (Instant.now().isBefore(lastChange.plus(STEADY))) {
+                Instant asked = Instant.now();
                 List<String> silent = ServiceClient.unanswered(trial.cluster(), present);
                 boolean settled = isSettled(present);
                 if (!silent.equals(before)) {
@@ -125,12 +127,13 @@ class ServicesRecoverSoakTest {
                 before = silent;
                 SwarmTrial.pass(Duration.ofSeconds(1));
                 Instant now = Instant.now();
+                without = silent.isEmpty() ? without : without.plus(Duration.between(asked, now));
                 lastGap = silent.isEmpty() ? lastGap : now;
                 lastChange = silent.isEmpty() && settled ? lastChange : now;
                 assertThat(now).as("%s: %s", name, silent).isBefore(start.plus(GIVE_UP));
             }
             Duration time = Duration.between(start, lastGap);
-            LOG.info("{} took {} s", name, time.toSeconds());
+            LOG.info("{} took {} s, {} s of them without a full answer", name, time.toSeconds(), without.toSeconds());
             trial.took(name, time);
             if (time.compareTo(GOAL) > 0) {
                 late.add(name + ": " + time.toSeconds() + " s");

@@ -10,6 +10,8 @@ public enum Action implements Labelled {
     FORCE,
     /** The overlay network of this node, which a force has left dead, is started again. */
     REVIVE_NETWORK,
+    /** The engine's stalled connections to a manager are reset, so that it connects again. */
+    RECONNECT,
     /** One task on this host is stopped, and the Swarm replaces it. */
     RESTART_TASK,
     /** The Swarm replaces the tasks of a service, one after the other. */
@@ -36,8 +38,7 @@ public enum Action implements Labelled {
     UNLOCK;
 
     /** Fixes for services that run but are unreachable. */
-    public static final Set<Action> CURES =
-            Collections.unmodifiableSet(EnumSet.of(REVIVE_NETWORK, RESTART_TASK, REFRESH_SERVICE, RESTART_ENGINE));
+    public static final Set<Action> CURES = Collections.unmodifiableSet(EnumSet.range(REVIVE_NETWORK, RESTART_ENGINE));
 
     /** Actions that maintain the nodes of a Swarm. */
     public static final Set<Action> REPAIRS = Collections.unmodifiableSet(EnumSet.range(LEAVE, UNLOCK));

@@ -3,6 +3,7 @@ package dev.holdfast.swarm;
 import dev.holdfast.swarm.condition.Conditions;
 import dev.holdfast.swarm.condition.Situation;
 import dev.holdfast.swarm.peer.AgentReport;
+import dev.holdfast.swarm.peer.PeerReply;
 import dev.holdfast.swarm.promise.PromiseStore;
 import dev.holdfast.swarm.services.ServiceHealth;
 import dev.holdfast.swarm.services.ServiceWatcher;
@@ -97,7 +98,7 @@ final class HealCycle {
         this.engine = engine;
         this.evidence = new EvidenceGatherer(ports, executor);
         this.peers = peers;
-        this.services = new ServiceWatcher(ports.services(), ports.managers(), folder, clock, executor);
+        this.services = new ServiceWatcher(ports.services(), ports.peers(), ports.managers(), folder, clock, executor);
         this.diagnoses = new DiagnosisWatcher(ports, engine, executor);
         this.revival = new NetworkRevival(ports, engine, journal);
         this.journal = journal;
@@ -397,5 +398,9 @@ final class HealCycle {
     @Nullable
     Diagnosis diagnosis() {
         return diagnoses.latest();
+    }
+
+    PeerReply servicesForWorkers() {
+        return services.forWorkers();
     }
 }

@@ -106,6 +106,8 @@ public enum Reason implements Labelled {
     SETTLING("a service runs but is unreachable; it may still recover"),
     /** A check that used to pass fails while the tasks run. */
     NOT_REACHED("a service runs, and clients do not reach it"),
+    CONNECTION_STALLED("a manager is reachable again, but the engine still waits on its old connection"),
+
     RESTART_UNSAFE("a service is not reached, but restarting its tasks could do harm; check it"),
     CURED_LATELY("the same fix was tried within the last hour and did not last; check the service"),
     /** The check never passed from here, or the last fix did not help. */

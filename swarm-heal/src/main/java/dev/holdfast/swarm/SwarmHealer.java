@@ -19,6 +19,7 @@ import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.locks.LockSupport;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -148,6 +149,22 @@ public final class SwarmHealer implements AutoCloseable {
         thread = Thread.ofPlatform().daemon().name("swarm-healer").start(this::run);
     }
 
+    /** Starts a thread for a {@link RaftReconnector}, which ends with the healer. Call once. */
+    public void startReconnecting(RaftReconnector.Connections connections) {
+        RaftReconnector reconnector = new RaftReconnector(
+                connections,
+                ports.managers(),
+                journal,
+                clock,
+                () -> closed ? HealMode.OBSERVE : settings.config().heal().mode());
+        Thread.ofPlatform().daemon().name("raft-reconnector").start(() -> {
+            while (!closed) {
+                HealRecorder.tell(() -> reconnector.run(status.managers()));
+                LockSupport.parkNanos(RaftReconnector.EVERY.toNanos());
+            }
+        });
+    }
+
     private void run() {
         try {
             while (!closed) {
@@ -274,13 +291,14 @@ public final class SwarmHealer implements AutoCloseable {
         }
     }
 
-    /** {@return the handler for healing requests: {@code Promise}, {@code Release}, {@code Heal}} */
+    /** {@return the handler for healing requests: {@code Promise}, {@code Release}, {@code Heal}, {@code Services}} */
     public PeerAnswers answers() {
         return (from, request) -> switch (request) {
             case PeerRequest.Promise promise ->
                 promises.answer(from, promise, peers.view(), ports.peers().configured());
             case PeerRequest.Release release -> promises.release(from, release);
             case PeerRequest.Heal() -> entitle(from);
+            case PeerRequest.Services() -> cycle.servicesForWorkers();
             default -> new PeerReply.Refused("unknown-request", "not about healing");
         };
     }

@@ -6,6 +6,7 @@ import dev.holdfast.swarm.Diagnosis;
 import dev.holdfast.swarm.HealStatus;
 import dev.holdfast.swarm.Manager;
 import dev.holdfast.swarm.SwarmState;
+import dev.holdfast.swarm.services.Check;
 import dev.holdfast.swarm.services.ServiceHealth;
 import dev.holdfast.vrrp.engine.spec.VipAddress;
 import dev.holdfast.vrrp.engine.status.InstanceStatus;
@@ -15,6 +16,7 @@ import dev.holdfast.vrrp.wire.RejectReason;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.EnumSet;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Set;
 import java.util.stream.Collectors;
@@ -200,14 +202,19 @@ public final class HostProblems {
                     "systemctl status docker");
         }
         ServiceHealth services = swarm.services();
-        if (services != null && !services.faults().isEmpty()) {
-            add(
-                    ProblemKind.SERVICES_NOT_WHOLE,
-                    "swarm",
-                    services.faults().stream()
-                            .map(fault -> fault.check().text())
-                            .collect(Collectors.joining("; ")),
-                    "sudo holdfast test");
+        if (services != null) {
+            // All hosts see the same tasks and nodes. What a client gets can differ from host to host.
+            services.faults().stream()
+                    .map(ServiceHealth.Fault::check)
+                    .collect(Collectors.groupingBy(
+                            check -> check.kind() == Check.Kind.TASKS || check.kind() == Check.Kind.NODE,
+                            LinkedHashMap::new,
+                            Collectors.mapping(Check::text, Collectors.joining("; "))))
+                    .forEach((shared, text) -> add(
+                            ProblemKind.SERVICES_NOT_WHOLE,
+                            shared ? "swarm" : status.node(),
+                            shared ? text : "seen from " + status.node() + ": " + text,
+                            "sudo holdfast test"));
         }
         managers(swarm);
     }

@@ -16,12 +16,18 @@ import dev.holdfast.swarm.peer.PeerReply;
 import dev.holdfast.swarm.peer.PeerRequest;
 import dev.holdfast.swarm.peer.StateVersion;
 import dev.holdfast.swarm.peer.TaskAssignments;
+import dev.holdfast.swarm.services.Check;
+import dev.holdfast.swarm.services.ServiceList;
+import dev.holdfast.swarm.services.SwarmService;
+import dev.holdfast.swarm.services.SwarmTask;
 import java.lang.reflect.RecordComponent;
+import java.time.Instant;
 import java.util.Arrays;
 import java.util.Collection;
 import java.util.List;
 import java.util.Map;
 import java.util.Random;
+import java.util.Set;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -56,6 +62,7 @@ class PeerCodecTest {
                 new PeerRequest.Word("node"),
                 new PeerRequest.Tokens("cluster", ""),
                 new PeerRequest.Inventory(),
+                new PeerRequest.Services(),
                 new PeerRequest.Bootstrap("nonce", List.of("a", "b"), true));
     }
 
@@ -70,6 +77,20 @@ class PeerCodecTest {
                 new PeerReply.Tokens(new Secret("S"), true, List.of(new Endpoint("10.0.0.1", 2377))),
                 new PeerReply.Inventory("cluster", new Inventory(List.of())),
                 new PeerReply.Yielded("nonce"),
+                new PeerReply.Services(new ServiceList(
+                        List.of(new SwarmService("s", "web", 1, Map.of(), List.of(), 7, false, false)),
+                        List.of(new SwarmTask(
+                                "t",
+                                "s",
+                                "n",
+                                1,
+                                "running",
+                                "running",
+                                "",
+                                Instant.ofEpochSecond(9),
+                                Map.of("net", "10.0.1.2"))),
+                        Set.of("n"),
+                        List.of(new Check(Check.Kind.TASKS, "s", "s", false, "web 1/2")))),
                 new PeerReply.Word(new TaskAssignments(
                         "ready", List.of("t1"), List.of(), Map.of("t2", 60_000L), Map.of("db", "db"), 5_000)),
                 new PeerReply.Inventory(
@@ -113,6 +134,7 @@ class PeerCodecTest {
                                 || type == Boolean.class
                                 || type == String.class
                                 || type == List.class
+                                || type == Set.class
                                 || type == Map.class)
                         .as("%s %s", type, component)
                         .isTrue();

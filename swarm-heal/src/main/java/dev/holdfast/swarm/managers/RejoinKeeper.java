@@ -23,9 +23,12 @@ import dev.holdfast.swarm.peer.PeerRequest;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
 import java.util.Objects;
 import java.util.function.Function;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -36,6 +39,9 @@ final class RejoinKeeper implements Keeper {
 
     /** Time for the engine to leave or join, even if the call timed out. */
     static final Duration LEAVING = Duration.ofMinutes(2);
+
+    /** For this long a node joins only the copy that it left for. That copy may be gone, or an agent made it up. */
+    private static final Duration ONLY_THE_NEWEST = Duration.ofMinutes(10);
 
     private static final Duration LATELY = Duration.ofHours(1);
 
@@ -55,6 +61,8 @@ final class RejoinKeeper implements Keeper {
     private boolean foundLeader;
     private long caseSince;
     private long leaveEnd;
+    private long leftNanos;
+    private int lateTries;
     /** Remaining tries to restore the node's labels. */
     private int labelTries = MOST_LABEL_TRIES;
 
@@ -92,6 +100,7 @@ final class RejoinKeeper implements Keeper {
                     OwnNode.FRESH);
             pending = folder.load(PendingJoin.FILE, PendingJoin.class);
             leaveEnd = nowNanos + LEAVING.toNanos();
+            leftNanos = nowNanos;
             loaded = true;
         }
     }
@@ -299,6 +308,8 @@ final class RejoinKeeper implements Keeper {
         }
         folder.save(PendingJoin.FILE, next);
         pending = next;
+        leftNanos = repairs.nanos();
+        lateTries = 0;
         labelTries = MOST_LABEL_TRIES;
         return waiting(repairs.perform(act, SwarmAdministration::leave));
     }
@@ -323,10 +334,26 @@ final class RejoinKeeper implements Keeper {
         if (!(addresses.apply(join.address()) instanceof AdvertiseAddress.Usable(var address))) {
             return new JoinAccess.Closed(new Plan.Refuse(Reason.ADVERTISE_ADDRESS_UNKNOWN, join.address()));
         }
-        List<AgentReport> newEnough = survivors.members(join.clusterId()).stream()
-                .filter(report -> report.lineage().epoch() >= join.epoch())
-                .toList();
+        boolean late = pending != null && repairs.nanos() - leftNanos > ONLY_THE_NEWEST.toNanos();
+        List<AgentReport> members = survivors.members(join.clusterId());
+        List<AgentReport> newEnough = members.stream()
+                .filter(report -> report.lineage().epoch() >= join.epoch() || (late && isQuorum(report, members)))
+                .collect(Collectors.toCollection(ArrayList::new));
+        if (late) {
+            // Each agent gets its turn, so that one with wrong answers can't keep this node out.
+            lateTries++;
+            Collections.rotate(newEnough, -lateTries);
+        }
         return JoinAccess.find(ports, newEnough, join.formerNodeId(), address, join.port(), own.authority());
+    }
+
+    /** Whether several managers share that copy. An old copy with one manager will be discarded, unless a second one joins it. */
+    private boolean isQuorum(AgentReport copy, List<AgentReport> members) {
+        return copy.lineage().epoch() >= own.epoch()
+                && members.stream()
+                                .filter(other -> other.leaderId().equals(copy.leaderId()))
+                                .count()
+                        > 1;
     }
 
     /**
@@ -337,7 +364,7 @@ final class RejoinKeeper implements Keeper {
      * @param formerNodeId the node id that was given up
      * @param address the address to advertise, empty for the configured one
      * @param port the raft port
-     * @param epoch of the copy that it left for; an older one is not joined
+     * @param epoch of the copy that it left for; an older one is joined only as a last resort
      */
     record PendingJoin(String clusterId, String formerNodeId, String address, int port, long epoch) {
 

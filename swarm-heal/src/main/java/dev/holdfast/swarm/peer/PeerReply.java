@@ -3,6 +3,7 @@ package dev.holdfast.swarm.peer;
 import dev.holdfast.swarm.Endpoint;
 import dev.holdfast.swarm.Reason;
 import dev.holdfast.swarm.Secret;
+import dev.holdfast.swarm.services.ServiceList;
 import java.util.List;
 
 /** The reply to a {@link PeerRequest}. */
@@ -51,6 +52,9 @@ public sealed interface PeerReply {
 
     /** The peer lets the caller create the first Swarm, and has saved that. */
     record Yielded(String nonce) implements PeerReply {}
+
+    /** The services and their running tasks. */
+    record Services(ServiceList list) implements PeerReply {}
 
     /** What the Swarm holds. */
     record Inventory(String clusterId, dev.holdfast.swarm.Inventory inventory) implements PeerReply {}

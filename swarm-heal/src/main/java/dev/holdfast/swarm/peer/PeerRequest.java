@@ -59,6 +59,9 @@ public sealed interface PeerRequest {
     /** Asks for the Swarm's objects: answered with {@link PeerReply.Inventory}. */
     record Inventory() implements PeerRequest {}
 
+    /** A worker asks for the services and their tasks: answered with {@link PeerReply.Services}. */
+    record Services() implements PeerRequest {}
+
     /**
      * Asks for a promise not to force or support another force: answered with {@link PeerReply.Promised} or
      * {@link PeerReply.NotPromised}.

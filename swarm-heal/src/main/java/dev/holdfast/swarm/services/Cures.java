@@ -6,11 +6,13 @@ import dev.holdfast.swarm.Manager;
 import dev.holdfast.swarm.Plan;
 import dev.holdfast.swarm.Reason;
 import dev.holdfast.swarm.SwarmSnapshot;
+import dev.holdfast.swarm.SwarmState;
 import java.time.Duration;
 import java.util.Comparator;
 import java.util.List;
 import java.util.function.ToIntFunction;
 import java.util.function.UnaryOperator;
+import java.util.stream.Stream;
 
 /**
  * Chooses the least disruptive fix for an unreachable service. Pure.
@@ -64,12 +66,15 @@ public final class Cures {
             long nowNanos) {
         List<Plan> plans = health.faults().stream()
                 .filter(fault -> isCurable(fault.check(), seen.nodeId()))
+                // A worker knows the tasks only from another agent, and stops none on its word.
+                .filter(fault ->
+                        seen.state() != SwarmState.WORKER || fault.check().kind() == Check.Kind.NETWORK)
                 // Without the engine's network no name is right, so nothing else is tried.
                 .filter(fault -> health.networkUp() || fault.check().kind() == Check.Kind.NETWORK)
                 .sorted(Comparator.comparing((ServiceHealth.Fault fault) -> !fault.worked())
                         .thenComparing(fault -> cure(fault.check())))
                 .map(fault -> {
-                    Plan plan = plan(fault, seen, mode, canRestart, begun, nowNanos);
+                    Plan plan = plan(fault, seen, turn(seen, health), mode, canRestart, begun, nowNanos);
                     if (plan instanceof Plan.Act act && act.action() != Action.RESTART_ENGINE) {
                         plan = ifSafe(act, fault.check().subject(), health, risk);
                     }
@@ -106,6 +111,7 @@ public final class Cures {
     private static Plan plan(
             ServiceHealth.Fault fault,
             SwarmSnapshot seen,
+            long turn,
             HealMode mode,
             boolean canRestart,
             ToIntFunction<Action> begun,
@@ -116,7 +122,7 @@ public final class Cures {
         boolean network = check.kind() == Check.Kind.NETWORK;
         long until = fault.sinceNanos()
                 + (network ? NETWORK_PERSISTS : PERSISTS).toNanos()
-                + (task ? 0 : turn(seen)) * (network ? ENGINE_TURN : SERVICE_TURN).toNanos();
+                + (task ? 0 : turn) * (network ? ENGINE_TURN : SERVICE_TURN).toNanos();
         if (until - nowNanos > 0) {
             return new Plan.Wait(Reason.SETTLING, check.text(), until);
         }
@@ -147,12 +153,14 @@ public final class Cures {
         };
     }
 
-    /** {@return this node's place among the managers} */
-    private static long turn(SwarmSnapshot seen) {
-        return seen.managers().stream()
-                .map(Manager::id)
-                .filter(id -> id.compareTo(seen.nodeId()) < 0)
-                .count();
+    /** {@return how many nodes act before this one: the managers by id, then the workers} */
+    private static long turn(SwarmSnapshot seen, ServiceHealth health) {
+        List<String> managers = seen.managers().stream().map(Manager::id).toList();
+        boolean worker = seen.state() == SwarmState.WORKER;
+        Stream<String> sameRole =
+                worker ? health.readyNodes().stream().filter(id -> !managers.contains(id)) : managers.stream();
+        return (worker ? managers.size() : 0)
+                + sameRole.filter(id -> id.compareTo(seen.nodeId()) < 0).count();
     }
 
     /**
@@ -164,6 +172,6 @@ public final class Cures {
         long others = seen.managers().stream()
                 .filter(manager -> !manager.id().equals(seen.nodeId()) && manager.isReached())
                 .count();
-        return all > 2 && others <= all / 2;
+        return seen.state() != SwarmState.WORKER && all > 2 && others <= all / 2;
     }
 }

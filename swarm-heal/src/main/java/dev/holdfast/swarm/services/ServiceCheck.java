@@ -1,6 +1,5 @@
 package dev.holdfast.swarm.services;
 
-import dev.holdfast.swarm.ApiReply;
 import dev.holdfast.swarm.Endpoint;
 import dev.holdfast.swarm.ManagerProbe;
 import dev.holdfast.swarm.SwarmNode;
@@ -20,7 +19,7 @@ import java.util.stream.Collectors;
 
 /**
  * Checks the services as a client on this host: every published port on every node that should answer there, and names
- * from inside of containers.
+ * from inside of containers. A worker leaves the published ports, also its own, to the managers.
  */
 public final class ServiceCheck {
 
@@ -37,22 +36,18 @@ public final class ServiceCheck {
      * @param seen the latest poll of the Swarm
      * @param probe connects to a port
      * @param executor runs the blocking connects
-     * @param now the wall clock, compared with the nodes' timestamps
      */
     public static List<Check> run(
-            ServiceGateway gateway, SwarmSnapshot seen, ManagerProbe probe, Executor executor, Instant now) {
-        if (seen.state() != SwarmState.HAS_LEADER) {
-            return List.of(Check.of(
-                    Check.Kind.NODE, seen.nodeId(), false, "the Swarm is " + seen.state() + ": " + seen.detail()));
-        }
-        if (!(gateway.services() instanceof ApiReply.Ok<List<SwarmService>>(List<SwarmService> services))
-                || !(gateway.tasks() instanceof ApiReply.Ok<List<SwarmTask>>(List<SwarmTask> all))) {
-            return List.of(Check.of(Check.Kind.NODE, seen.nodeId(), false, "the engine does not list the services"));
-        }
-        List<SwarmTask> tasks = SwarmTask.heard(all, seen.nodes());
-        List<Check> checks = new ArrayList<>(tasks(services, tasks, now));
-        checks.addAll(nodes(seen));
+            ServiceGateway gateway, SwarmSnapshot seen, ServiceList list, ManagerProbe probe, Executor executor) {
+        List<SwarmService> services = list.services();
+        List<SwarmTask> tasks = SwarmTask.heard(list.tasks(), seen.nodes());
+        List<Check> checks = new ArrayList<>(list.checks());
         Map<Check, Endpoint> ports = new LinkedHashMap<>();
+        if (seen.state() == SwarmState.WORKER && !seen.nodeAddress().isEmpty()) {
+            ports.put(
+                    Check.of(Check.Kind.NETWORK, seen.nodeId(), true, "overlay network of this worker"),
+                    new Endpoint(seen.nodeAddress(), ServiceWatcher.NETWORK_PORT));
+        }
         for (SwarmNode node : seen.nodes()) {
             String host = node.reachedAt();
             if (!node.isReady() || host.isEmpty()) {

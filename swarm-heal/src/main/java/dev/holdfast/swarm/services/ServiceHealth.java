@@ -1,6 +1,7 @@
 package dev.holdfast.swarm.services;
 
 import java.util.List;
+import java.util.Set;
 import java.util.stream.Collectors;
 
 /**
@@ -8,8 +9,9 @@ import java.util.stream.Collectors;
  *
  * @param services how many should have tasks
  * @param faults the failed checks
+ * @param readyNodes the ids of the nodes that the leader hears
  */
-public record ServiceHealth(int services, List<Fault> faults) {
+public record ServiceHealth(int services, List<Fault> faults, Set<String> readyNodes) {
 
     /**
      * A check that failed.
@@ -23,6 +25,10 @@ public record ServiceHealth(int services, List<Fault> faults) {
 
     public ServiceHealth {
         faults = List.copyOf(faults);
+    }
+
+    public ServiceHealth(int services, List<Fault> faults) {
+        this(services, faults, Set.of());
     }
 
     /** {@return whether all checks passed} */

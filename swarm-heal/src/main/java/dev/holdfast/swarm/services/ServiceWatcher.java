@@ -5,10 +5,13 @@ import dev.holdfast.swarm.Endpoint;
 import dev.holdfast.swarm.HealClock;
 import dev.holdfast.swarm.ManagerProbe;
 import dev.holdfast.swarm.Outage;
+import dev.holdfast.swarm.Reason;
 import dev.holdfast.swarm.StateFolder;
 import dev.holdfast.swarm.SwarmNode;
 import dev.holdfast.swarm.SwarmSnapshot;
 import dev.holdfast.swarm.SwarmState;
+import dev.holdfast.swarm.peer.PeerReply;
+import dev.holdfast.swarm.peer.Peers;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -59,6 +62,7 @@ public final class ServiceWatcher {
     private static final Logger LOG = LoggerFactory.getLogger(ServiceWatcher.class);
 
     private final ServiceGateway gateway;
+    private final Peers peers;
     private final ManagerProbe probe;
     private final StateFolder folder;
     private final HealClock clock;
@@ -73,8 +77,9 @@ public final class ServiceWatcher {
     private long nextNanos;
     private @Nullable List<TaskContainer> here;
     private @Nullable TaskMap map;
-    private @Nullable Long drawnNanos;
+    private volatile @Nullable Long drawnNanos;
     private volatile @Nullable ServiceHealth health;
+    private volatile @Nullable ServiceList forWorkers;
 
     /**
      * Loads the state of an earlier run.
@@ -83,8 +88,14 @@ public final class ServiceWatcher {
      * @param executor runs one blocking task for each node, in parallel
      */
     public ServiceWatcher(
-            ServiceGateway gateway, ManagerProbe probe, StateFolder folder, HealClock clock, Executor executor) {
+            ServiceGateway gateway,
+            Peers peers,
+            ManagerProbe probe,
+            StateFolder folder,
+            HealClock clock,
+            Executor executor) {
         this.gateway = gateway;
+        this.peers = peers;
         this.probe = probe;
         this.folder = folder;
         this.clock = clock;
@@ -95,29 +106,38 @@ public final class ServiceWatcher {
 
     /** Handles a poll. With a leader it reads the services periodically, and checks them as a client after an event. */
     public void looked(SwarmSnapshot seen) {
-        if (seen.state() != SwarmState.HAS_LEADER) {
-            health = null;
+        boolean worker = seen.state() == SwarmState.WORKER;
+        if (!worker && seen.state() != SwarmState.HAS_LEADER) {
+            forget();
             drawnNanos = null;
-            ready = Set.of();
             return;
         }
         long now = clock.nanos();
         Long drawn = drawnNanos;
-        if ((drawn != null && now - drawn < EVERY.toNanos())
-                || !(gateway.services() instanceof ApiReply.Ok<List<SwarmService>>(List<SwarmService> services))
-                || !(gateway.tasks() instanceof ApiReply.Ok<List<SwarmTask>>(List<SwarmTask> tasks))) {
+        if (drawn != null && now - drawn < EVERY.toNanos()) {
+            return;
+        }
+        ServiceList list = worker ? ServiceList.ask(peers, seen) : ServiceList.read(gateway, seen, clock.now());
+        forWorkers = worker || list == null ? null : list.forWorkers();
+        if (list == null) {
+            if (worker) {
+                forget();
+                drawnNanos = now;
+            }
             return;
         }
         drawnNanos = now;
-        answered.clear();
-        remember(seen, services, tasks);
-        List<Check> checks =
-                new ArrayList<>(ServiceCheck.tasks(services, SwarmTask.heard(tasks, seen.nodes()), clock.now()));
+        List<SwarmService> services = list.services();
+        if (!worker) {
+            answered.clear();
+            remember(seen, services, list.tasks());
+        }
+        List<Check> checks = new ArrayList<>(list.checks());
         if (!seen.nodeAddress().isEmpty()) {
             boolean up = probe.listensHere(new Endpoint(seen.nodeAddress(), NETWORK_PORT));
             checks.add(Check.of(Check.Kind.NETWORK, seen.nodeId(), up, up ? "" : NETWORK_DEAD));
         }
-        checks.addAll(ServiceCheck.nodes(seen));
+
         tracker.enter(SWARMS_OWN, checks, services, now);
         tellMissing(now);
         Set<String> before = missing;
@@ -131,17 +151,38 @@ public final class ServiceWatcher {
             trying = true;
             nextNanos = Math.max(nextNanos, now + SETTLE.toNanos());
         }
-        tryAll(seen, services, now);
+        tryAll(seen, list, now);
+        // A worker's list is some seconds old, so a check must fail twice there.
+        List<ServiceHealth.Fault> faults = tracker.faults().stream()
+                .filter(fault -> !worker
+                        || SWARMS_OWN.contains(fault.check().kind())
+                        || fault.seenNanos() - fault.sinceNanos() > 0)
+                .toList();
         health = new ServiceHealth(
-                (int) services.stream().filter(SwarmService::wantsTasks).count(), tracker.faults());
+                (int) services.stream().filter(SwarmService::wantsTasks).count(), faults, list.readyNodes());
+    }
+
+    private void forget() {
+        health = null;
+        forWorkers = null;
+        ready = Set.of();
+    }
+
+    /** {@return the latest list, for the agent of a worker; may be called from any thread} */
+    public PeerReply forWorkers() {
+        ServiceList list = forWorkers;
+        Long drawn = drawnNanos;
+        return list == null || drawn == null || clock.nanos() - drawn > 2 * EVERY.toNanos()
+                ? PeerReply.refused(Reason.NO_LEADER, "")
+                : new PeerReply.Services(list);
     }
 
     /**
      * Runs all checks after a leader appears or the nodes change, at growing intervals until they pass. Otherwise runs
      * them every {@link #ROUTINE}.
      */
-    private void tryAll(SwarmSnapshot seen, List<SwarmService> services, long now) {
-        Set<String> nodes = seen.readyNodes();
+    private void tryAll(SwarmSnapshot seen, ServiceList list, long now) {
+        Set<String> nodes = list.readyNodes();
         if (!nodes.equals(ready)) {
             ready = nodes;
             tryAfterEvent(now);
@@ -151,8 +192,8 @@ public final class ServiceWatcher {
             return;
         }
         boolean wasTrying = trying;
-        List<Check> checks = ServiceCheck.run(gateway, seen, probe, executor, clock.now());
-        tracker.enter(Set.of(Check.Kind.values()), checks, services, clock.nanos());
+        List<Check> checks = ServiceCheck.run(gateway, seen, list, probe, executor);
+        tracker.enter(Set.of(Check.Kind.values()), checks, list.services(), clock.nanos());
         Duration since = Duration.ofNanos(clock.nanos() - eventNanos);
         trying = tracker.faults().stream()
                 .map(fault -> fault.check().kind())

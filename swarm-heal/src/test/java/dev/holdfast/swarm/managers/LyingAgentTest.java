@@ -8,6 +8,7 @@ import dev.holdfast.swarm.FakeClock;
 import dev.holdfast.swarm.Inventory;
 import dev.holdfast.swarm.LocalAddresses;
 import dev.holdfast.swarm.ManagerProbe;
+import dev.holdfast.swarm.Reason;
 import dev.holdfast.swarm.Secret;
 import dev.holdfast.swarm.StateFolder;
 import dev.holdfast.swarm.SwarmAdministration;
@@ -28,8 +29,11 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.MethodSource;
 
 /** An agent that has the secret and a place in the list, and wants n1 out of its Swarm. */
 class LyingAgentTest {
@@ -47,6 +51,7 @@ class LyingAgentTest {
     private String provenCa = FOREIGN;
     private NodeStatus.Kind honestWord = NodeStatus.Kind.UNREACHABLE;
     private RejoinMode mode = RejoinMode.AUTO;
+    private PeerReply laterLie;
 
     private final Peers peers = new Peers() {
         @Override
@@ -76,6 +81,7 @@ class LyingAgentTest {
                     engine.inventory instanceof ApiReply.Ok<Inventory>(Inventory own)
                             ? new PeerReply.Inventory("c1", own)
                             : new PeerReply.NoAnswer("");
+                case PeerRequest.Tokens _ when lies && laterLie != null -> laterLie;
                 case PeerRequest.Tokens _ ->
                     new PeerReply.Tokens(handedOut.manager(), true, List.of(new Endpoint("10.0.0.9", 2377)));
                 default -> new PeerReply.NoAnswer("");
@@ -228,5 +234,40 @@ class LyingAgentTest {
         }
         assertThat(reason(keepers)).isEqualTo("authority-unknown");
         assertThat(engine.calls).isEmpty();
+    }
+
+    static Stream<PeerReply> laterLies() {
+        Secret right = Looks.tokens(Looks.TRUST_ROOT).manager();
+        return Stream.of(
+                new PeerReply.NoAnswer(""),
+                PeerReply.refused(Reason.ONE_AT_A_TIME, ""),
+                new PeerReply.Tokens(right, true, List.of()),
+                new PeerReply.Tokens(
+                        new Secret(right.reveal() + "wrong"), true, List.of(new Endpoint("10.0.0.9", 2377))));
+    }
+
+    @ParameterizedTest
+    @MethodSource("laterLies")
+    void aLiarWithTheNewestCopyDoesNotKeepOutANodeThatHasLeft(PeerReply lie) {
+        oneThatFellOutLeavesOnlyIfAllSaySo();
+        laterLie = lie;
+        engine.answer =
+                call -> call.contains("wrong") ? new ApiReply.Refused<>(400, "invalid token") : new ApiReply.Ok<>("");
+        Keepers keepers = keepers();
+        for (int round = 0; round < 600; round++) {
+            round(keepers, Looks.look(SwarmState.INACTIVE, clock.nanos()));
+        }
+        assertThat(engine.calls).anyMatch(call -> call.startsWith("join") && !call.contains("wrong"));
+    }
+
+    @Test
+    void aNodeThatHasLeftNeverJoinsAnOlderCopyWithOneManager() {
+        oneThatFellOutLeavesOnlyIfAllSaySo();
+        others.removeFirst();
+        Keepers keepers = keepers();
+        for (int round = 0; round < 600; round++) {
+            round(keepers, Looks.look(SwarmState.INACTIVE, clock.nanos()));
+        }
+        assertThat(engine.calls).containsExactly("leave");
     }
 }

@@ -12,6 +12,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
+import java.util.Set;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -160,5 +161,29 @@ class CuresTest {
                 .isInstanceOf(Plan.Wait.class);
         assertThat(decide(HealMode.GUARDED, true, 0, third, fault("NETWORK", 90, false)))
                 .isInstanceOf(Plan.Act.class);
+    }
+
+    @Test
+    void aWorkerCuresOnlyWhatItSeesForItself() {
+        SwarmSnapshot worker = new SwarmSnapshot(
+                SwarmState.WORKER,
+                "",
+                null,
+                "w1",
+                "10.0.0.4",
+                managers("", "", "").managers(),
+                List.of(),
+                null,
+                0);
+        assertThat(decide(HealMode.GUARDED, true, 0, worker, fault("LOCAL_TASK", 600, true), fault("NAME", 600, true)))
+                .isEqualTo(Plan.allWell());
+        assertThat(decide(HealMode.GUARDED, true, 0, worker, fault("NETWORK", 120, true))
+                        .kind())
+                .isEqualTo("restart-engine");
+        ServiceHealth second = new ServiceHealth(1, List.of(fault("NETWORK", 120, true)), Set.of("m1", "w0", "w1"));
+        assertThat(Cures.decide(second, worker, HealMode.GUARDED, true, _ -> 0, _ -> "", NOW)
+                        .kind())
+                .as("another worker goes first")
+                .isEqualTo("wait");
     }
 }

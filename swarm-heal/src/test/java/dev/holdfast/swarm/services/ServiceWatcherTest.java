@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.holdfast.swarm.ApiReply;
 import dev.holdfast.swarm.ClusterFacts;
+import dev.holdfast.swarm.Endpoint;
 import dev.holdfast.swarm.EngineFault;
 import dev.holdfast.swarm.FakeClock;
 import dev.holdfast.swarm.Manager;
@@ -12,6 +13,10 @@ import dev.holdfast.swarm.StateFolder;
 import dev.holdfast.swarm.SwarmNode;
 import dev.holdfast.swarm.SwarmSnapshot;
 import dev.holdfast.swarm.SwarmState;
+import dev.holdfast.swarm.peer.NoPeers;
+import dev.holdfast.swarm.peer.PeerReply;
+import dev.holdfast.swarm.peer.PeerRequest;
+import dev.holdfast.swarm.peer.Peers;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
@@ -40,6 +45,7 @@ class ServiceWatcherTest {
     private boolean containersAreListed = true;
     private final FakeClock clock = new FakeClock();
     private ServiceWatcher watcher;
+    private Peers peers = NoPeers.NONE;
 
     private static SwarmService service(String name, int replicas) {
         return new SwarmService(name, name, replicas, Map.of(), List.of(), 1, true, false);
@@ -82,6 +88,7 @@ class ServiceWatcherTest {
         };
         watcher = new ServiceWatcher(
                 gateway,
+                peers,
                 endpoint -> endpoint.port() == ServiceWatcher.NETWORK_PORT && answering.contains(endpoint.host()),
                 StateFolder.in(folder),
                 clock,
@@ -192,5 +199,64 @@ class ServiceWatcherTest {
         assertThat(watcher.outage(look(SwarmState.NO_LEADER, ""), Set.of(), Map.of(), 5, HOLD)
                         .missing())
                 .containsExactly("db");
+    }
+
+    @Test
+    void aWorkerChecksWithTheListOfAManager() {
+        tasks.removeFirst();
+        services.add(new SwarmService("proxy", "proxy", 0, Map.of("auth", "a password"), List.of(), 1, false, false));
+        watcher().looked(look(SwarmState.HAS_LEADER, ""));
+        PeerReply list = watcher.forWorkers();
+        assertThat(list.toString()).contains("proxy").doesNotContain("a password");
+        answering.remove("10.0.0.2");
+
+        ServiceHealth health = healthOfWorker(list);
+
+        assertThat(health.missing()).containsExactly("web 1/2");
+        assertThat(health.networkUp()).isFalse();
+        assertThat(watcher.forWorkers()).isInstanceOf(PeerReply.Refused.class);
+    }
+
+    @Test
+    void aWorkerIgnoresAListThatIsForgedOrLacksIt() {
+        Set<String> self = Set.of("n2");
+        SwarmTask option =
+                new SwarmTask("t", "web", "n2", 1, "running", "running", "", Instant.EPOCH, Map.of("net", "-f."));
+        assertThat(List.of(
+                        new ServiceList(services, tasks, Set.of("n1"), List.of()),
+                        new ServiceList(List.of(service("-debug", 1)), tasks, self, List.of()),
+                        new ServiceList(List.of(service("web", 1), service("web", 2)), tasks, self, List.of()),
+                        new ServiceList(services, List.of(option), self, List.of()),
+                        new ServiceList(services, tasks, self, List.of(Check.of(Check.Kind.NETWORK, "n2", false, "")))))
+                .allSatisfy(list ->
+                        assertThat(healthOfWorker(new PeerReply.Services(list))).isNull());
+    }
+
+    private ServiceHealth healthOfWorker(PeerReply reply) {
+        peers = new Peers() {
+            @Override
+            public int configured() {
+                return 3;
+            }
+
+            @Override
+            public List<Heard> heard() {
+                return List.of();
+            }
+
+            @Override
+            public String beside(Endpoint manager) {
+                return "a";
+            }
+
+            @Override
+            public PeerReply ask(String agent, PeerRequest request, Duration within) {
+                return reply;
+            }
+        };
+        List<Manager> managers = List.of(new Manager("n1", "", new Endpoint("10.0.0.1", 2377), "", false));
+        watcher()
+                .looked(new SwarmSnapshot(SwarmState.WORKER, "", null, "n2", "10.0.0.2", managers, List.of(), null, 0));
+        return watcher.health();
     }
 }

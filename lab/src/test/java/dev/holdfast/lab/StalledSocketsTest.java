@@ -1,0 +1,61 @@
+package dev.holdfast.lab;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import dev.holdfast.vrrp.engine.netlink.StalledSockets;
+import java.io.IOException;
+import java.net.Inet4Address;
+import java.net.InetSocketAddress;
+import java.net.ServerSocket;
+import java.net.StandardProtocolFamily;
+import java.nio.ByteBuffer;
+import java.nio.channels.SocketChannel;
+import java.time.Duration;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+@EndToEnd
+class StalledSocketsTest {
+    @ParameterizedTest(name = "IPv6: {0}")
+    @ValueSource(booleans = {false, true})
+    void onlyTheStalledConnectionToThatAddressAndPortIsReset(boolean ipv6, Lab lab) throws Exception {
+        Host a = lab.host("a");
+        Host b = lab.host("b");
+        lab.hosts().forEach(Router::giveIpv6);
+        InetSocketAddress raft = new InetSocketAddress(ipv6 ? Router.ipv6(b) : b.address(), 2377);
+        InetSocketAddress web = new InetSocketAddress(raft.getAddress(), 80);
+        InetSocketAddress elsewhere = new InetSocketAddress(ipv6 ? Router.VIP6 : Router.VIP, 2377);
+        // Shortens the retransmissions from seconds to milliseconds.
+        a.exec("ip", "route", "add", raft.getHostString(), "dev", a.interfaceName(), "rto_min", "10ms");
+        try (ServerSocket _ = b.call(() -> new ServerSocket(2377));
+                ServerSocket _ = b.call(() -> new ServerSocket(80));
+                SocketChannel stalled = a.call(() -> connect(raft));
+                SocketChannel idle = a.call(() -> connect(raft));
+                SocketChannel other = a.call(() -> connect(web))) {
+            assertThat(a.call(() -> StalledSockets.existTo(raft))).isFalse();
+            b.link().cut();
+            stalled.write(ByteBuffer.allocate(1));
+            other.write(ByteBuffer.allocate(1));
+            Await.until(
+                    "both to stall",
+                    Duration.ofSeconds(60),
+                    () -> a.call(() -> StalledSockets.existTo(raft) && StalledSockets.existTo(web)));
+
+            assertThat(a.call(() -> StalledSockets.resetTo(elsewhere))).isZero();
+            assertThat(a.call(() -> StalledSockets.resetTo(raft))).isOne();
+
+            assertThatThrownBy(() -> stalled.write(ByteBuffer.allocate(1))).isInstanceOf(IOException.class);
+            assertThat(idle.write(ByteBuffer.allocate(1))).isOne();
+            assertThat(other.write(ByteBuffer.allocate(1))).isOne();
+        }
+    }
+
+    /** With an IPv4 socket for an IPv4 address, as Docker does. */
+    private static SocketChannel connect(InetSocketAddress to) throws IOException {
+        SocketChannel channel = SocketChannel.open(
+                to.getAddress() instanceof Inet4Address ? StandardProtocolFamily.INET : StandardProtocolFamily.INET6);
+        channel.connect(to);
+        return channel;
+    }
+}

@@ -1,0 +1,85 @@
+package dev.holdfast.swarm;
+
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.function.Supplier;
+
+/**
+ * Resets the engine's stalled connections to a manager as soon as that manager accepts new ones.
+ *
+ * <p>During a cut, TCP doubles the time between its retries, up to two minutes. Raft keeps such a connection, so a host stays out of the Swarm
+ * long after its link is back. After a reset the engine connects again at once, and raft repeats what was lost.
+ */
+public final class RaftReconnector {
+    /** How often {@link #run} should be called. */
+    static final Duration EVERY = Duration.ofSeconds(2);
+
+    /** The least time between two resets for one manager. */
+    static final Duration PAUSE = Duration.ofSeconds(30);
+
+    /** The limit per hour for one manager. A link that stalls more often needs a person. */
+    static final int MOST = 20;
+
+    /** The TCP connections of this host. */
+    public interface Connections {
+        /** Whether a connection to the manager has retransmitted the same data several times. */
+        boolean isStalled(Endpoint manager);
+
+        /** Resets the stalled connections to the manager, and no others. */
+        ApiReply<String> reset(Endpoint manager);
+    }
+
+    private record Reset(Endpoint manager, long atNanos) {}
+
+    private final Connections connections;
+    private final ManagerProbe probe;
+    private final Journal journal;
+    private final HealClock clock;
+    private final Supplier<HealMode> policy;
+    private final List<Reset> lastHour = new ArrayList<>();
+
+    RaftReconnector(
+            Connections connections, ManagerProbe probe, Journal journal, HealClock clock, Supplier<HealMode> policy) {
+        this.connections = connections;
+        this.probe = probe;
+        this.journal = journal;
+        this.clock = clock;
+        this.policy = policy;
+    }
+
+    /** Checks each manager once. Not for the healer's thread, whose calls to the engine hang during such a stall. */
+    void run(List<Manager> managers) {
+        lastHour.removeIf(
+                reset -> clock.nanos() - reset.atNanos() > Duration.ofHours(1).toNanos());
+        for (Manager manager : managers) {
+            Endpoint endpoint = manager.endpoint();
+            if (endpoint != null
+                    && isWithinLimits(endpoint)
+                    && connections.isStalled(endpoint)
+                    && probe.answers(endpoint)) {
+                lastHour.add(new Reset(endpoint, clock.nanos()));
+                boolean observing = policy.get() == HealMode.OBSERVE;
+                Plan.Act act = new Plan.Act(
+                        Action.RECONNECT,
+                        endpoint.toString(),
+                        Reason.CONNECTION_STALLED,
+                        manager.hostname(),
+                        observing);
+                if (observing) {
+                    Journal.logChange("connections", Plan.allWell(), act);
+                } else {
+                    journal.perform(act, () -> connections.reset(endpoint));
+                }
+            }
+        }
+    }
+
+    private boolean isWithinLimits(Endpoint manager) {
+        List<Reset> resets = lastHour.stream()
+                .filter(reset -> reset.manager().equals(manager))
+                .toList();
+        return resets.isEmpty()
+                || (resets.size() < MOST && clock.nanos() - resets.getLast().atNanos() >= PAUSE.toNanos());
+    }
+}

@@ -1,0 +1,58 @@
+package dev.holdfast.swarm;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.io.IOException;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+class RaftReconnectorTest implements RaftReconnector.Connections {
+    private static final List<Manager> MANAGERS = List.of(
+            new Manager("n2", "b", new Endpoint("10.0.0.2", 2377), "", false), new Manager("n3", "c", null, "", false));
+
+    @TempDir
+    Path folder;
+
+    private final FakeClock clock = new FakeClock();
+    private boolean stalled = true;
+    private int resets;
+
+    @Override
+    public boolean isStalled(Endpoint manager) {
+        return stalled;
+    }
+
+    @Override
+    public ApiReply<String> reset(Endpoint manager) {
+        resets++;
+        return new ApiReply.Ok<>("");
+    }
+
+    @ParameterizedTest
+    @CsvSource(textBlock = """
+            # stalled, answers, policy, seconds, resets
+              true,    true,    GUARDED,      2,      1
+              false,   true,    GUARDED,    100,      0
+              true,    false,   GUARDED,    100,      0
+              true,    true,    OBSERVE,    100,      0
+              true,    true,    QUORUM,      60,      2
+              true,    true,    GUARDED,   3600,     20
+              true,    true,    GUARDED,   3610,     21
+            """)
+    void onlyAStalledConnectionToAManagerThatAnswersIsReset(
+            boolean isStalled, boolean answers, HealMode policy, int seconds, int expected) throws IOException {
+        stalled = isStalled;
+        Journal journal = new Journal(StateFolder.in(folder), clock);
+        RaftReconnector reconnector = new RaftReconnector(this, _ -> answers, journal, clock, () -> policy);
+        for (int passed = 0; passed < seconds; passed += 2) {
+            reconnector.run(MANAGERS);
+            clock.advance(RaftReconnector.EVERY);
+        }
+        assertThat(resets).isEqualTo(expected);
+        assertThat(journal.begun(Action.RECONNECT, Duration.ofDays(1))).isEqualTo(expected);
+    }
+}
