@@ -147,6 +147,9 @@ class RealPeersTest {
     private static final class Segment {
         private static final int HIGHEST = 200;
 
+        /** At 100 ms, a pause of the test machine of a quarter of a second makes any BACKUP take over, and rightly so. */
+        private static final int SHORTEST_INTERVAL_MILLIS = 300;
+
         private final Lab lab;
         private final Mode mode;
         private final Host client;
@@ -166,7 +169,14 @@ class RealPeersTest {
             for (int i = 0; i < programs.length; i++) {
                 List<Host> others = new ArrayList<>(hosts);
                 Host host = others.remove(i);
-                peers.add(Peer.of(programs[i], host, new Router(mode, HIGHEST - 50 * i, others)));
+                peers.add(Peer.of(
+                        programs[i],
+                        host,
+                        new Router(
+                                mode,
+                                HIGHEST - 50 * i,
+                                others,
+                                Math.max(mode.intervalMillis, SHORTEST_INTERVAL_MILLIS))));
             }
         }
 
@@ -186,7 +196,7 @@ class RealPeersTest {
 
         /** Watches for as long as the lowest would need to believe that nobody is there. */
         void staysSo(Peer peer) {
-            Duration masterDown = Duration.ofMillis(mode.masterDownMillis(1));
+            Duration masterDown = Duration.ofMillis(4L * peer.router.intervalMillis());
             Await.holdsFor(
                     peer + " alone holds " + mode.vip(),
                     masterDown.plusMillis(500),

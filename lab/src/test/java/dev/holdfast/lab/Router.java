@@ -9,8 +9,9 @@ import java.util.stream.Collectors;
  * @param mode how adverts travel
  * @param priority 1..255
  * @param peers the other hosts, for unicast
+ * @param intervalMillis between two adverts
  */
-record Router(Mode mode, int priority, List<Host> peers) {
+record Router(Mode mode, int priority, List<Host> peers, int intervalMillis) {
     static final String VIP = "10.77.0.100";
     static final String VIP6 = "fd00:77::100";
     static final String INSTANCE = "VI_1";
@@ -78,6 +79,10 @@ record Router(Mode mode, int priority, List<Host> peers) {
         host.exec("ip", "addr", "add", ipv6(host) + "/64", "dev", host.interfaceName(), "nodad");
     }
 
+    Router(Mode mode, int priority, List<Host> peers) {
+        this(mode, priority, peers, mode.intervalMillis);
+    }
+
     static Router of(Mode mode, int priority, Host... peers) {
         return new Router(mode, priority, List.of(peers));
     }
@@ -136,7 +141,7 @@ record Router(Mode mode, int priority, List<Host> peers) {
                         host.interfaceName(),
                         ID,
                         priority,
-                        mode.intervalMillis,
+                        intervalMillis,
                         mode.cidr(),
                         authentication,
                         unicast,
@@ -146,7 +151,7 @@ record Router(Mode mode, int priority, List<Host> peers) {
 
     /** As FRR gets it. */
     Frr.VirtualRouter frr() {
-        return new Frr.VirtualRouter(ID, mode.version, priority, mode.intervalMillis, List.of(mode.cidr()));
+        return new Frr.VirtualRouter(ID, mode.version, priority, intervalMillis, List.of(mode.cidr()));
     }
 
     /** As keepalived.conf, for this host. */
@@ -188,7 +193,7 @@ record Router(Mode mode, int priority, List<Host> peers) {
                         ID,
                         priority,
                         mode.version,
-                        mode.intervalMillis / 1000.0,
+                        intervalMillis / 1000.0,
                         authentication,
                         unicast,
                         inInstance,
