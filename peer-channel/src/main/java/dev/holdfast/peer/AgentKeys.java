@@ -2,6 +2,7 @@ package dev.holdfast.peer;
 
 import java.io.IOException;
 import java.io.InputStream;
+import java.nio.channels.FileChannel;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
@@ -57,32 +58,40 @@ public final class AgentKeys {
 
     /** {@return this agent's own key, made at its first start} */
     synchronized Own own() throws GeneralSecurityException {
+        boolean replace = true;
         try {
             KeyPair kept = folder == null ? null : read(folder.resolve(OWN));
             if (kept != null) {
                 return new Own(kept, true);
             }
-        } catch (IOException | GeneralSecurityException | IllegalArgumentException e) {
-            LOG.warn("Peers: cannot read the key of this agent, so it creates a new one: {}", e.toString());
+        } catch (IOException e) {
+            // The other agents know this one by that key, and the next start may be able to read it.
+            replace = false;
+            LOG.error(
+                    "Peers: cannot read the key of this agent; the others may refuse it until it is restarted: {}",
+                    e.toString());
+        } catch (GeneralSecurityException | IllegalArgumentException e) {
+            LOG.warn("Peers: the key of this agent is damaged, so it creates a new one: {}", e.toString());
         }
         KeyPairGenerator generator = KeyPairGenerator.getInstance("EC");
         generator.initialize(Authority.parameters());
         KeyPair fresh = generator.generateKeyPair();
         return new Own(
                 fresh,
-                write(
-                        OWN,
-                        text(fresh.getPrivate().getEncoded())
-                                + text(fresh.getPublic().getEncoded())));
+                replace
+                        && write(
+                                OWN,
+                                text(fresh.getPrivate().getEncoded())
+                                        + text(fresh.getPublic().getEncoded())));
     }
 
     private static @Nullable KeyPair read(Path file) throws IOException, GeneralSecurityException {
         if (!Files.exists(file)) {
             return null;
         }
-        List<String> lines = content(file).lines().toList();
+        List<String> lines = Files.isRegularFile(file) ? content(file).lines().toList() : List.of();
         if (lines.size() != 2) {
-            throw new IOException(file + " is damaged");
+            throw new GeneralSecurityException(file + " has no key pair");
         }
         KeyFactory factory = KeyFactory.getInstance("EC");
         Base64.Decoder decoder = Base64.getDecoder();
@@ -182,6 +191,9 @@ public final class AgentKeys {
             Files.write(
                     fresh, content.getBytes(StandardCharsets.UTF_8), StandardOpenOption.WRITE, StandardOpenOption.SYNC);
             Files.move(fresh, folder.resolve(name), StandardCopyOption.ATOMIC_MOVE);
+            try (FileChannel directory = FileChannel.open(folder)) {
+                directory.force(true);
+            }
             return true;
         } catch (IOException e) {
             LOG.warn("Peers: cannot save a key: {}", e.toString());

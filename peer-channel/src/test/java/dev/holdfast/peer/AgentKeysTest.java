@@ -165,4 +165,12 @@ class AgentKeysTest {
                 .isZero();
         assertThat(new AgentKeys(folder).own().kept()).isTrue();
     }
+
+    @Test
+    void aKeyThatCannotBeReadNowIsNotReplaced() throws Exception {
+        // A regular file whose first read fails with EIO, as on a tired SD card.
+        Path file = Files.createSymbolicLink(folder.resolve("own.key"), Path.of("/proc/self/mem"));
+        assertThat(new AgentKeys(folder).own().kept()).isFalse();
+        assertThat(file).isSymbolicLink();
+    }
 }

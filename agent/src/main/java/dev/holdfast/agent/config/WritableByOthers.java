@@ -2,7 +2,9 @@ package dev.holdfast.agent.config;
 
 import java.io.IOException;
 import java.io.UncheckedIOException;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
+import java.nio.file.InvalidPathException;
 import java.nio.file.LinkOption;
 import java.nio.file.Path;
 import java.util.ArrayDeque;
@@ -13,6 +15,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -39,6 +42,13 @@ public record WritableByOthers(Path path, ScriptWriters who, String text, String
     /** The kernel's limit on symbolic links in a path. */
     private static final int MOST_LINKS = 40;
 
+    /** The kernel's limits on the "#!" line, in bytes, and on interpreters that are scripts themselves. */
+    private static final int LONGEST_SHEBANG = 256;
+
+    private static final int MOST_INTERPRETERS = 4;
+
+    private static final Pattern SHEBANG = Pattern.compile("#![ \\t]*(/[^\\n\\x00]*)");
+
     // File types and permissions from stat(2).
     private static final int TYPE = 0170000;
     private static final int LINK = 0120000;
@@ -54,7 +64,10 @@ public record WritableByOthers(Path path, ScriptWriters who, String text, String
 
     /** Returns the finding that affects the most users; empty if only root can change what the command runs. */
     public static Optional<WritableByOthers> of(Command command) {
-        return programs(command).flatMap(WritableByOthers::onTheWay).max(Comparator.comparing(WritableByOthers::who));
+        return programs(command)
+                .flatMap(program -> withInterpreters(program, MOST_INTERPRETERS))
+                .flatMap(WritableByOthers::onTheWay)
+                .max(Comparator.comparing(WritableByOthers::who));
     }
 
     /**
@@ -82,6 +95,23 @@ public record WritableByOthers(Path path, ScriptWriters who, String text, String
             reads = INTERPRETER.matcher(word).find() || (reads && word.startsWith("-") && !word.matches("-\\w*[cem]"));
         }
         return programs.stream();
+    }
+
+    /** Returns a program and what its "#!" line runs. */
+    private static Stream<Path> withInterpreters(Path program, int depth) {
+        if (depth == 0 || !Files.isRegularFile(program)) {
+            return Stream.of(program);
+        }
+        try (var in = Files.newInputStream(program)) {
+            Matcher line = SHEBANG.matcher(new String(in.readNBytes(LONGEST_SHEBANG), StandardCharsets.UTF_8));
+            Stream<Path> named = line.lookingAt()
+                    ? programs(new Command(List.of(line.group(1).strip().split("\\s+", 2))))
+                    : Stream.empty();
+            return Stream.concat(
+                    Stream.of(program), named.distinct().flatMap(next -> withInterpreters(next, depth - 1)));
+        } catch (IOException | InvalidPathException e) {
+            return Stream.of(program);
+        }
     }
 
     /** Returns the programs in a hook directory; empty if the path is not a directory. */

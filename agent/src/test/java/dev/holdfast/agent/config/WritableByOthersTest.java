@@ -8,6 +8,7 @@ import java.nio.file.Files;
 import java.nio.file.LinkOption;
 import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
+import java.util.List;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -117,5 +118,19 @@ class WritableByOthersTest {
         Path data = Files.writeString(inner.resolve("data"), "1");
         mode(data, "rw-rw-rw-");
         assertThat(WritableByOthers.of(Command.of("/bin/cat", data.toString()))).isEmpty();
+    }
+
+    @Test
+    void theInterpreterOfAScriptCounts() throws IOException {
+        Path python = Files.writeString(folder.resolve("python"), "");
+        mode(python, "rwxrwxrwx");
+        for (String line : List.of("#!%s", "#! %s -u", "#!/usr/bin/env %s")) {
+            Files.writeString(script, line.formatted(python) + "\n");
+            assertWritable(script, ScriptWriters.EVERYBODY, python);
+        }
+        Files.writeString(script, "#!" + script + "\0\n");
+        assertThat(WritableByOthers.of(Command.of(script.toString())))
+                .as("a script that names itself")
+                .isEmpty();
     }
 }

@@ -56,8 +56,10 @@ public final class HmacAuthentication {
     private boolean isAsking;
     private boolean hasDoubts;
 
-    /** How many questions were answered since the last advert of its own. */
-    private int answers;
+    /** The highest question of each run of another host. */
+    private final ReplayGuard questions = new ReplayGuard();
+
+    private boolean isNewQuestion;
 
     private Word word = Word.ADVERT;
     private long heardSequence;
@@ -141,7 +143,7 @@ public final class HmacAuthentication {
         long sequence = nextNumber;
         if (scheme == HmacTrailer.SCHEME_HMAC_SHA256) {
             sequence = nextSequence(utcSeconds, nanoOfSecond);
-            answers = 0;
+
             hasDoubts = false;
         }
         nextScheme = HmacTrailer.SCHEME_HMAC_SHA256;
@@ -176,7 +178,7 @@ public final class HmacAuthentication {
      * The next message signed asks whether a MASTER is alive; what else it says does not matter. To be called when an
      * advert was refused with HMAC_STALE or HMAC_REPLAY.
      *
-     * @param number any that was never asked before; it need not be secret, because only a key holder can ask
+     * @param number counts up from a random start; it need not be secret, because only a key holder can ask
      * @return whether this router signs, so that it can ask
      */
     public boolean ask(long number) {
@@ -199,13 +201,13 @@ public final class HmacAuthentication {
     /**
      * The next message signed answers the question just heard ({@link #word}). Only a MASTER may call it.
      *
-     * @return whether it may be answered: answers are limited, because questions can be replayed in a flood
+     * @return whether it may be answered: each question gets one answer, because it can be replayed in a flood
      */
     public boolean answer() {
-        if (!settings.signs() || word != Word.QUESTION || answers == ReplayGuard.SENDERS) {
+        if (!settings.signs() || word != Word.QUESTION || !isNewQuestion) {
             return false;
         }
-        answers++;
+
         nextScheme = HmacTrailer.SCHEME_ANSWER;
         nextNumber = heardSequence;
         return true;
@@ -272,6 +274,9 @@ public final class HmacAuthentication {
         return switch (scheme) {
             case HmacTrailer.SCHEME_QUESTION -> {
                 word = Word.QUESTION;
+                // The upper half of the number tells the runs of one sender apart.
+                isNewQuestion = questions.advances(
+                        sequence >>> Integer.SIZE, sourceLow, sequence, HmacSettings.MONOTONIC, utcSeconds);
                 yield null;
             }
             case HmacTrailer.SCHEME_ANSWER -> {

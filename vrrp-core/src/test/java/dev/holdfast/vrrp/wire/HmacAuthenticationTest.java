@@ -304,7 +304,7 @@ class HmacAuthenticationTest {
     }
 
     @Test
-    void aFloodOfRecordedQuestionsIsNotAnswered() {
+    void aFloodOfRecordedQuestionsIsNotAnsweredAndHidesNoNewOne() {
         HmacAuthentication master = enforce(5);
         HmacAuthentication backup = enforce(5);
         backup.ask(1);
@@ -317,11 +317,13 @@ class HmacAuthenticationTest {
                 signed(master, NOW);
             }
         }
-        assertThat(answers).isEqualTo(ReplayGuard.SENDERS);
-
-        signed(master, NOW);
-        assertThat(verify(master, question, OTHER, NOW)).isNull();
-        assertThat(master.answer()).as("after the next advert of its own").isTrue();
+        backup.ask(2);
+        assertThat(verify(master, signed(backup, OTHER, NOW), OTHER, NOW)).isNull();
+        assertThat(master.answer()).as("a new question during the flood").isTrue();
+        backup.ask(-7L << 40);
+        assertThat(verify(master, signed(backup, OTHER, NOW), OTHER, NOW)).isNull();
+        assertThat(master.answer()).as("the first question after a restart").isTrue();
+        assertThat(answers).isOne();
     }
 
     @Test

@@ -11,6 +11,7 @@ import org.jspecify.annotations.Nullable;
 /** The optional HMAC of one instance's advertisements. It survives a reload, because sequences must grow. */
 public final class AdvertSigner {
     private @Nullable HmacAuthentication hmac;
+    private long question = ThreadLocalRandom.current().nextLong();
 
     /** Starts with the HMAC settings of a spec. */
     public AdvertSigner(InstanceSpec spec) {
@@ -55,7 +56,7 @@ public final class AdvertSigner {
 
     /** Whether the next message will ask if a MASTER lives. */
     public boolean ask() {
-        return hmac != null && hmac.ask(ThreadLocalRandom.current().nextLong());
+        return hmac != null && hmac.ask(question++);
     }
 
     /** Whether it has asked since its last advert. */
