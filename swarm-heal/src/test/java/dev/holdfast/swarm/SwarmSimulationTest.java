@@ -15,6 +15,7 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.Collectors;
 import java.util.stream.LongStream;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.parallel.Execution;
 import org.junit.jupiter.api.parallel.ExecutionMode;
@@ -114,6 +115,28 @@ class SwarmSimulationTest {
     @Test
     void aHealerThatAsksNoWitnessIsFound() {
         assertThat(harm(HealMode.EAGER)).contains(Kind.LIVING_QUORUM);
+    }
+
+    /** The same worlds, all with the channel, under both policies. This is why the promises exist. */
+    @Test
+    @Tag("soak")
+    void promisesPreventHarmThatTheOtherConditionsDoNot() {
+        assertThat(wrongForces(HealMode.QUORUM)).isLessThan(wrongForces(HealMode.GUARDED));
+    }
+
+    /** Counts every harmful force, also those that the agent could not know better. */
+    private static int wrongForces(HealMode mode) {
+        int forces = 0;
+        int wrong = 0;
+        for (long seed = FIRST; seed < FIRST + SCHEDULES; seed++) {
+            try (World world = new World(
+                    Scenarios.of(seed, true), HealerOnHost.with(mode, Duration.ofSeconds(PATIENCE)), PATIENCE, false)) {
+                wrong += world.play() != null || world.isBadLuck() ? 1 : 0;
+                forces += world.forces();
+            }
+        }
+        System.out.printf("%s: %d worlds, %d forces, %d of them wrong%n", mode.label(), SCHEDULES, forces, wrong);
+        return wrong;
     }
 
     /** {@return what this policy does wrong, with one network and one MASTER} */
