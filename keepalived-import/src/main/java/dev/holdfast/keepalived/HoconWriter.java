@@ -22,10 +22,6 @@ final class HoconWriter {
     /** A list's item and where it comes from. */
     record Item(String rendered, Source source) {}
 
-    void blankLine() {
-        out.append('\n');
-    }
-
     void comment(String text) {
         indent().append("# ").append(text.replaceAll("\\p{Cc}", "?")).append('\n');
     }

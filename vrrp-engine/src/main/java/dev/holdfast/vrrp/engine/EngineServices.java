@@ -16,9 +16,7 @@ import dev.holdfast.vrrp.engine.netlink.NetlinkClient;
 import dev.holdfast.vrrp.engine.raw.SendBatch;
 import dev.holdfast.vrrp.engine.status.SafeListener;
 import dev.holdfast.vrrp.wire.IpAddress;
-import dev.holdfast.vrrp.wire.IpFamily;
 import java.util.function.BiPredicate;
-import java.util.function.ObjLongConsumer;
 
 /**
  * The services that all instances share. Use them only on the event loop.
@@ -38,7 +36,6 @@ import java.util.function.ObjLongConsumer;
  * @param arpSettings keeps interfaces below virtual MACs quiet
  * @param listener the rest of the agent
  * @param isVirtual whether an address on the named interface is virtual, and so not usable as a source address
- * @param lastRehearsal called with the family and the time just before a take-over
  */
 record EngineServices(
         Libc libc,
@@ -55,6 +52,5 @@ record EngineServices(
         NetlinkClient requests,
         ArpSettings arpSettings,
         SafeListener listener,
-        BiPredicate<String, IpAddress> isVirtual,
-        ObjLongConsumer<IpFamily> lastRehearsal)
+        BiPredicate<String, IpAddress> isVirtual)
         implements AdvertServices {}

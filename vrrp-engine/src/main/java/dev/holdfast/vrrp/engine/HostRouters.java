@@ -56,7 +56,6 @@ import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.IntConsumer;
 import java.util.stream.Stream;
-import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -86,7 +85,7 @@ final class HostRouters {
     private final LookAgain lookAgain = new LookAgain();
     private final SyncGroups groups;
     private final StartUpDelay startUpDelay;
-    private @Nullable LastRehearsal lastRehearsal;
+
     private boolean stopped;
 
     /** Whether what an earlier run may have left behind is gone: routes have no lifetime, unlike addresses. */
@@ -151,8 +150,7 @@ final class HostRouters {
                 requests,
                 new ArpSettings(requests),
                 listener,
-                this::isVirtual,
-                this::takeOverComes);
+                this::isVirtual);
         this.groups = new SyncGroups(listener);
         this.startUpDelay =
                 new StartUpDelay(loop.deadlines(), () -> instances.values().forEach(Instance::start));
@@ -268,12 +266,6 @@ final class HostRouters {
 
     private boolean isVirtual(String interfaceName, IpAddress address) {
         return virtual.contains(new LinkAddress(interfaceName, address));
-    }
-
-    private void takeOverComes(IpFamily family, long now) {
-        if (lastRehearsal != null) {
-            lastRehearsal.play(family, now);
-        }
     }
 
     /**
@@ -418,17 +410,6 @@ final class HostRouters {
         host.pacer().limit(framesPerSecond);
     }
 
-    /**
-     * From now on each take-over is rehearsed right before it comes.
-     *
-     * @throws SystemCallException if the kernel refuses a socket
-     */
-    void rehearseLast() {
-        if (!stopped && lastRehearsal == null) {
-            lastRehearsal = new LastRehearsal(loop.deadlines());
-        }
-    }
-
     void track(String name, EffectivePriority outcome) {
         Instance instance = instances.get(name);
         if (instance != null) {
@@ -491,9 +472,7 @@ final class HostRouters {
         groups.takeApart();
         List.copyOf(instances.values()).forEach(this::end);
         groups.ended();
-        if (lastRehearsal != null) {
-            lastRehearsal.close();
-        }
+
         eventsWatch.end();
         events.close();
         requests.close();

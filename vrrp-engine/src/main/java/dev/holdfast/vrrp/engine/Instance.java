@@ -1,13 +1,10 @@
 package dev.holdfast.vrrp.engine;
 
-import dev.holdfast.vrrp.engine.advert.AdvertFilter;
+import dev.holdfast.vrrp.engine.advert.AdvertAdapter;
+import dev.holdfast.vrrp.engine.advert.AdvertPublisher;
 import dev.holdfast.vrrp.engine.advert.AdvertReceiver;
-import dev.holdfast.vrrp.engine.advert.AdvertSender;
-import dev.holdfast.vrrp.engine.advert.AdvertSigner;
 import dev.holdfast.vrrp.engine.advert.InterfacePort;
 import dev.holdfast.vrrp.engine.advert.LastAdvert;
-import dev.holdfast.vrrp.engine.advert.RefusedSenders;
-import dev.holdfast.vrrp.engine.advert.RejectCounter;
 import dev.holdfast.vrrp.engine.advert.SendingInterface;
 import dev.holdfast.vrrp.engine.ffi.Errno;
 import dev.holdfast.vrrp.engine.host.InstanceAddresses;
@@ -21,9 +18,7 @@ import dev.holdfast.vrrp.engine.raw.RawSocket;
 import dev.holdfast.vrrp.engine.raw.Received;
 import dev.holdfast.vrrp.engine.raw.SendBatch;
 import dev.holdfast.vrrp.engine.spec.InstanceSpec;
-import dev.holdfast.vrrp.engine.spec.Transport;
 import dev.holdfast.vrrp.engine.spec.VipAddress;
-import dev.holdfast.vrrp.engine.status.ClockDifference;
 import dev.holdfast.vrrp.engine.status.HandOverResult;
 import dev.holdfast.vrrp.engine.status.InstanceErrorLog;
 import dev.holdfast.vrrp.engine.status.InstanceStatus;
@@ -34,7 +29,6 @@ import dev.holdfast.vrrp.fsm.VrrpAction;
 import dev.holdfast.vrrp.fsm.VrrpState;
 import dev.holdfast.vrrp.policy.EffectivePriority;
 import dev.holdfast.vrrp.wire.AddressClaim;
-import dev.holdfast.vrrp.wire.AdvertisementReader;
 import dev.holdfast.vrrp.wire.IpAddress;
 import dev.holdfast.vrrp.wire.RejectReason;
 import java.util.ArrayList;
@@ -51,7 +45,8 @@ import org.slf4j.LoggerFactory;
 
 /**
  * One virtual router on this host. It feeds datagrams, deadlines and faults to its state machine and runs the resulting
- * actions. Errors are reported to the listener and never stop the loop. Use it only on the event loop.
+ * actions. Adverts come in through {@link AdvertAdapter} and go out through {@link AdvertPublisher}.
+ * Errors are reported to the listener and never stop the loop. Use it only on the event loop.
  */
 final class Instance implements AdvertReceiver, Announcer.Owner {
     private static final Logger LOG = LoggerFactory.getLogger(Instance.class);
@@ -63,59 +58,48 @@ final class Instance implements AdvertReceiver, Announcer.Owner {
      * as several adverts. A single batch would be worse: 255 adverts fill a receive buffer of the default size, and
      * would delay a take-over.
      */
-    private static final int BEATS = 2;
+    private static final int BATCHES = 2;
 
-    /** Limits how often old packets trigger the question whether a MASTER is alive. */
-    private static final int QUESTIONS_PER_INTERVAL = 8;
-
-    private static final long SPEAK_AGAIN_NANOS = 2_000_000_000;
-    private static final int LOWEST_PRIORITY = 1;
+    private static final long RETRY_SENDING_NANOS = 2_000_000_000;
 
     private static final VrrpState[] STATES = VrrpState.values();
 
     private final EngineServices host;
     private final InterfacePort port;
     private final VirtualRouter router;
-    private final SendingInterface footing;
+    private final SendingInterface link;
     private final InstanceAddresses addresses;
     private final Announcer announcer;
     private final ConflictProbe conflicts;
     private final DeviceClaims claims;
-    private final AdvertSigner signer;
-    private final AdvertSender sender;
+    private final AdvertPublisher publisher;
+    private final AdvertAdapter adapter;
     private final LastAdvert heard;
     private final HandOverWatch handOvers;
     private final InstanceErrorLog troubles;
-    private final RejectCounter rejections = new RejectCounter();
-    private final RefusedSenders refusedSenders = new RefusedSenders();
+
     private final long[] transitions = new long[STATES.length];
     private final List<Timer> timers;
     private @Nullable RunningGroup group;
 
     private InstanceSpec spec;
-    private AdvertFilter filter;
+
     private @Nullable EffectivePriority trackers;
     private boolean faulty;
-    private String toldFaults = "";
-    private boolean addressesAgree = true;
-    private long addressesToldUntil = Long.MIN_VALUE / 2;
+    private String reportedFaults = "";
 
     private long now;
 
     /** When to test sending again, after this host gave way because it could not send. */
-    private long speakAgainAtNanos = Long.MAX_VALUE;
-
-    private long askAgainAtNanos = Long.MIN_VALUE;
-    private @Nullable ClockDifference clock;
-    private long clockAtNanos;
+    private long retrySendingAtNanos = Long.MAX_VALUE;
 
     /** Whether there was any action besides adverts since the router's timer expired. */
     private boolean changed;
 
     /** Whether the current advert is a periodic one, which is sent in a batch. */
-    private boolean onBeat;
+    private boolean batched;
 
-    private VrrpAction.@Nullable StateChanged untold;
+    private VrrpAction.@Nullable StateChanged unreported;
     private EventTime since = EventTime.now();
     private TransitionReason reason = TransitionReason.STARTED;
 
@@ -123,26 +107,26 @@ final class Instance implements AdvertReceiver, Announcer.Owner {
         this.host = host;
         this.port = port;
         this.spec = spec;
-        this.filter = new AdvertFilter(spec);
-        this.signer = new AdvertSigner(spec);
-        this.sender = new AdvertSender(signer, host.outbox(), this::advertFailed);
-        this.heard = new LastAdvert(spec.family());
+
         this.troubles = new InstanceErrorLog(host.listener(), () -> this.spec.name());
-        this.footing = new SendingInterface(host, port, spec);
-        this.addresses = new InstanceAddresses(host, footing::ifindex, troubles, spec);
+        this.link = new SendingInterface(host, port, spec);
+        this.addresses = new InstanceAddresses(host, link::ifindex, troubles, spec);
         this.announcer = new Announcer(host, this);
         this.conflicts = new ConflictProbe(host);
         this.claims = new DeviceClaims(host, this);
-        this.router = new VirtualRouter(settings(spec, null), this::carryOut);
+        this.router = new VirtualRouter(settings(spec, null), this::execute);
+        this.publisher = new AdvertPublisher(host.outbox(), port, link, router, spec, this::trouble);
+        this.adapter = new AdvertAdapter(host, router, publisher, spec, this::trouble);
+        this.heard = adapter.last();
         this.handOvers = new HandOverWatch(router);
         this.timers = List.of(
                 new RoleTimer(),
                 new WorkTimer(announcer::deadlineNanos, () -> announcer.announceDue(now)),
-                new WorkTimer(footing::retryAtNanos, this::lookAgain),
-                new WorkTimer(addresses::retryAtNanos, this::lookAgain),
+                new WorkTimer(link::retryAtNanos, this::reconcile),
+                new WorkTimer(addresses::retryAtNanos, this::reconcile),
                 new WorkTimer(addresses::renewAtNanos, this::renewAddresses),
                 new WorkTimer(conflicts::probeAtNanos, this::probe),
-                new WorkTimer(() -> speakAgainAtNanos, this::speakAgain));
+                new WorkTimer(() -> retrySendingAtNanos, this::retrySending));
     }
 
     /**
@@ -169,7 +153,7 @@ final class Instance implements AdvertReceiver, Announcer.Owner {
     /** Instances in one batch differ by nanoseconds, so that they always come in the same order ({@link SendBatch}). */
     private static long phaseNanos(InstanceSpec spec) {
         int vrid = spec.virtualRouterId();
-        return spec.advertInterval().toNanos() / BEATS * (vrid % BEATS) + vrid;
+        return spec.advertInterval().toNanos() / BATCHES * (vrid % BATCHES) + vrid;
     }
 
     @Override
@@ -204,13 +188,13 @@ final class Instance implements AdvertReceiver, Announcer.Owner {
 
     /** Handles a change of this host's links or addresses. */
     void hostChanged() {
-        turn(this::lookAgain);
+        turn(this::reconcile);
     }
 
-    private void lookAgain() {
+    private void reconcile() {
         followLink();
         keepAddresses();
-        prepareAdverts();
+        publisher.prepare();
     }
 
     /**
@@ -231,14 +215,12 @@ final class Instance implements AdvertReceiver, Announcer.Owner {
             List<VipAddress> before = addresses.all();
             spec = changed;
             announcer.configure();
-            filter = new AdvertFilter(changed);
-            signer.configure(changed);
-            addressesAgree = true;
-            sender.forget();
+            adapter.configure(changed);
+            publisher.configure(changed);
             addresses.configure(changed);
             port.specChanged();
             followLink();
-            router.reconfigure(now, settings(changed, footing.source()));
+            router.reconfigure(now, settings(changed, link.source()));
             router.standForElection(now);
             if (trackers != null && !trackers.settled()) {
                 router.obeyAnyMaster();
@@ -264,7 +246,7 @@ final class Instance implements AdvertReceiver, Announcer.Owner {
             } else if (settles) {
                 router.standForElection(now);
             }
-            judgeFaults();
+            updateFaults();
         });
     }
 
@@ -294,7 +276,7 @@ final class Instance implements AdvertReceiver, Announcer.Owner {
 
     /** Ends the group's turn. */
     void groupActed() {
-        tellAndUpdate();
+        reportAndUpdate();
     }
 
     void drainPort() {
@@ -351,94 +333,23 @@ final class Instance implements AdvertReceiver, Announcer.Owner {
         claims.close();
         addresses.close();
         timers.forEach(host.deadlines()::remove);
-        sender.forget();
-        footing.close();
+        publisher.sender().forget();
+        link.close();
     }
 
-    /**
-     * A datagram with our virtual router id; no allocation on the way through.
-     *
-     * @param arrived when it came to this host, a little before {@code at}: what Master_Down_Interval is counted from
-     * @return why it was refused, or null
-     */
     @Override
     public @Nullable RejectReason received(long at, long arrived, Received from) {
         now = at;
-        long sourceHigh = from.sourceHigh();
-        long sourceLow = from.sourceLow();
-        boolean known = heard.isFrom(sourceHigh, sourceLow);
-        RejectReason refused = filter.read(from, known, host.network(), signer);
-        if (refused == null) {
-            accept(arrived, filter.advert(), sourceHigh, sourceLow, known);
-        } else {
-            reject(at, refused, sourceHigh, sourceLow, from.hopLimit());
-        }
-        return refused;
-    }
-
-    private void accept(long arrived, AdvertisementReader advert, long sourceHigh, long sourceLow, boolean known) {
-        if (!signer.isAdvert()) {
-            answer();
-            return;
-        }
-        heard.remember(now, sourceHigh, sourceLow, advert.priority());
-        pauseQuestions();
         try {
-            if (filter.comparesAddresses(known)) {
-                compareAddresses(advert);
+            RejectReason refused = adapter.receive(at, arrived, from);
+            if (refused != null) {
+                return refused;
             }
-            router.heardByOthers(!sender.isUnheard());
-            router.advertReceived(
-                    arrived, advert.priority(), spec.family(), sourceHigh, sourceLow, advert.intervalNanos());
         } catch (RuntimeException e) {
             failed(e);
         }
         settle();
-    }
-
-    private void clockDiffers(long sourceHigh, long sourceLow) {
-        ClockDifference known = clock;
-        int seconds = signer.secondsAhead();
-        if (known == null
-                || known.secondsAhead() != seconds
-                || known.host().high() != sourceHigh
-                || known.host().low() != sourceLow) {
-            clock = new ClockDifference(new IpAddress(spec.family(), sourceHigh, sourceLow), seconds);
-        }
-        clockAtNanos = now;
-    }
-
-    /** Asks whether a MASTER is alive. Only a fresh answer distinguishes a wrong clock from a replay. */
-    private void askWhetherMasterLives() {
-        RawSocket socket = port.socket();
-        IpAddress from = footing.source();
-        boolean takesPart = router.state() == VrrpState.BACKUP || router.state() == VrrpState.MASTER;
-        if (now < askAgainAtNanos || !takesPart || socket == null || from == null || !footing.canSpeak()) {
-            return;
-        }
-        pauseQuestions();
-        host.outbox().flush();
-        if (signer.ask()) {
-            // Never from a virtual MAC: the switch would take this host for the MASTER.
-            sender.post(spec, socket, from, socket.ifindex(), router.effectivePriority());
-            host.outbox().flush();
-        }
-    }
-
-    /**
-     * Answers the question whether a MASTER is alive. A MASTER that has resigned repeats the resignation, unless it has
-     * seen its successor.
-     */
-    private void answer() {
-        boolean resigned = router.isHandingOver();
-        if (hasRole() && !(resigned && signer.hasDoubts()) && signer.answer()) {
-            sendAdvert(resigned ? 0 : router.effectivePriority());
-        }
-    }
-
-    /** Whether a question was just sent or a MASTER just heard. Some networks deliver each advert twice. */
-    private void pauseQuestions() {
-        askAgainAtNanos = now + router.activeIntervalNanos() / QUESTIONS_PER_INTERVAL;
+        return null;
     }
 
     @Override
@@ -471,56 +382,12 @@ final class Instance implements AdvertReceiver, Announcer.Owner {
 
     @Override
     public boolean isMeant(RawSocket by) {
-        boolean group = IpAddress.isMulticast(spec.family(), by.destinationHigh(), by.destinationLow());
-        return switch (spec.transport()) {
-            case Transport.Multicast _ -> group;
-            case Transport.Unicast _ -> !group && filter.isPeer(spec.family(), by.sourceHigh(), by.sourceLow());
-        };
+        return adapter.isMeant(by);
     }
 
-    /**
-     * Whether the flood filter must let this sender pass: the last sender, a peer, or anybody if adverts are signed.
-     */
     @Override
     public boolean mustHear(long sourceHigh, long sourceLow) {
-        return spec.hmac().isPresent()
-                || heard.isFrom(sourceHigh, sourceLow)
-                || filter.isPeer(spec.family(), sourceHigh, sourceLow);
-    }
-
-    /** Counts a refused datagram and reports it, with a rate limit. */
-    private void reject(long at, RejectReason refused, long sourceHigh, long sourceLow, int ttl) {
-        if (refused == RejectReason.HMAC_STALE) {
-            clockDiffers(sourceHigh, sourceLow);
-        }
-        if (refused == RejectReason.HMAC_STALE || refused == RejectReason.HMAC_REPLAY) {
-            askWhetherMasterLives();
-        }
-        refusedSenders.remember(at, refused, sourceHigh, sourceLow);
-        if (rejections.count(refused, at)) {
-            String from = "from " + new IpAddress(spec.family(), sourceHigh, sourceLow);
-            String detail = switch (refused) {
-                case TTL -> from + ", TTL " + ttl;
-                case FOREIGN_ROUTER ->
-                    from + ", which names none of the addresses here; each virtual router needs an id of its own";
-                case HMAC_STALE -> String.valueOf(clock);
-                default -> from;
-            };
-            host.listener().rejected(spec.name(), refused, detail);
-        }
-    }
-
-    private void compareAddresses(AdvertisementReader advert) {
-        boolean agree = filter.addressesAgree(advert);
-        if (agree != addressesAgree) {
-            addressesAgree = agree;
-            // Two lists that take turns, as after a forged advert, must not fill the log.
-            if (!agree && now - addressesToldUntil >= 0) {
-                addressesToldUntil = now + RejectCounter.QUIET_NANOS;
-                trouble(heard.from() + " advertises " + advert.toAdvertisement().addresses() + ", not "
-                        + spec.addresses().stream().map(VipAddress::address).toList());
-            }
-        }
+        return adapter.mustHear(sourceHigh, sourceLow);
     }
 
     /** Runs work in a turn of this instance. The state machine runs first, and changes are reported afterwards. */
@@ -530,7 +397,7 @@ final class Instance implements AdvertReceiver, Announcer.Owner {
         try {
             catchUp();
             work.run();
-            prepareAdverts();
+            publisher.prepare();
         } catch (RuntimeException e) {
             failed(e);
         }
@@ -544,7 +411,7 @@ final class Instance implements AdvertReceiver, Announcer.Owner {
 
     /** Ends a turn: updates the deadlines, reports what happened and notifies the group. */
     private void settle() {
-        tellAndUpdate();
+        reportAndUpdate();
         RunningGroup members = group;
         if (members != null) {
             try {
@@ -555,8 +422,8 @@ final class Instance implements AdvertReceiver, Announcer.Owner {
         }
     }
 
-    private void tellAndUpdate() {
-        tellTransition();
+    private void reportAndUpdate() {
+        reportTransition();
         handOvers.settle(now, spec.name(), heard);
         DeadlineQueue deadlines = host.deadlines();
         // An iterator would allocate for each packet.
@@ -569,29 +436,21 @@ final class Instance implements AdvertReceiver, Announcer.Owner {
 
     private void followLink() {
         claims.follow(spec);
-        if (footing.look(now, spec)) {
-            sender.forget();
-            router.reconfigure(now, settings(spec, footing.source()));
+        if (link.look(now, spec)) {
+            publisher.sender().forget();
+            router.reconfigure(now, settings(spec, link.source()));
         }
-        judgeFaults();
+        updateFaults();
         if (isMaster()) {
-            raise();
-        }
-    }
-
-    /** A virtual MAC is up while MASTER: before the first advert, and again if somebody set it down. */
-    private void raise() {
-        int failure = footing.raise();
-        if (failure < 0) {
-            trouble("its virtual MAC could not be set up: " + Errno.describe(failure));
+            publisher.raiseVirtualMac();
         }
     }
 
     private List<String> faults() {
         List<String> faults = new ArrayList<>();
-        String link = footing.fault();
-        if (link != null) {
-            faults.add(link);
+        String ofLink = link.fault();
+        if (ofLink != null) {
+            faults.add(ofLink);
         }
         if (trackers != null) {
             faults.addAll(trackers.faults());
@@ -600,7 +459,7 @@ final class Instance implements AdvertReceiver, Announcer.Owner {
     }
 
     /** Why it is in FAULT: its own faults, or those of the members of its group that have some. */
-    private List<String> faultsToTell() {
+    private List<String> faultsToReport() {
         return faulty || router.state() != VrrpState.FAULT
                 ? faults()
                 : together().stream()
@@ -610,28 +469,28 @@ final class Instance implements AdvertReceiver, Announcer.Owner {
                         .toList();
     }
 
-    private void judgeFaults() {
-        boolean noFooting = footing.fault() != null;
+    private void updateFaults() {
+        boolean linkFails = link.fault() != null;
         boolean wasFaulty = faulty;
-        faulty = noFooting || (trackers != null && !trackers.faults().isEmpty());
+        faulty = linkFails || (trackers != null && !trackers.faults().isEmpty());
         if (faulty && !wasFaulty) {
-            router.faultRaised(now, noFooting ? TransitionReason.INTERFACE_DOWN : TransitionReason.TRACKER_FAILED);
+            router.faultRaised(now, linkFails ? TransitionReason.INTERFACE_DOWN : TransitionReason.TRACKER_FAILED);
         } else if (!faulty && wasFaulty) {
             router.faultCleared(now);
         }
         String text = String.join("; ", faults());
-        if (faulty && wasFaulty && !text.equals(toldFaults)) {
+        if (faulty && wasFaulty && !text.equals(reportedFaults)) {
             trouble("is in FAULT for another reason now: " + text);
         }
-        toldFaults = text;
+        reportedFaults = text;
     }
 
     // ---- What the state machine asks for
 
-    private void carryOut(VrrpAction action) {
+    private void execute(VrrpAction action) {
         if (action instanceof VrrpAction.SendAdvert advert) {
             // Handled separately: a switch over types is slow, because this process runs without the C2 compiler.
-            sendAdvert(advert.priority());
+            publisher.send(advert.priority(), batched);
         } else {
             changed = true;
             // Send queued adverts first, to keep the order.
@@ -644,7 +503,7 @@ final class Instance implements AdvertReceiver, Announcer.Owner {
         switch (action) {
             case VrrpAction.SendAdvert _ -> {}
             case VrrpAction.AcquireAddresses _ -> {
-                raise();
+                publisher.raiseVirtualMac();
                 addresses.hold(now);
                 conflicts.start(now);
             }
@@ -652,7 +511,7 @@ final class Instance implements AdvertReceiver, Announcer.Owner {
                 announcer.cancel();
                 addresses.release(now);
                 port.ignoreClaimant();
-                footing.lower();
+                link.lower();
                 conflicts.stop(spec);
             }
             case VrrpAction.Announce _ -> announcer.again(now);
@@ -663,12 +522,12 @@ final class Instance implements AdvertReceiver, Announcer.Owner {
                     announcer.cancel();
                 }
                 // Sending from the virtual MAC would make the switch learn the wrong port.
-                speakAgainAtNanos = changed.reason() == TransitionReason.NOT_HEARD
+                retrySendingAtNanos = changed.reason() == TransitionReason.NOT_HEARD
                                 && spec.virtualMac().isEmpty()
-                        ? now + SPEAK_AGAIN_NANOS
+                        ? now + RETRY_SENDING_NANOS
                         : Long.MAX_VALUE;
-                tellTransition();
-                untold = changed;
+                reportTransition();
+                unreported = changed;
                 reason = changed.reason();
                 since = EventTime.now();
                 transitions[changed.to().code()]++;
@@ -676,58 +535,16 @@ final class Instance implements AdvertReceiver, Announcer.Owner {
         }
     }
 
-    private void sendAdvert(int priority) {
-        RawSocket socket = footing.socket();
-        IpAddress from = footing.source();
-        if (socket == null || from == null || !footing.canSpeak()) {
-            return;
-        }
-        raise();
-        if (onBeat) {
-            sender.post(spec, socket, from, footing.sendIfindex(), priority);
-        } else {
-            // Send at once, separately from queued adverts: they share a buffer, which is signed again.
-            host.outbox().flush();
-            sender.post(spec, socket, from, footing.sendIfindex(), priority);
-            host.outbox().flush();
-        }
-    }
-
-    /**
-     * Tests sending with an advert of the lowest priority, which displaces no MASTER. If it works, the instance may
-     * take the role again.
-     */
-    private void speakAgain() {
-        speakAgainAtNanos = Long.MAX_VALUE;
-        RawSocket socket = footing.socket();
-        IpAddress from = footing.source();
+    /** The instance may take the role again once its adverts leave this host. */
+    private void retrySending() {
+        retrySendingAtNanos = Long.MAX_VALUE;
         if (router.state() != VrrpState.BACKUP || !router.obeysAnyMaster()) {
             return;
         }
-        if (socket != null && from != null && footing.canSpeak()) {
-            sender.post(spec, socket, from, footing.sendIfindex(), LOWEST_PRIORITY);
-            host.outbox().flush();
-            if (!sender.reachedNobody()) {
-                router.standForElection(now);
-                return;
-            }
-        }
-        speakAgainAtNanos = now + SPEAK_AGAIN_NANOS;
-    }
-
-    private void advertFailed(int failure) {
-        // The right to send was there when the socket was opened.
-        String cause = Errno.EPERM.is(failure)
-                ? "EPERM, a packet filter of this host (nftables, iptables) drops IP protocol 112"
-                : Errno.describe(failure);
-        trouble("an advertisement could not be sent on " + spec.interfaceName() + ": " + cause);
-    }
-
-    /** Encodes the adverts in advance, so that a take-over does not wait for that. */
-    private void prepareAdverts() {
-        IpAddress from = footing.source();
-        if (from != null && footing.canSpeak() && router.state() != VrrpState.INIT) {
-            sender.prepare(spec, from, footing.sendIfindex(), router.effectivePriority());
+        if (publisher.sendTest()) {
+            router.standForElection(now);
+        } else {
+            retrySendingAtNanos = now + RETRY_SENDING_NANOS;
         }
     }
 
@@ -739,7 +556,7 @@ final class Instance implements AdvertReceiver, Announcer.Owner {
         }
         if (!router.holdsAddresses()) {
             // Somebody else may have set it up: it must not send while another host has the role.
-            footing.lower();
+            link.lower();
         }
         if (addresses.mend(now, hasRole())) {
             announcer.start(now);
@@ -775,10 +592,10 @@ final class Instance implements AdvertReceiver, Announcer.Owner {
 
     // ---- Reporting
 
-    private void tellTransition() {
-        VrrpAction.StateChanged changed = untold;
+    private void reportTransition() {
+        VrrpAction.StateChanged changed = unreported;
         if (changed != null) {
-            untold = null;
+            unreported = null;
             host.listener().stateChanged(spec, changed.from(), changed.to(), changed.reason(), detail(changed));
         }
     }
@@ -786,7 +603,7 @@ final class Instance implements AdvertReceiver, Announcer.Owner {
     private String detail(VrrpAction.StateChanged changed) {
         return switch (changed.reason()) {
             case INTERFACE_DOWN, TRACKER_FAILED -> String.join("; ", faults());
-            case SYNC_GROUP -> changed.to() == VrrpState.FAULT ? String.join("; ", faultsToTell()) : "";
+            case SYNC_GROUP -> changed.to() == VrrpState.FAULT ? String.join("; ", faultsToReport()) : "";
             case STOPPED ->
                 router.holdsAddresses()
                         ? heard.detail(TransitionReason.HANDED_OVER, now)
@@ -813,20 +630,19 @@ final class Instance implements AdvertReceiver, Announcer.Owner {
                 since.onWallClock(),
                 reason,
                 router.effectivePriority(),
-                master ? Optional.ofNullable(footing.source()) : heard.sender(),
+                master ? Optional.ofNullable(link.source()) : heard.sender(),
                 master ? router.effectivePriority() : heard.priority(),
                 addresses.held(),
-                faultsToTell(),
-                sender.sent(),
+                faultsToReport(),
+                publisher.sender().sent(),
                 heard.count(),
-                sender.resignations(),
+                publisher.sender().resignations(),
                 heard.resignations(),
-                rejections.counts(),
-                // A host that is silent for longer counts as gone.
-                refusedSenders.within(router.masterDownNanos(), EngineLoop.now(), spec.family()),
+                adapter.rejections(),
+                adapter.refusedSenders(EngineLoop.now()),
                 conflicts.current(),
                 conflicts.found(),
-                Optional.ofNullable(EngineLoop.now() - clockAtNanos <= router.masterDownNanos() ? clock : null),
+                adapter.clockDifference(EngineLoop.now()),
                 entered);
     }
 
@@ -847,11 +663,11 @@ final class Instance implements AdvertReceiver, Announcer.Owner {
             drain();
         }
         now = at;
-        onBeat = isMaster();
+        batched = isMaster();
         try {
             router.timerExpired(at);
         } finally {
-            onBeat = false;
+            batched = false;
         }
     }
 
@@ -879,11 +695,6 @@ final class Instance implements AdvertReceiver, Announcer.Owner {
         @Override
         protected boolean canWait() {
             return !hasRole();
-        }
-
-        @Override
-        protected void approach(long at) {
-            host.lastRehearsal().accept(spec.family(), at);
         }
 
         /**

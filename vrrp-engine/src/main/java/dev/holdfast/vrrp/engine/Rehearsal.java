@@ -44,7 +44,6 @@ import java.lang.foreign.Arena;
 import java.lang.foreign.MemorySegment;
 import java.nio.ByteBuffer;
 import java.time.Duration;
-import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
 import java.util.Optional;
@@ -147,8 +146,7 @@ final class Rehearsal implements AutoCloseable {
                 requests,
                 new ArpSettings(requests),
                 new SafeListener(new NobodyToTell()),
-                (_, _) -> false,
-                (_, _) -> {});
+                (_, _) -> false);
         network.accept(new NetlinkMessage.LinkIs(
                 new Link(NOWHERE, LINK, Link.IFF_UP | Link.IFF_RUNNING | Link.IFF_LOWER_UP, MAC)));
         network.accept(new NetlinkMessage.AddressIs(new HostAddress(NOWHERE, scene.self, 128, 0, 0, 0)));
@@ -179,28 +177,6 @@ final class Rehearsal implements AutoCloseable {
         return came;
     }
 
-    /**
-     * Opens one rehearsal per family, for use by the calling thread only.
-     *
-     * @throws SystemCallException if the kernel refuses a socket
-     */
-    static List<Rehearsal> open() {
-        List<Rehearsal> opened = new ArrayList<>();
-        try {
-            for (Scene scene : Scene.ALL) {
-                opened.add(new Rehearsal(scene, NobodyToHear::new));
-            }
-        } catch (SystemCallException e) {
-            opened.forEach(Rehearsal::close);
-            throw e;
-        }
-        return opened;
-    }
-
-    IpFamily family() {
-        return scene.family();
-    }
-
     private int play(int takeOvers) {
         int came = 0;
         while (came < takeOvers && takeOver()) {
@@ -222,7 +198,7 @@ final class Rehearsal implements AutoCloseable {
      *
      * @return false if it already was MASTER or has no sockets
      */
-    boolean takeOver() {
+    private boolean takeOver() {
         if (instance.router().state() != VrrpState.BACKUP) {
             return false;
         }
@@ -231,10 +207,7 @@ final class Rehearsal implements AutoCloseable {
     }
 
     /** Advertises as MASTER, and then hears of a better one. */
-    void giveBack() {
-        if (!instance.isMaster()) {
-            return;
-        }
+    private void giveBack() {
         long now = instance.router().deadlineNanos();
         deadlines.expireDue(now);
         outbox.flush();

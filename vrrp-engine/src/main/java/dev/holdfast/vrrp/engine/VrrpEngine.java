@@ -120,17 +120,16 @@ public final class VrrpEngine implements AutoCloseable {
     }
 
     /**
-     * Runs dummy take-overs on a link that does not exist, so that the code is loaded, compiled and in memory. From
-     * then on, one more runs just before each real take-over to warm the CPU caches. This call runs on the calling
-     * thread. A refused system call ends it without harm.
+     * Runs dummy take-overs on a link that does not exist, so that the code is loaded, compiled and in memory. It runs on
+     * the calling thread. A refused system call ends it without harm.
      *
      * @param takeOvers how many; {@link #REHEARSALS_TO_COMPILE}, or a few to have it all in memory again
      */
     public void rehearse(int takeOvers) {
         try {
             Rehearsal.run(takeOvers);
-            run(routers::rehearseLast).join();
-        } catch (SystemCallException | CompletionException e) {
+
+        } catch (SystemCallException e) {
             LOG.debug("no rehearsal: {}", e.getMessage());
         }
     }

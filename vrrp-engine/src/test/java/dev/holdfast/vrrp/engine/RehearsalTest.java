@@ -5,7 +5,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.holdfast.vrrp.engine.advert.Sockets;
 import dev.holdfast.vrrp.engine.ffi.Errno;
 import dev.holdfast.vrrp.engine.ffi.SystemCallException;
-import dev.holdfast.vrrp.engine.loop.DeadlineQueue;
 import dev.holdfast.vrrp.engine.neighbours.ClaimListener;
 import dev.holdfast.vrrp.engine.raw.RawSocket;
 import dev.holdfast.vrrp.wire.IpAddress;
@@ -30,8 +29,6 @@ class RehearsalTest {
 
     /** In a line of /proc/net/dev. */
     private static final int SENT_PACKETS = 10;
-
-    private static final long NOW = 1;
 
     private TestNet net;
 
@@ -89,31 +86,6 @@ class RehearsalTest {
         String sockets = sockets();
         assertThat(rehearse(() -> Rehearsal.run(TAKE_OVERS))).as("two families").isEqualTo(2 * TAKE_OVERS);
         assertThat(sent()).containsOnlyKeys("lo", "eth0").isEqualTo(sent);
-        assertThat(addresses()).isEqualTo(addresses);
-        assertThat(sockets()).as("what it left open").isEqualTo(sockets);
-    }
-
-    /** As the event loop plays it before each take-over. */
-    @Test
-    void theLastOneIsPlayedOnceAndGivesBackWhenThereIsTime() throws Exception {
-        Map<String, Long> sent = sent();
-        String addresses = addresses();
-        String sockets = sockets();
-        rehearse(() -> {
-            DeadlineQueue deadlines = new DeadlineQueue(0, () -> 0);
-            try (LastRehearsal last = new LastRehearsal(deadlines)) {
-                for (IpFamily family : IpFamily.values()) {
-                    assertThat(last.play(family, NOW)).isTrue();
-                    assertThat(last.play(family, NOW)).as("of many at once").isFalse();
-                }
-                deadlines.expireDue(deadlines.earliest());
-                assertThat(deadlines.earliest()).isEqualTo(Long.MAX_VALUE);
-                assertThat(last.play(IpFamily.IPV4, NOW)).as("given back").isTrue();
-            }
-            assertThat(deadlines.earliest()).isEqualTo(Long.MAX_VALUE);
-            return 0;
-        });
-        assertThat(sent()).isEqualTo(sent);
         assertThat(addresses()).isEqualTo(addresses);
         assertThat(sockets()).as("what it left open").isEqualTo(sockets);
     }

@@ -30,9 +30,6 @@ public final class DeadlineQueue {
             return true;
         }
 
-        /** Called shortly before a pressing deadline. */
-        protected void approach(long now) {}
-
         /** The deadline has come; must not throw. */
         protected abstract void expire(long now);
     }
@@ -61,7 +58,7 @@ public final class DeadlineQueue {
     private int size;
 
     /**
-     * @param leadNanos how long before its deadline a pressing entry is notified; 0 or more
+     * @param leadNanos how long before its deadline the loop wakes up for a pressing entry; 0 or more
      * @param clock what the callers' {@code now} comes from
      */
     public DeadlineQueue(long leadNanos, LongSupplier clock) {
@@ -115,7 +112,7 @@ public final class DeadlineQueue {
     }
 
     /**
-     * Notifies the next entry if it is pressing and its deadline is near. Updates moved deadlines, but expires none.
+     * Finds the next entry if it is pressing and its deadline is near. Updates moved deadlines, but expires none.
      *
      * @return its deadline; not after {@code now}: there is none to wait for
      */
@@ -123,11 +120,7 @@ public final class DeadlineQueue {
         while (size > 0 && keys[0] <= now) {
             Entry entry = heap[0];
             if (!moved(entry, now)) {
-                long deadline = entry.isPressing() ? entry.deadlineNanos() : Long.MIN_VALUE;
-                if (now < deadline) {
-                    entry.approach(now);
-                }
-                return deadline;
+                return entry.isPressing() ? entry.deadlineNanos() : Long.MIN_VALUE;
             }
         }
         return Long.MIN_VALUE;

@@ -36,9 +36,9 @@ public final class EngineLoop implements Watches {
     private static final long STOP_LIMIT_SECONDS = 5;
 
     /**
-     * The loop wakes up this long before a pressing deadline, rehearses, and then spins on the clock. Otherwise every
-     * take-over would be late: by 50 to 150 us for the interrupt, the scheduler and epoll_wait, and another 50 for cold
-     * CPU caches. Spinning is rare, because each advert moves a BACKUP's deadline. It comes this close only before a
+     * The loop wakes up this long before a pressing deadline, and then spins on the clock. Otherwise every
+     * take-over would be late: by 50 to 150 us for the interrupt, the scheduler and epoll_wait.
+     * Spinning is rare, because each advert moves a BACKUP's deadline. It comes this close only before a
      * take-over.
      */
     private static final long LEAD_NANOS = 1_000_000;
@@ -140,11 +140,6 @@ public final class EngineLoop implements Watches {
         CompletableFuture<Void> done = new CompletableFuture<>();
         group.shutdownGracefully(0, STOP_LIMIT_SECONDS, TimeUnit.SECONDS).addListener(f -> done.complete(null));
         return done;
-    }
-
-    /** Whether the calling thread is the loop's. */
-    boolean isCurrentThread() {
-        return loop.inEventLoop();
     }
 
     /** A watched descriptor. */

@@ -17,7 +17,6 @@ class DeadlineQueueTest {
     private long clock;
     private final DeadlineQueue queue = new DeadlineQueue(LEAD, () -> clock);
     private final List<Task> expired = new ArrayList<>();
-    private final List<Task> told = new ArrayList<>();
 
     private class Task extends DeadlineQueue.Entry {
         long deadline = Long.MAX_VALUE;
@@ -27,12 +26,6 @@ class DeadlineQueueTest {
         @Override
         protected boolean isPressing() {
             return pressing;
-        }
-
-        @Override
-        protected void approach(long now) {
-            assertThat(deadline).isGreaterThan(now);
-            told.add(this);
         }
 
         @Override
@@ -81,13 +74,10 @@ class DeadlineQueueTest {
         queue.update(task);
         assertThat(queue.earliest()).isEqualTo(95);
         assertThat(queue.approach(94)).isEqualTo(Long.MIN_VALUE);
-        assertThat(told).isEmpty();
         assertThat(queue.approach(95)).isEqualTo(100);
-        assertThat(told).containsExactly(task);
         queue.expireDue(99);
         assertThat(expired).isEmpty();
         assertThat(queue.approach(100)).as("it is here").isEqualTo(100);
-        assertThat(told).containsExactly(task);
         queue.expireDue(100);
         assertThat(expired).containsExactly(task);
         assertThat(queue.earliest()).isEqualTo(Long.MAX_VALUE);
@@ -105,7 +95,6 @@ class DeadlineQueueTest {
         assertThat(queue.approach(100)).isEqualTo(103);
         next.at(Long.MAX_VALUE);
         assertThat(queue.approach(101)).isEqualTo(Long.MIN_VALUE);
-        assertThat(told).containsExactly(next);
         assertThat(queue.earliest()).isEqualTo(495);
     }
 
@@ -120,7 +109,6 @@ class DeadlineQueueTest {
         queue.expireDue(96);
         assertThat(expired).containsExactly(ordinary);
         assertThat(queue.approach(96)).isEqualTo(100);
-        assertThat(told).containsExactly(pressing);
     }
 
     /** Else whoever sleeps until the ordinary one misses the moment to get ready. */
@@ -267,7 +255,6 @@ class DeadlineQueueTest {
         queue.expireDue(100);
         assertThat(queue.earliest()).isEqualTo(103 - LEAD);
         assertThat(queue.approach(100)).isEqualTo(103);
-        assertThat(told).containsExactly(task);
     }
 
     static IntStream seeds() {
@@ -302,7 +289,6 @@ class DeadlineQueueTest {
             assertThat(queue.earliest()).isLessThanOrEqualTo(earliest);
         }
         assertThat(expired).hasSizeGreaterThan(100);
-        assertThat(told).hasSizeGreaterThan(10);
     }
 
     /** As the event loop does: waits for a pressing one that comes near, and expires what is due. */

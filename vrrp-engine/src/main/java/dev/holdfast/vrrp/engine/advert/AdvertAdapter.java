@@ -1,0 +1,166 @@
+package dev.holdfast.vrrp.engine.advert;
+
+import dev.holdfast.vrrp.engine.raw.RawSocket;
+import dev.holdfast.vrrp.engine.raw.Received;
+import dev.holdfast.vrrp.engine.spec.InstanceSpec;
+import dev.holdfast.vrrp.engine.spec.Transport;
+import dev.holdfast.vrrp.engine.spec.VipAddress;
+import dev.holdfast.vrrp.engine.status.ClockDifference;
+import dev.holdfast.vrrp.engine.status.RefusedSender;
+import dev.holdfast.vrrp.fsm.VirtualRouter;
+import dev.holdfast.vrrp.wire.AdvertisementReader;
+import dev.holdfast.vrrp.wire.IpAddress;
+import dev.holdfast.vrrp.wire.RejectReason;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+
+/** Passes the adverts that one instance accepts to its state machine, and reports the others. Use it only on the event loop. */
+public final class AdvertAdapter {
+    private final AdvertServices host;
+    private final VirtualRouter router;
+    private final AdvertPublisher publisher;
+    private final Consumer<String> errors;
+    private final LastAdvert last;
+    private final RejectCounter rejections = new RejectCounter();
+    private final RefusedSenders refusedSenders = new RefusedSenders();
+    private InstanceSpec spec;
+    private AdvertFilter filter;
+    private boolean addressesAgree = true;
+    private long addressesQuietUntil = Long.MIN_VALUE / 2;
+    private @Nullable ClockDifference clock;
+    private long clockAtNanos;
+
+    /** @param errors receives a sentence when another router lists other addresses */
+    public AdvertAdapter(
+            AdvertServices host,
+            VirtualRouter router,
+            AdvertPublisher publisher,
+            InstanceSpec spec,
+            Consumer<String> errors) {
+        this.host = host;
+        this.router = router;
+        this.publisher = publisher;
+        this.spec = spec;
+        this.errors = errors;
+        this.filter = new AdvertFilter(spec);
+        this.last = new LastAdvert(spec.family());
+    }
+
+    /** Applies a new spec for the same virtual router. */
+    public void configure(InstanceSpec changed) {
+        spec = changed;
+        filter = new AdvertFilter(changed);
+        addressesAgree = true;
+    }
+
+    /**
+     * Handles a datagram with this instance's virtual router id. Allocates nothing.
+     *
+     * @param arrived when it came to this host, a little before {@code now}; Master_Down_Interval counts from then
+     * @return why it was refused, or null
+     */
+    public @Nullable RejectReason receive(long now, long arrived, Received from) {
+        long high = from.sourceHigh();
+        long low = from.sourceLow();
+        boolean known = last.isFrom(high, low);
+        RejectReason refused = filter.read(from, known, host.network(), publisher.signer());
+        if (refused != null) {
+            reject(now, refused, high, low, from.hopLimit());
+        } else if (publisher.signer().isAdvert()) {
+            AdvertisementReader advert = filter.advert();
+            last.remember(now, high, low, advert.priority());
+            publisher.pauseQuestions(now);
+            if (filter.comparesAddresses(known)) {
+                compareAddresses(now, advert);
+            }
+            router.heardByOthers(!publisher.sender().isUnheard());
+            router.advertReceived(arrived, advert.priority(), spec.family(), high, low, advert.intervalNanos());
+        } else {
+            publisher.answer();
+        }
+        return refused;
+    }
+
+    /** See {@link AdvertReceiver#isMeant}. */
+    public boolean isMeant(RawSocket by) {
+        boolean group = IpAddress.isMulticast(spec.family(), by.destinationHigh(), by.destinationLow());
+        return switch (spec.transport()) {
+            case Transport.Multicast _ -> group;
+            case Transport.Unicast _ -> !group && filter.isPeer(spec.family(), by.sourceHigh(), by.sourceLow());
+        };
+    }
+
+    /** Whether the flood filter must let this sender pass: the last sender, a peer, or anybody if adverts are signed. */
+    public boolean mustHear(long high, long low) {
+        return spec.hmac().isPresent() || last.isFrom(high, low) || filter.isPeer(spec.family(), high, low);
+    }
+
+    /** The last accepted advert. */
+    public LastAdvert last() {
+        return last;
+    }
+
+    /** How many datagrams were refused, by reason. */
+    public Map<RejectReason, Long> rejections() {
+        return rejections.counts();
+    }
+
+    /** The senders that were refused within Master_Down_Interval. A host that is silent for longer counts as gone. */
+    public List<RefusedSender> refusedSenders(long now) {
+        return refusedSenders.within(router.masterDownNanos(), now, spec.family());
+    }
+
+    /** The clock difference in a signed advert within Master_Down_Interval. */
+    public Optional<ClockDifference> clockDifference(long now) {
+        return Optional.ofNullable(now - clockAtNanos <= router.masterDownNanos() ? clock : null);
+    }
+
+    /** Counts a refused datagram and reports it, with a rate limit. */
+    private void reject(long now, RejectReason refused, long high, long low, int ttl) {
+        if (refused == RejectReason.HMAC_STALE) {
+            clockDiffers(now, high, low);
+        }
+        if (refused == RejectReason.HMAC_STALE || refused == RejectReason.HMAC_REPLAY) {
+            publisher.ask(now);
+        }
+        refusedSenders.remember(now, refused, high, low);
+        if (rejections.count(refused, now)) {
+            String from = "from " + new IpAddress(spec.family(), high, low);
+            String detail = switch (refused) {
+                case TTL -> from + ", TTL " + ttl;
+                case FOREIGN_ROUTER ->
+                    from + ", which names none of the addresses here; each virtual router needs an id of its own";
+                case HMAC_STALE -> String.valueOf(clock);
+                default -> from;
+            };
+            host.listener().rejected(spec.name(), refused, detail);
+        }
+    }
+
+    private void clockDiffers(long now, long high, long low) {
+        ClockDifference known = clock;
+        int seconds = publisher.signer().secondsAhead();
+        if (known == null
+                || known.secondsAhead() != seconds
+                || known.host().high() != high
+                || known.host().low() != low) {
+            clock = new ClockDifference(new IpAddress(spec.family(), high, low), seconds);
+        }
+        clockAtNanos = now;
+    }
+
+    private void compareAddresses(long now, AdvertisementReader advert) {
+        boolean agreed = addressesAgree;
+        addressesAgree = filter.addressesAgree(advert);
+        // Two lists that take turns, as after a forged advert, must not fill the log.
+        if (agreed && !addressesAgree && now - addressesQuietUntil >= 0) {
+            addressesQuietUntil = now + RejectCounter.QUIET_NANOS;
+            errors.accept(
+                    last.from() + " advertises " + advert.toAdvertisement().addresses() + ", not "
+                            + spec.addresses().stream().map(VipAddress::address).toList());
+        }
+    }
+}
