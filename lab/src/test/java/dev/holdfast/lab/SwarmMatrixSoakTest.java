@@ -1,8 +1,12 @@
 package dev.holdfast.lab;
 
+import static org.assertj.core.api.Assertions.assertThat;
+
 import dev.holdfast.lab.SwarmTrial.Setup;
 import java.time.Duration;
 import java.util.Arrays;
+import java.util.List;
+import java.util.function.Supplier;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.MethodOrderer;
 import org.junit.jupiter.api.Order;
@@ -68,6 +72,26 @@ class SwarmMatrixSoakTest {
     @MethodSource("quorumLosses")
     void aLostQuorumIsHealedOnceAndAllComeBack(QuorumLoss back, int managers, Lab lab) throws Exception {
         run("quorum lost, hosts return " + back.text, lab, Setup.of(managers).withWorkers(1), back);
+    }
+
+    /** m2 joined through m1. If it returns first, it fails to join again, and its engine says "error" from then on. */
+    @Test
+    void aManagerThatReturnedWithAnErrorHealsTheNextLoss(Lab lab) throws Exception {
+        run("quorum lost twice, the second survivor reports an old error", lab, Setup.of(3), trial -> {
+            Dockerd second = trial.manager(2);
+            Supplier<String> state =
+                    () -> second.get("/info").at("/Swarm/LocalNodeState").asText();
+            QuorumLoss.loseForGood(trial, List.of(trial.manager(1), second));
+            second.host().link().mend();
+            Await.untilEqual("the state of m2", SwarmTrial.REUNION, state, "error");
+            trial.assertWholeAgain(trial.manager(1).host().link().mend());
+            trial.agent(second).awaitSwarmState("HAS_LEADER", SwarmTrial.RAFT);
+            trial.giveForcesTheirTime();
+            assertThat(state.get()).isEqualTo("error");
+
+            QuorumLoss.loseForGood(trial, trial.managersBut(List.of(second)));
+            trial.assertForces(2);
+        });
     }
 
     static Stream<Partition> partitions() {

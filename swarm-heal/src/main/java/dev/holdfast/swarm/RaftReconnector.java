@@ -1,5 +1,6 @@
 package dev.holdfast.swarm;
 
+import dev.holdfast.swarm.peer.AgentReport;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -34,22 +35,29 @@ public final class RaftReconnector {
 
     private final Connections connections;
     private final ManagerProbe probe;
+    private final OpenStatusProbe statuses;
     private final Journal journal;
     private final HealClock clock;
     private final Supplier<HealMode> policy;
     private final List<Reset> lastHour = new ArrayList<>();
 
     RaftReconnector(
-            Connections connections, ManagerProbe probe, Journal journal, HealClock clock, Supplier<HealMode> policy) {
+            Connections connections,
+            ManagerProbe probe,
+            OpenStatusProbe statuses,
+            Journal journal,
+            HealClock clock,
+            Supplier<HealMode> policy) {
         this.connections = connections;
         this.probe = probe;
+        this.statuses = statuses;
         this.journal = journal;
         this.clock = clock;
         this.policy = policy;
     }
 
     /** Checks each manager once. Not for the healer's thread, whose calls to the engine hang during such a stall. */
-    void run(List<Manager> managers) {
+    void run(List<Manager> managers, boolean hasLeader) {
         lastHour.removeIf(
                 reset -> clock.nanos() - reset.atNanos() > Duration.ofHours(1).toNanos());
         for (Manager manager : managers) {
@@ -57,7 +65,8 @@ public final class RaftReconnector {
             if (endpoint != null
                     && isWithinLimits(endpoint)
                     && connections.isStalled(endpoint)
-                    && probe.answers(endpoint)) {
+                    && probe.answers(endpoint)
+                    && (hasLeader || !isLeftOutToo(manager, managers))) {
                 lastHour.add(new Reset(endpoint, clock.nanos()));
                 boolean observing = policy.get() == HealMode.OBSERVE;
                 Plan.Act act = new Plan.Act(
@@ -73,6 +82,19 @@ public final class RaftReconnector {
                 }
             }
         }
+    }
+
+    /**
+     * Whether that manager has no leader although a third one has. Managers that a force left out should reach the leader first. Among themselves
+     * they only start elections, which delay their return and could give the old copy a leader.
+     */
+    private boolean isLeftOutToo(Manager manager, List<Manager> managers) {
+        List<AgentReport> reports = statuses.ask(managers).stream()
+                .filter(report -> !report.nodeAddress().isEmpty())
+                .toList();
+        return reports.stream().anyMatch(report -> report.state() == SwarmState.HAS_LEADER)
+                && reports.stream()
+                        .anyMatch(report -> report.nodeId().equals(manager.id()) && report.runsWithoutLeader());
     }
 
     private boolean isWithinLimits(Endpoint manager) {

@@ -41,7 +41,7 @@ public final class SwarmClassifier {
     }
 
     private static SwarmSnapshot classify(EngineInfo info, ApiReply<List<SwarmNode>> nodes, long now) {
-        String state = info.localNodeState().toLowerCase(Locale.ROOT);
+        String state = isErrorOver(info) ? "active" : info.localNodeState().toLowerCase(Locale.ROOT);
         String reported = info.error().isEmpty() ? "" : ": " + info.error();
         return switch (state) {
             case "inactive", "" -> of(SwarmState.INACTIVE, IN_NO_SWARM + reported, info, now);
@@ -149,5 +149,16 @@ public final class SwarmClassifier {
 
     private static SwarmSnapshot down(@Nullable EngineFault fault, String detail, long now) {
         return new SwarmSnapshot(SwarmState.DOCKER_DOWN, detail, fault, "", "", List.of(), List.of(), null, now);
+    }
+
+    /**
+     * Once the node has restarted itself, as returning managers often do, the engine says {@code error} until Docker is restarted. The node
+     * works if it has an id and no error of its own; a failed call to the control plane is not one.
+     */
+    private static boolean isErrorOver(EngineInfo info) {
+        return info.localNodeState().equalsIgnoreCase("error")
+                && !info.nodeId().isEmpty()
+                && (info.error().isEmpty()
+                        || (info.controlAvailable() && info.error().startsWith("rpc error")));
     }
 }

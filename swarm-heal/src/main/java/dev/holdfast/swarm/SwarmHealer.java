@@ -154,12 +154,13 @@ public final class SwarmHealer implements AutoCloseable {
         RaftReconnector reconnector = new RaftReconnector(
                 connections,
                 ports.managers(),
+                ports.statuses(),
                 journal,
                 clock,
                 () -> closed ? HealMode.OBSERVE : settings.config().heal().mode());
         Thread.ofPlatform().daemon().name("raft-reconnector").start(() -> {
             while (!closed) {
-                HealRecorder.tell(() -> reconnector.run(status.managers()));
+                HealRecorder.tell(() -> reconnector.run(status.managers(), status.state() == SwarmState.HAS_LEADER));
                 LockSupport.parkNanos(RaftReconnector.EVERY.toNanos());
             }
         });

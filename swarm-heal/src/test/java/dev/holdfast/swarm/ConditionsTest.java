@@ -366,7 +366,12 @@ class ConditionsTest {
                 refuse("worker", Reason.NOT_A_MANAGER, engine(Swarms.engine("active", false, List.of()), none)),
                 refuse("starting", Reason.MANAGER_STARTING, engine(Swarms.engine("pending", false, List.of()), none)),
                 refuse("election", Reason.ELECTION_RUNNING, s -> s.observation = Swarms.electing(3)),
-                refuse("broken", Reason.NODE_BROKEN, engine(Swarms.engine("error", false, List.of()), none)),
+                refuse(
+                        "broken",
+                        Reason.NODE_BROKEN,
+                        engine(
+                                new EngineInfo("error", false, "m1", "10.0.0.1", "manager stopped", List.of(), null),
+                                none)),
                 refuse(
                         "the engine was not seen lately",
                         Reason.STALE_EVIDENCE,

@@ -2,6 +2,8 @@ package dev.holdfast.swarm;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.holdfast.swarm.peer.AgentReport;
+import dev.holdfast.swarm.peer.StateVersion;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -47,12 +49,39 @@ class RaftReconnectorTest implements RaftReconnector.Connections {
             boolean isStalled, boolean answers, HealMode policy, int seconds, int expected) throws IOException {
         stalled = isStalled;
         Journal journal = new Journal(StateFolder.in(folder), clock);
-        RaftReconnector reconnector = new RaftReconnector(this, _ -> answers, journal, clock, () -> policy);
+        RaftReconnector reconnector =
+                new RaftReconnector(this, _ -> answers, _ -> List.of(), journal, clock, () -> policy);
         for (int passed = 0; passed < seconds; passed += 2) {
-            reconnector.run(MANAGERS);
+            reconnector.run(MANAGERS, false);
             clock.advance(RaftReconnector.EVERY);
         }
         assertThat(resets).isEqualTo(expected);
         assertThat(journal.begun(Action.RECONNECT, Duration.ofDays(1))).isEqualTo(expected);
+    }
+
+    @ParameterizedTest
+    @CsvSource(textBlock = """
+            # a leader here, b, c, resets of the connection to b
+            false, NO_LEADER,  HAS_LEADER, 0
+            false, NO_LEADER,  NO_LEADER,  1
+            false, HAS_LEADER, NO_LEADER,  1
+            true,  NO_LEADER,  HAS_LEADER, 1
+            """)
+    void managersThatWereLeftOutReachTheLeaderFirst(boolean hasLeader, SwarmState b, SwarmState c, int expected) {
+        Journal journal = new Journal(StateFolder.in(folder), clock);
+        new RaftReconnector(
+                        this,
+                        _ -> true,
+                        _ -> List.of(report(2, b), report(3, c)),
+                        journal,
+                        clock,
+                        () -> HealMode.GUARDED)
+                .run(MANAGERS, hasLeader);
+        assertThat(resets).isEqualTo(expected);
+    }
+
+    private static AgentReport report(int host, SwarmState state) {
+        return new AgentReport(
+                "", false, state, 0, "n" + host, "10.0.0." + host, "", "", StateVersion.NONE, true, false);
     }
 }

@@ -76,10 +76,16 @@ class SwarmClassifierTest {
                 arguments("error, but the leader answers", info("error", true, "m1"), nodes, SwarmState.HAS_LEADER),
                 arguments(
                         "error without leader",
-                        info("error", true, "m1"),
+                        error(true, "manager stopped: can't initialize raft node"),
                         refused(500, Swarms.NO_LEADER_MESSAGE),
                         SwarmState.BROKEN),
-                arguments("error, no manager", info("error", false, "m1"), none, SwarmState.BROKEN),
+                arguments("error, no manager", error(false, "rpc error: code = Unavailable"), none, SwarmState.BROKEN),
+                arguments(
+                        "a manager that once restarted itself, without leader",
+                        error(true, "rpc error: code = Unknown desc = The swarm does not have a leader."),
+                        refused(500, Swarms.NO_LEADER_MESSAGE),
+                        SwarmState.NO_LEADER),
+                arguments("a worker that once restarted itself", error(false, ""), none, SwarmState.WORKER),
                 arguments(
                         "the words of no leader in a 4xx",
                         info("active", true, "m1"),
@@ -157,5 +163,9 @@ class SwarmClassifierTest {
 
     private static ApiReply<List<SwarmNode>> failed(EngineFault fault) {
         return new ApiReply.Failed<>(fault, "nothing came back");
+    }
+
+    private static ApiReply<EngineInfo> error(boolean control, String text) {
+        return new ApiReply.Ok<>(new EngineInfo("error", control, "m1", "10.0.0.1", text, Swarms.managers(3, 0), null));
     }
 }
