@@ -2,7 +2,6 @@ package dev.holdfast.keepalived;
 
 import dev.holdfast.keepalived.HoconWriter.Item;
 import dev.holdfast.keepalived.Statement.Word;
-import dev.holdfast.vrrp.engine.spec.IpPrefix;
 import dev.holdfast.vrrp.engine.spec.VipAddress;
 import java.util.ArrayList;
 import java.util.List;
@@ -111,7 +110,7 @@ final class RoutingSection {
     /** The kernel ignores the host bits in a rule such as {@code from 10.0.0.70/24}. Other words stay as they are. */
     private static String network(String word) {
         try {
-            return IpPrefix.around(VipAddress.parse(word)).toString();
+            return VipAddress.parse(word).network().toString();
         } catch (IllegalArgumentException e) {
             return word;
         }

@@ -2,7 +2,6 @@ package dev.holdfast.lab.conf;
 
 import dev.holdfast.lab.Keepalived;
 import dev.holdfast.lab.LabException;
-import dev.holdfast.vrrp.engine.spec.IpPrefix;
 import dev.holdfast.vrrp.engine.spec.VipAddress;
 import dev.holdfast.vrrp.engine.spec.VirtualRoute;
 import dev.holdfast.vrrp.engine.spec.VirtualRule;
@@ -330,8 +329,7 @@ final class KeepalivedReader {
     private static String rule(String logged) {
         String line = Pattern.compile("(?<=from |to )\\S+/\\d+")
                 .matcher(logged)
-                .replaceAll(prefix ->
-                        IpPrefix.around(VipAddress.parse(prefix.group())).toString());
+                .replaceAll(prefix -> VipAddress.parse(prefix.group()).network().toString());
         return inOrder(
                 line.replaceAll(" (protocol \\d+|tos 0x0|no_track)\\b", "").replace("from all ", ""),
                 VirtualRule::parse);

@@ -40,39 +40,15 @@ public record IpPrefix(IpAddress address, int length) {
     }
 
     /** All addresses of a family. */
-    static IpPrefix all(IpFamily family) {
+    public static IpPrefix all(IpFamily family) {
         return new IpPrefix(new IpAddress(family, 0, 0), 0);
     }
 
-    /**
-     * Reads {@code ADDRESS/LENGTH}, or {@code ADDRESS} for a single host.
-     *
-     * @throws IllegalArgumentException if the text is neither, or has bits set behind the prefix
-     */
-    static IpPrefix parse(String text) {
-        VipAddress parsed = VipAddress.parse(text);
-        return new IpPrefix(parsed.address(), parsed.prefixLength());
-    }
-
-    /** The network that an address is in. */
-    public static IpPrefix around(VipAddress host) {
-        IpAddress address = host.address();
-        int hostBits = address.family().addressBytes() * Byte.SIZE - host.prefixLength();
-        return new IpPrefix(
-                new IpAddress(
-                        address.family(), clear(address.high(), hostBits - Long.SIZE), clear(address.low(), hostBits)),
-                host.prefixLength());
-    }
-
-    private static long clear(long value, int lowBits) {
-        return lowBits >= Long.SIZE ? 0 : value & (-1L << Math.max(0, lowBits));
-    }
-
-    IpFamily family() {
+    public IpFamily family() {
         return address.family();
     }
 
-    boolean isAll() {
+    public boolean isAll() {
         return length == 0;
     }
 

@@ -80,7 +80,8 @@ final class RouteSyntax {
             return Optional.empty();
         }
         try {
-            IpPrefix prefix = IpPrefix.parse(word);
+            VipAddress parsed = VipAddress.parse(word);
+            IpPrefix prefix = new IpPrefix(parsed.address(), parsed.prefixLength());
             ofFamily(prefix.address());
             return Optional.of(prefix);
         } catch (IllegalArgumentException e) {

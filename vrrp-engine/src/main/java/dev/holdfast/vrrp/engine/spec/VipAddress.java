@@ -79,4 +79,9 @@ public record VipAddress(IpAddress address, int prefixLength, AddressOptions opt
     public String toString() {
         return address + "/" + prefixLength;
     }
+
+    /** The network that it is in. */
+    public IpPrefix network() {
+        return IpPrefix.around(address, prefixLength);
+    }
 }
