@@ -124,9 +124,9 @@ public final class Agent {
     private final VrrpHost engine;
     private final SwarmSupervisor swarm;
     private final AgentPeers peers;
-    private final LatestSwarmSnapshot swarmLooks = new LatestSwarmSnapshot();
+    private final LatestSwarmSnapshot swarmPolls = new LatestSwarmSnapshot();
     private final OtherAgents others =
-            new OtherAgents(LocalAddresses.ofThisHost()::current, swarmLooks::latest, this::configuredAgents);
+            new OtherAgents(LocalAddresses.ofThisHost()::current, swarmPolls::latest, this::configuredAgents);
     private final KnownHosts hosts;
     private final HostSetup setup = new HostSetup();
     private final Thread hostNews = Thread.ofVirtual().name("host-news").unstarted(this::askForHosts);
@@ -159,14 +159,14 @@ public final class Agent {
         Interfaces interfaces = new Interfaces();
         this.transitions = new Transitions(timeline, this::entered, this::groupEntered, interfaces::changed);
         this.priorityChanges = new PriorityChanges(transitions::state, events::publish);
-        this.trackers = new Trackers(this::tracked, interfaces, swarmLooks);
+        this.trackers = new Trackers(this::tracked, interfaces, swarmPolls);
         this.engine = engines.apply(transitions);
         // Created first, because the healer uses this channel.
         this.peers = new AgentPeers(mastership::isMaster, this::healer, this::managersAnswer, stateDir);
         this.swarm = new SwarmSupervisor(
                 stateDir,
                 mastership,
-                new SwarmTimeline(swarmLooks, timeline),
+                new SwarmTimeline(swarmPolls, timeline),
                 peers::peers,
                 new HttpStatusProbe(this::statusOf, StateFolder.in(stateDir)));
         this.metrics = new AgentMetrics(
@@ -234,7 +234,7 @@ public final class Agent {
         commands.put(
                 "test",
                 _ -> ServiceTest.run(
-                        statusOf(List.of()), swarmLooks.latest(), config.swarm().dockerHost(), peers.peers()));
+                        statusOf(List.of()), swarmPolls.latest(), config.swarm().dockerHost(), peers.peers()));
         commands.put(
                 "forget",
                 request -> JsonNodeFactory.instance
@@ -262,7 +262,7 @@ public final class Agent {
         trackers.apply(config.vrrp());
         http = new HttpApi(config.http().listen(), new AgentPages(), streams);
         // Last: the Docker client is the largest part to load, and the addresses must not wait for it.
-        swarmLooks.bootstrap(config.managers().bootstrap());
+        swarmPolls.bootstrap(config.managers().bootstrap());
         swarm.watchClosely(config.vrrp().tracksSwarm());
         swarm.apply(config.swarm(), config.managers());
         peers.apply(config);
@@ -273,7 +273,7 @@ public final class Agent {
         try {
             while (true) {
                 Thread.sleep(hosts.addresses().isEmpty() ? FIRST_HOST_NEWS : HOST_NEWS);
-                setup.refresh(config.swarm(), swarmLooks.latest().orElse(null));
+                setup.refresh(config.swarm(), swarmPolls.latest().orElse(null));
                 others.swarmNodes().forEach(hosts::mention);
                 Optional<AgentStatus> status = statusIfWell();
                 if (status.isPresent()) {
@@ -382,7 +382,7 @@ public final class Agent {
         trackers.apply(next.vrrp());
         notifier.replaceHooks(hooks(next));
         events.writeTo(next.vrrp().fifo());
-        swarmLooks.bootstrap(next.managers().bootstrap());
+        swarmPolls.bootstrap(next.managers().bootstrap());
         swarm.watchClosely(next.vrrp().tracksSwarm());
         swarm.apply(next.swarm(), next.managers());
         peers.apply(next);

@@ -80,10 +80,10 @@ final class AgentPeers implements AutoCloseable {
                 managers));
         this.link = new PeerLink(
                 new OwnAnswers(
-                        this::report, () -> SwarmAddresses.managers(status(), look()), new TcpManagerProbe(), others),
+                        this::report, () -> SwarmAddresses.managers(status(), poll()), new TcpManagerProbe(), others),
                 this::report,
                 LocalAddresses.ofThisHost()::current,
-                () -> nodes.of(status(), look()),
+                () -> nodes.of(status(), poll()),
                 new AgentKeys(stateDir.resolve("agent-keys")));
     }
 
@@ -113,16 +113,16 @@ final class AgentPeers implements AutoCloseable {
         return healer.get().map(SwarmHealer::status);
     }
 
-    private Optional<SwarmHealer.Look> look() {
+    private Optional<SwarmHealer.Poll> poll() {
         return healer.get().map(SwarmHealer::latest);
     }
 
-    private StateVersion lineage() {
-        return healer.get().map(SwarmHealer::lineage).orElse(StateVersion.NONE);
+    private StateVersion stateVersion() {
+        return healer.get().map(SwarmHealer::stateVersion).orElse(StateVersion.NONE);
     }
 
     private AgentReport report() {
-        return OwnReport.of(node, master.getAsBoolean(), status(), look(), lineage(), System.nanoTime());
+        return OwnReport.of(node, master.getAsBoolean(), status(), poll(), stateVersion(), System.nanoTime());
     }
 
     private static List<InetAddress> unicastPeers(List<InstanceSpec> specs) {

@@ -44,6 +44,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
+import java.util.concurrent.Executors;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
@@ -112,7 +113,7 @@ final class SwarmSupervisor implements AutoCloseable {
                             new DockerSwarmAdministration(wanted.dockerHost()),
                             peers.get(),
                             () -> Optional.ofNullable(made.get())
-                                    .map(SwarmHealer::lineage)
+                                    .map(SwarmHealer::stateVersion)
                                     .orElse(StateVersion.NONE),
                             new TcpManagerProbe(),
                             LocalAddresses.ofThisHost(),
@@ -127,9 +128,10 @@ final class SwarmSupervisor implements AutoCloseable {
                             statuses,
                             SwarmSupervisor::answersByArp,
                             SwarmSupervisor::runCommand),
-                    stateDir,
+                    StateFolder.in(stateDir),
                     listener,
-                    beside);
+                    beside,
+                    Executors.newVirtualThreadPerTaskExecutor());
             made.set(fresh);
             keepers = beside;
             fresh.watchClosely(closely);

@@ -10,17 +10,17 @@ import dev.holdfast.swarm.SwarmSnapshot;
 
 /** Passes Swarm snapshots to the trackers, and healing's decisions to the timeline. */
 final class SwarmTimeline implements HealListener {
-    private final LatestSwarmSnapshot looks;
+    private final LatestSwarmSnapshot polls;
     private final Timeline timeline;
 
-    SwarmTimeline(LatestSwarmSnapshot looks, Timeline timeline) {
-        this.looks = looks;
+    SwarmTimeline(LatestSwarmSnapshot polls, Timeline timeline) {
+        this.polls = polls;
         this.timeline = timeline;
     }
 
     @Override
-    public void looked(SwarmHealer.Look look) {
-        looks.looked(look.snapshot(), look.everInSwarm());
+    public void polled(SwarmHealer.Poll poll) {
+        polls.polled(poll.snapshot(), poll.everInSwarm());
     }
 
     @Override

@@ -1,5 +1,7 @@
 package dev.holdfast.swarm;
 
+import static dev.holdfast.swarm.SwarmHealer.LOG;
+
 import dev.holdfast.swarm.services.Cures;
 import dev.holdfast.swarm.services.ServiceHealth;
 import dev.holdfast.swarm.services.ServiceWatcher;
@@ -7,13 +9,9 @@ import java.io.IOException;
 import java.time.Duration;
 import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /** Executes what {@link Cures} decides. Healer thread only. */
 final class CureRunner {
-
-    private static final Logger LOG = LoggerFactory.getLogger(SwarmHealer.class);
 
     private final HealPorts ports;
     private final ServiceWatcher services;
@@ -46,7 +44,7 @@ final class CureRunner {
                 this::restartRisk,
                 ports.clock().nanos());
         Journal.logChange("services", before, plan);
-        if (plan instanceof Plan.Act act && !act.onlySaid() && configLasts.getAsBoolean()) {
+        if (plan instanceof Plan.Act act && !act.dryRun() && configLasts.getAsBoolean()) {
             ApiReply<String> reply = journal.perform(act, () -> switch (act.action()) {
                 case RESTART_ENGINE -> ports.commands().apply(heal.restartEngine());
                 case RESTART_TASK -> ports.services().stop(act.subject());

@@ -1,5 +1,7 @@
 package dev.holdfast.swarm;
 
+import static dev.holdfast.swarm.SwarmHealer.LOG;
+
 import dev.holdfast.swarm.peer.AgentReport;
 import java.net.InetAddress;
 import java.time.Duration;
@@ -9,8 +11,6 @@ import java.util.Set;
 import java.util.concurrent.Executor;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /** Gathers the input for a {@link Diagnosis}, and logs each new one. Healer thread only. */
 final class DiagnosisWatcher {
@@ -20,14 +20,13 @@ final class DiagnosisWatcher {
     private static final Duration SETTLED = Duration.ofMinutes(2);
 
     private static final int UNDER_WAY = 20;
-    private static final Logger LOG = LoggerFactory.getLogger(SwarmHealer.class);
 
     private final HealPorts ports;
     private final EngineWatcher engine;
     private final Executor executor;
     private @Nullable Diagnosis latest;
     /** Reports fetched over plain HTTP while there is a diagnosis. */
-    private volatile List<AgentReport> told = List.of();
+    private volatile List<AgentReport> reports = List.of();
 
     private @Nullable Long askedNanos;
     private long missing;
@@ -51,12 +50,12 @@ final class DiagnosisWatcher {
      * @param vips addresses that move between hosts
      * @param attempts forces so far
      */
-    void looked(SwarmSnapshot seen, Set<InetAddress> vips, Attempts attempts) {
+    void polled(SwarmSnapshot seen, Set<InetAddress> vips, Attempts attempts) {
         Diagnosis before = latest;
         Diagnosis now = Diagnosis.of(seen, known(seen, vips, attempts));
         latest = now;
         if (now == null) {
-            told = List.of();
+            reports = List.of();
             askedNanos = null;
             return;
         }
@@ -67,7 +66,7 @@ final class DiagnosisWatcher {
         if (asked == null || seen.observedNanos() - asked >= ASK_EVERY.toNanos()) {
             askedNanos = seen.observedNanos();
             List<Manager> others = engine.managers();
-            executor.execute(() -> told = ports.statuses().ask(others));
+            executor.execute(() -> reports = ports.statuses().ask(others));
         }
     }
 
@@ -113,7 +112,7 @@ final class DiagnosisWatcher {
         if (!Objects.equals(comparedSince, engine.stateSince())) {
             comparedSince = engine.stateSince();
             long last = ports.gateway().lastIndex();
-            long lacking = engine.lineage().index() - last;
+            long lacking = engine.stateVersion().index() - last;
             missing = last > 0 && lacking > UNDER_WAY ? lacking : 0;
         }
         return missing;
@@ -125,7 +124,8 @@ final class DiagnosisWatcher {
             return "";
         }
         return Stream.concat(
-                        ports.peers().heardWithin(SwarmSnapshot.MAX_AGE, seen.observedNanos()).stream(), told.stream())
+                        ports.peers().heardWithin(SwarmSnapshot.MAX_AGE, seen.observedNanos()).stream(),
+                        reports.stream())
                 .filter(report -> report.state() == SwarmState.HAS_LEADER && engine.isSameCluster(report))
                 .map(AgentReport::agent)
                 .findFirst()

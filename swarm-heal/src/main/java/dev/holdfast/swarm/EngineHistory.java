@@ -1,9 +1,9 @@
 package dev.holdfast.swarm;
 
+import static dev.holdfast.swarm.SwarmHealer.LOG;
+
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * Saves the last node id and the engine's data folder in {@code ever-in-swarm}. The file shows that this host has been
@@ -12,8 +12,6 @@ import org.slf4j.LoggerFactory;
 final class EngineHistory {
     /** The file in the state directory. */
     static final String FILE = "ever-in-swarm";
-
-    private static final Logger LOG = LoggerFactory.getLogger(SwarmHealer.class);
 
     private final StateFolder store;
     private boolean ever;

@@ -21,9 +21,4 @@ public record EngineInfo(
         String nodeAddress,
         String error,
         List<Manager> remoteManagers,
-        @Nullable ClusterFacts cluster) {
-
-    public EngineInfo {
-        remoteManagers = List.copyOf(remoteManagers);
-    }
-}
+        @Nullable ClusterFacts cluster) {}

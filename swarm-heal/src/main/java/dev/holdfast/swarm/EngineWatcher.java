@@ -1,5 +1,7 @@
 package dev.holdfast.swarm;
 
+import static dev.holdfast.swarm.SwarmHealer.LOG;
+
 import dev.holdfast.swarm.peer.AgentReport;
 import dev.holdfast.swarm.peer.StateVersion;
 import java.io.IOException;
@@ -11,8 +13,6 @@ import java.util.Objects;
 import java.util.concurrent.CancellationException;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * Polls the engine and remembers its state, the managers and whether it has just started. Healer thread only, except
@@ -22,20 +22,18 @@ final class EngineWatcher {
     /** After this time a slow router no longer explains a missing address. */
     private static final Duration LATEST_ADDRESS = Duration.ofMinutes(30);
 
-    private static final Logger LOG = LoggerFactory.getLogger(SwarmHealer.class);
-
     private final HealPorts ports;
     private final HealClock clock;
     private final StateFolder store;
     private final EngineHistory past;
-    private final StateVersionTracker lineage;
+    private final StateVersionTracker versions;
     private final HealListener listener;
     private final long startedNanos;
     private final Duration uptimeAtStart;
 
-    private volatile SwarmHealer.@Nullable Look latest;
+    private volatile SwarmHealer.@Nullable Poll latest;
     private @Nullable SwarmSnapshot snapshot;
-    private Instant lookedAt = Instant.EPOCH;
+    private Instant polledAt = Instant.EPOCH;
     private long stateSince;
     private Instant stateSinceWall = Instant.EPOCH;
     private KnownManagers known = KnownManagers.NONE;
@@ -44,12 +42,12 @@ final class EngineWatcher {
     private long leaderlessSince;
     private @Nullable Long pendingSince;
 
-    EngineWatcher(HealPorts ports, StateFolder store, StateVersionTracker lineage, HealListener listener) {
+    EngineWatcher(HealPorts ports, StateFolder store, StateVersionTracker versions, HealListener listener) {
         this.ports = ports;
         this.clock = ports.clock();
         this.store = store;
         this.past = new EngineHistory(store);
-        this.lineage = lineage;
+        this.versions = versions;
         this.startedNanos = clock.nanos();
         this.leaderlessSince = startedNanos;
         this.uptimeAtStart = ports.uptime().sinceBoot();
@@ -65,7 +63,7 @@ final class EngineWatcher {
         }
     }
 
-    void look() {
+    SwarmSnapshot poll() {
         long started = clock.nanos();
         SwarmObservation observation = ports.gateway().observe();
         if (Thread.currentThread().isInterrupted()) {
@@ -79,33 +77,35 @@ final class EngineWatcher {
         // host is suspended.
         boolean isBreak = before == null
                 || changed
-                || seen.observedNanos() - before.observedNanos() > SwarmSnapshot.MAX_AGE.toNanos()
-                || Duration.between(lookedAt, wall).compareTo(SwarmSnapshot.MAX_AGE) > 0
+                || before.isStale(seen.observedNanos())
+                || Duration.between(polledAt, wall).compareTo(SwarmSnapshot.MAX_AGE) > 0
                 || !seen.nodeId().equals(before.nodeId());
         if (isBreak) {
             breakHere(seen.observedNanos());
         }
-        lookedAt = wall;
+        polledAt = wall;
         snapshot = seen;
         past.note(seen, ports.gateway().dataFolder());
-        SwarmHealer.Look look = new SwarmHealer.Look(seen, stateSince, past.ever());
-        latest = look;
-        HealRecorder.tell(() -> listener.looked(look));
-        lineage.looked(seen, started, ports.peers());
+        SwarmHealer.Poll poll = new SwarmHealer.Poll(seen, stateSince, past.ever());
+        latest = poll;
+        HealRecorder.runSafely(() -> listener.polled(poll));
+        versions.polled(seen, started, ports.peers());
         watchBoot(observation, seen);
         if (seen.state() == SwarmState.HAS_LEADER) {
+            leaderSeen = true;
+            leaderlessSince = seen.observedNanos();
             remember(seen);
         }
         if (changed) {
             LOG.info("Swarm: {} ({})", seen.state(), seen.detail());
-            HealRecorder.tell(() -> listener.stateChanged(seen));
+            HealRecorder.runSafely(() -> listener.stateChanged(seen));
         }
+        return seen;
     }
 
     /** Polls; {@return whether this node leads the Swarm} */
     boolean isLeaderNow() {
-        look();
-        return snapshot != null && snapshot.selfIsLeader();
+        return poll().selfIsLeader();
     }
 
     /**
@@ -113,10 +113,7 @@ final class EngineWatcher {
      * timer; a stopped engine resets it.
      */
     private void watchBoot(SwarmObservation observation, SwarmSnapshot seen) {
-        if (seen.state() == SwarmState.HAS_LEADER) {
-            leaderSeen = true;
-            leaderlessSince = seen.observedNanos();
-        }
+
         if (observation.info() instanceof ApiReply.Ok<EngineInfo>(EngineInfo info)) {
             if (seen.state() == SwarmState.HAS_LEADER || !info.localNodeState().equalsIgnoreCase("pending")) {
                 pendingSince = null;
@@ -181,8 +178,14 @@ final class EngineWatcher {
         return snapshot;
     }
 
+    /** {@return the state at the latest poll; null if there is no {@link #snapshot}} */
+    @Nullable
+    SwarmState state() {
+        return snapshot == null ? null : snapshot.state();
+    }
+
     /** {@return the latest poll; may be called from any thread} */
-    SwarmHealer.@Nullable Look latest() {
+    SwarmHealer.@Nullable Poll latest() {
         return latest;
     }
 
@@ -205,20 +208,18 @@ final class EngineWatcher {
     }
 
     Membership membership() {
-        SwarmSnapshot seen = snapshot;
-        if (seen == null || seen.nodeId().isEmpty()) {
+        if (snapshot == null || snapshot.nodeId().isEmpty()) {
             return Membership.UNKNOWN;
         }
-        return Membership.of(seen.nodeId(), known.managersFor(seen.nodeId()), seen.managers());
+        return Membership.of(snapshot.nodeId(), known.managersFor(snapshot.nodeId()), snapshot.managers());
     }
 
     @Nullable
     ClusterFacts cluster() {
-        SwarmSnapshot seen = snapshot;
-        if (seen != null && seen.cluster() != null) {
-            return seen.cluster();
+        if (snapshot != null && snapshot.cluster() != null) {
+            return snapshot.cluster();
         }
-        return seen != null && known.nodeId().equals(seen.nodeId()) ? known.cluster() : null;
+        return snapshot != null && known.nodeId().equals(snapshot.nodeId()) ? known.cluster() : null;
     }
 
     /** {@return the port for data between nodes, 0 if it is the usual one} */
@@ -235,7 +236,7 @@ final class EngineWatcher {
     /** {@return whether an agent's node belongs to this node's cluster} */
     boolean isSameCluster(AgentReport report) {
         ClusterFacts cluster = cluster();
-        String own = cluster == null ? lineage.clusterId() : cluster.id();
+        String own = cluster == null ? versions.clusterId() : cluster.id();
         return (!own.isEmpty() && own.equals(report.clusterId()))
                 || membership().others().stream()
                         .anyMatch(manager -> manager.id().equals(report.nodeId()));
@@ -250,8 +251,8 @@ final class EngineWatcher {
 
     /** {@return the node's raft port, or the default if unknown} */
     int raftPort(String nodeId) {
-        SwarmSnapshot seen = snapshot;
-        return Stream.concat(known.managersFor(nodeId).stream(), seen == null ? Stream.of() : seen.managers().stream())
+        List<Manager> listed = snapshot == null ? List.of() : snapshot.managers();
+        return Stream.concat(known.managersFor(nodeId).stream(), listed.stream())
                 .filter(m -> m.id().equals(nodeId))
                 .map(Manager::endpoint)
                 .filter(Objects::nonNull)
@@ -261,27 +262,25 @@ final class EngineWatcher {
     }
 
     /** {@return how new this node's copy of the cluster was when there was a leader} */
-    StateVersion lineage() {
-        return lineage.lineage();
+    StateVersion stateVersion() {
+        return versions.stateVersion();
     }
 
     /** {@return this node's id; the last known one if the engine is down or broken} */
     String nodeId() {
-        SwarmSnapshot seen = snapshot;
-        if (seen == null) {
+        if (snapshot == null) {
             return "";
         }
-        boolean speechless = seen.state() == SwarmState.BROKEN || seen.state() == SwarmState.DOCKER_DOWN;
-        return seen.nodeId().isEmpty() && speechless ? known.nodeId() : seen.nodeId();
+        boolean speechless = snapshot.state() == SwarmState.BROKEN || snapshot.state() == SwarmState.DOCKER_DOWN;
+        return snapshot.nodeId().isEmpty() && speechless ? known.nodeId() : snapshot.nodeId();
     }
 
     /** {@return the managers for display: those of the leader, or of the last one, or the engine's own} */
     List<Manager> managers() {
-        SwarmSnapshot seen = snapshot;
-        if (seen == null) {
+        if (snapshot == null) {
             return List.of();
         }
         List<Manager> before = known.managersFor(nodeId());
-        return seen.state() == SwarmState.HAS_LEADER || before.isEmpty() ? seen.managers() : before;
+        return snapshot.state() == SwarmState.HAS_LEADER || before.isEmpty() ? snapshot.managers() : before;
     }
 }

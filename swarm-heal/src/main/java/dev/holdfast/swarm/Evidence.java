@@ -26,13 +26,13 @@ public record Evidence(
      * @param lastAnsweredNanos meaningless unless {@code everAnswered}
      * @param backNanos since when it answers again, if it was silent before for longer than a lost packet explains;
      *     else null
-     * @param told the agent that reported the last answer; empty if this host has reached it
+     * @param reporter the agent that reported the last answer; empty if this host has reached it
      */
     public record Sighting(
             boolean everAnswered,
             long lastAnsweredNanos,
             @Nullable Long backNanos,
-            String told) {
+            String reporter) {
 
         /** It never answered. */
         public static final Sighting NEVER = new Sighting(false, 0, null, "");

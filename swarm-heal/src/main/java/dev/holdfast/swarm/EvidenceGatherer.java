@@ -1,5 +1,7 @@
 package dev.holdfast.swarm;
 
+import static dev.holdfast.swarm.SwarmHealer.LOG;
+
 import dev.holdfast.swarm.peer.PeerReply;
 import dev.holdfast.swarm.peer.PeerRequest;
 import dev.holdfast.swarm.peer.Peers;
@@ -17,8 +19,6 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * Asks managers, witnesses and the other agents, all at once. Remembers who answered when, so that sightings cover the
@@ -37,8 +37,6 @@ final class EvidenceGatherer {
      * arrive.
      */
     private static final Duration HIDDEN_LASTS = Duration.ofSeconds(30);
-
-    private static final Logger LOG = LoggerFactory.getLogger(SwarmHealer.class);
 
     /** The result of probing one manager; {@code asked} are the agents that try it too. */
     private record Probe(
@@ -122,17 +120,15 @@ final class EvidenceGatherer {
         if (direct == ManagerProbe.Outcome.HIDDEN) {
             hidden.put(endpoint, started);
         }
-        String told = direct == ManagerProbe.Outcome.ANSWERS
-                ? ""
-                : probe.asked().entrySet().stream()
-                        .filter(asked ->
-                                await(asked.getValue()) instanceof PeerReply.Reached(boolean answers) && answers)
-                        .map(Map.Entry::getKey)
-                        .findFirst()
-                        .orElse(null);
-        if (told != null) {
-            answered(endpoint, started, told);
+        if (direct == ManagerProbe.Outcome.ANSWERS) {
+            answered(endpoint, started, "");
             return;
+        }
+        for (var asked : probe.asked().entrySet()) {
+            if (await(asked.getValue()) instanceof PeerReply.Reached(boolean answers) && answers) {
+                answered(endpoint, started, asked.getKey());
+                return;
+            }
         }
         silentSince.putIfAbsent(endpoint, started);
         if (direct == null) {
@@ -143,14 +139,13 @@ final class EvidenceGatherer {
         }
     }
 
-    private void answered(Endpoint endpoint, long now, String told) {
+    private void answered(Endpoint endpoint, long now, String reporter) {
         hidden.remove(endpoint);
         Long silent = silentSince.remove(endpoint);
-        Evidence.Sighting before = sightings.get(endpoint);
         Long back = silent != null && now - silent >= AWAY.toNanos()
                 ? Long.valueOf(now)
-                : before == null ? null : before.backNanos();
-        sightings.put(endpoint, new Evidence.Sighting(true, now, back, told));
+                : sightings.getOrDefault(endpoint, Evidence.Sighting.NEVER).backNanos();
+        sightings.put(endpoint, new Evidence.Sighting(true, now, back, reporter));
     }
 
     private <T> CompletableFuture<T> start(Supplier<T> question) {

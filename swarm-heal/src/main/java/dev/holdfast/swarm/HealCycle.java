@@ -3,9 +3,8 @@ package dev.holdfast.swarm;
 import dev.holdfast.swarm.condition.Conditions;
 import dev.holdfast.swarm.condition.Situation;
 import dev.holdfast.swarm.peer.AgentReport;
-import dev.holdfast.swarm.peer.PeerReply;
 import dev.holdfast.swarm.promise.PromiseStore;
-import dev.holdfast.swarm.services.ServiceHealth;
+import dev.holdfast.swarm.promise.Proposer;
 import dev.holdfast.swarm.services.ServiceWatcher;
 import java.io.IOException;
 import java.net.InetAddress;
@@ -20,7 +19,6 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.function.BooleanSupplier;
 import java.util.function.Function;
-import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -32,10 +30,10 @@ final class HealCycle {
     /**
      * How old the last poll may be when the engine is called: longer than its probes take, shorter than an election.
      */
-    static final Duration LAST_LOOK = Duration.ofSeconds(6);
+    static final Duration FINAL_POLL_MAX_AGE = Duration.ofSeconds(6);
 
     /** If this many final polls are all too slow, the round does not force. */
-    private static final int LAST_LOOKS = 3;
+    private static final int FINAL_POLL_TRIES = 3;
 
     /** Pause after the final poll cancelled a force, because each try writes to disk and asks the other agents. */
     private static final Duration RETRY = Duration.ofSeconds(10);
@@ -68,6 +66,8 @@ final class HealCycle {
     private final EngineWatcher engine;
     private final EvidenceGatherer evidence;
     private final PeerCoordinator peers;
+    private final PromiseStore promises;
+    private final Proposer proposer;
     private final ServiceWatcher services;
     private final DiagnosisWatcher diagnoses;
     private final NetworkRevival revival;
@@ -87,6 +87,7 @@ final class HealCycle {
             HealRecorder recorder,
             EngineWatcher engine,
             PeerCoordinator peers,
+            PromiseStore promises,
             Executor executor,
             Runnable acting) {
         this.ports = ports;
@@ -98,6 +99,8 @@ final class HealCycle {
         this.engine = engine;
         this.evidence = new EvidenceGatherer(ports, executor);
         this.peers = peers;
+        this.promises = promises;
+        this.proposer = new Proposer(ports.peers(), promises, clock, ports.random(), executor);
         this.services = new ServiceWatcher(ports.services(), ports.peers(), ports.managers(), folder, clock, executor);
         this.diagnoses = new DiagnosisWatcher(ports, engine, executor);
         this.revival = new NetworkRevival(ports, engine, journal);
@@ -113,17 +116,17 @@ final class HealCycle {
             return Conditions.decide(situation(mine));
         }
         load(mine.config());
-        look(mine);
+        poll(mine);
         revival.finish();
         ask(mine);
         Plan plan = Conditions.decide(situation(mine));
-        if (plan instanceof Plan.Act act && !act.onlySaid()) {
+        if (plan instanceof Plan.Act act && !act.dryRun()) {
             Plan obstacle = stopped != null && retryNanos - clock.nanos() > 0
                     ? stopped
                     : force(mine, act, Conditions::decide, false);
             plan = obstacle == null ? Conditions.decide(situation(mine)) : obstacle;
         }
-        peers.release();
+        proposer.release();
         cures.run(engine.snapshot(), mine.config().heal(), mine.configLasts());
         return plan;
     }
@@ -138,37 +141,33 @@ final class HealCycle {
         }
     }
 
-    private void look(Authority mine) {
-        engine.look();
-        SwarmSnapshot seen = engine.snapshot();
-        if (seen != null) {
-            recorder.finish(seen);
-            services.looked(seen);
-            diagnoses.looked(seen, mine.config().vips(), recorder.attempts());
-            learnAddresses(seen);
-        }
+    private SwarmSnapshot poll(Authority mine) {
+        SwarmSnapshot seen = engine.poll();
+        recorder.finish(seen);
+        services.polled(seen);
+        diagnoses.polled(seen, mine.config().vips(), recorder.attempts());
+        learnAddresses(seen);
+        return seen;
     }
 
     /** Learns the other addresses of the managers' agents while the Swarm's network works. */
     private void learnAddresses(SwarmSnapshot seen) {
-        Long last = addressesNanos;
         if (seen.state() == SwarmState.HAS_LEADER
-                && (last == null || clock.nanos() - last >= LEARN_ADDRESSES.toNanos())) {
+                && (addressesNanos == null || clock.nanos() - addressesNanos >= LEARN_ADDRESSES.toNanos())) {
             addressesNanos = clock.nanos();
-            List<Manager> managers = seen.managers();
-            executor.execute(() -> ports.statuses().ask(managers));
+            executor.execute(() -> ports.statuses().ask(seen.managers()));
         }
     }
 
     /** Polls and probes for an operator, even if not MASTER. Several rounds tolerate a lost packet. */
     Situation examine(Authority mine, int rounds) {
         load(mine.config());
-        look(mine);
+        poll(mine);
         for (int i = 0; i < rounds && (i == 0 || clock.pause()); i++) {
             gather(mine, false);
         }
         // A leader may have been elected meanwhile.
-        look(mine);
+        poll(mine);
         return situation(mine);
     }
 
@@ -179,15 +178,14 @@ final class HealCycle {
      * notice managers that return later because this host was cut off.
      */
     private void ask(Authority mine) {
-        SwarmSnapshot seen = engine.snapshot();
-        SwarmState state = mine.masterSinceNanos() == null || seen == null ? SwarmState.HAS_LEADER : seen.state();
+        SwarmState state = mine.masterSinceNanos() == null ? null : engine.state();
         switch (state) {
             case NO_LEADER -> gather(mine, mine.config().heal().mode() != HealMode.OBSERVE);
             case ELECTING -> {
                 evidence.gather(engine.membership(), List.of(), null, peers.present());
                 peers.forget();
             }
-            default -> {
+            case null, default -> {
                 evidence.forget();
                 peers.forget();
             }
@@ -209,14 +207,10 @@ final class HealCycle {
                 peers.present());
         peers.consult(heal, asking, open.join());
         long lost = engine.leaderlessSince();
+        long hold = heal.hold().toNanos();
         outage = seen == null
                 ? Outage.unknown(lost, 0)
-                : services.outage(
-                        seen,
-                        peers.latest().nodes(),
-                        expectedBack(lost),
-                        lost,
-                        heal.hold().toNanos());
+                : services.outage(seen, peers.latest().nodes(), expectedBack(lost), lost, hold);
     }
 
     /** {@return the managers whose agents announced a temporary absence: the reason by node id} */
@@ -237,9 +231,8 @@ final class HealCycle {
     Situation situation(Authority mine) {
         SwarmConfig config = mine.config();
         SwarmSnapshot seen = engine.snapshot();
-        Set<InetAddress> local = seen != null && seen.state() == SwarmState.NO_LEADER
-                ? ports.addresses().current()
-                : Set.of();
+        Set<InetAddress> local =
+                engine.state() == SwarmState.NO_LEADER ? ports.addresses().current() : Set.of();
         return new Situation(
                 config.enabled(),
                 config.heal(),
@@ -275,7 +268,7 @@ final class HealCycle {
             return new Plan.Refuse(Reason.STATE_NOT_SAVED, "the journal cannot be read");
         }
         boolean promised = mine.config().heal().mode() == HealMode.QUORUM && !ordered;
-        Plan denied = promised ? peers.askForPromises(seen.nodeId()) : null;
+        Plan denied = promised ? proposer.ask(peers.view(seen.nodeId()), engine.membership()) : null;
         if (denied != null) {
             return denied;
         }
@@ -285,60 +278,56 @@ final class HealCycle {
         try {
             folder.save(KnownManagers.FILE_BEFORE_HEAL, before.content(clock.now()));
             // Avoid a gap in polling if writes are slow.
-            engine.look();
+            engine.poll();
             journal.before(id, decided, before.managers());
         } catch (IOException e) {
             return new Plan.Refuse(Reason.STATE_NOT_SAVED, e.toString());
         }
-        PromiseStore.Called lastCall = peers.called();
-        stopped = lastLook(mine, seen.nodeId(), decide, promised);
+        PromiseStore.Called lastCall = promises.called();
+        stopped = finalPoll(mine, seen.nodeId(), decide, promised);
         if (stopped != null) {
             retryNanos = clock.nanos() + RETRY.toNanos();
-            peers.takeBack(lastCall);
+            promises.takeBack(lastCall);
             journal.cancelled(id, stopped.explanation());
             return stopped;
         }
         // Only log it: the journal already has the attempt.
         recorder.decided(decided, seen.state(), false);
         acting.run();
-        call(
-                mine,
-                id,
-                new SwarmGateway.ForceRequest(
-                        InetAddress.ofLiteral(decided.subject()),
-                        engine.raftPort(seen.nodeId()),
-                        engine.dataPathPort()));
+        InetAddress address = InetAddress.ofLiteral(decided.subject());
+        call(mine, id, new SwarmGateway.ForceRequest(address, engine.raftPort(seen.nodeId()), engine.dataPathPort()));
         evidence.expire();
         return null;
     }
 
     /** Polls until a result is fresh enough; {@return null if the engine may be called now} */
-    private @Nullable Plan lastLook(Authority mine, String nodeId, Function<Situation, Plan> decide, boolean promised) {
-        boolean begun = false;
-        for (int i = 0; i < LAST_LOOKS; i++) {
+    private @Nullable Plan finalPoll(
+            Authority mine, String nodeId, Function<Situation, Plan> decide, boolean promised) {
+        for (int i = 0; i < FINAL_POLL_TRIES; i++) {
             long started = clock.nanos();
             Instant startedAt = clock.now();
             gather(mine, false);
-            look(mine);
+            SwarmSnapshot seen = poll(mine);
             Plan again = decide.apply(situation(mine));
             if (!(again instanceof Plan.Act)) {
                 return again;
             }
-            SwarmSnapshot seen = engine.snapshot();
-            if (seen == null || !seen.nodeId().equals(nodeId)) {
+            if (!seen.nodeId().equals(nodeId)) {
                 return new Plan.Wait(Reason.FIRST_LOOK, "the node has just changed", clock.nanos());
             }
-            Reason late = begun ? null : peers.begin(nodeId, promised);
-            begun = true;
-            if (late != null) {
-                return new Plan.Refuse(late, "right before the call");
+            // Record the force, once. One without promises also gets an epoch, which marks its copy as newer.
+            if (i == 0) {
+                Reason late = promised ? proposer.begin(nodeId) : promises.beginUnpromised(nodeId);
+                if (late != null) {
+                    return new Plan.Refuse(late, "right before the call");
+                }
             }
             if (!mine.lasts().getAsBoolean()) {
                 return new Plan.Refuse(Reason.MASTERSHIP_LOST, "right before the call");
             }
             // Check both clocks: the monotonic one stops while the host is suspended.
-            if (clock.nanos() - started <= LAST_LOOK.toNanos()
-                    && Duration.between(startedAt, clock.now()).compareTo(LAST_LOOK) <= 0) {
+            if (clock.nanos() - started <= FINAL_POLL_MAX_AGE.toNanos()
+                    && Duration.between(startedAt, clock.now()).compareTo(FINAL_POLL_MAX_AGE) <= 0) {
                 return null;
             }
         }
@@ -361,20 +350,18 @@ final class HealCycle {
         ForceResult result = seen == null || !seen.selfIsLeader()
                 ? ForceResult.FAILURE
                 : network ? ForceResult.SUCCESS : ForceResult.NETWORK_DEAD;
-        long failures = recorder.attempts().failuresInARow() + 1;
-        long pause = result == ForceResult.FAILURE
-                ? pauseAfter(failures, mine.config().heal(), ports.random())
-                : 0;
+        long pause = result == ForceResult.FAILURE ? backoff(mine.config().heal()) : 0;
         String detail = answer + "; afterwards: " + (seen == null ? "unknown" : seen.state() + ", " + seen.detail());
         recorder.forced(id, result, pause, detail);
     }
 
     /** Exponential back-off with jitter, so that two hosts do not retry together. */
-    private static long pauseAfter(long failures, HealConfig heal, RandomGenerator random) {
+    private long backoff(HealConfig heal) {
+        long failures = recorder.attempts().failuresInARow() + 1;
         long min = heal.backoffMin().toNanos();
         long max = heal.backoffMax().toNanos();
         long bound = (long) Math.min((double) max, min * Math.pow(2, (double) failures));
-        return min + (bound > min ? random.nextLong(bound - min + 1) : 0);
+        return min + (bound > min ? ports.random().nextLong(bound - min + 1) : 0);
     }
 
     // ---- for the status
@@ -388,19 +375,13 @@ final class HealCycle {
         return outage;
     }
 
-    /** {@return the latest health of the services; null without a leader} */
-    @Nullable
-    ServiceHealth services() {
-        return services.health();
+    ServiceWatcher services() {
+        return services;
     }
 
     /** {@return the current diagnosis, or null} */
     @Nullable
     Diagnosis diagnosis() {
         return diagnoses.latest();
-    }
-
-    PeerReply servicesForWorkers() {
-        return services.forWorkers();
     }
 }

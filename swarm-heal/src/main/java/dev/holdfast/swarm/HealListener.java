@@ -7,7 +7,7 @@ package dev.holdfast.swarm;
 public interface HealListener {
 
     /** Called after each poll, before any decision. */
-    default void looked(SwarmHealer.Look look) {}
+    default void polled(SwarmHealer.Poll poll) {}
 
     /** The classification, or its fault, changed. Also called for the first one. */
     default void stateChanged(SwarmSnapshot snapshot) {}

@@ -15,11 +15,6 @@ import org.jspecify.annotations.Nullable;
 public record HealPreview(
         @Nullable SwarmState state, String stateDetail, Plan plan, List<Plan> overruled, List<Asked> managers) {
 
-    public HealPreview {
-        overruled = List.copyOf(overruled);
-        managers = List.copyOf(managers);
-    }
-
     /** Whether another manager is alive, as far as can be seen from here. */
     public enum Answer implements Labelled {
         /** Its raft port took a connection within {@code hold}. */

@@ -1,21 +1,19 @@
 package dev.holdfast.swarm;
 
+import static dev.holdfast.swarm.SwarmHealer.LOG;
+
 import java.io.IOException;
 import java.time.Duration;
 import java.util.EnumMap;
 import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * Records decisions and actions in the journal, the log and the counters, and notifies the listener. Healer thread
  * only, except for journal access.
  */
 final class HealRecorder {
-
-    private static final Logger LOG = LoggerFactory.getLogger(SwarmHealer.class);
 
     private final Journal journal;
     private final HealClock clock;
@@ -104,7 +102,7 @@ final class HealRecorder {
                         detail);
             case FAILURE -> LOG.error("Swarm: the force did not help ({})", detail);
         }
-        tell(() -> listener.forced(result, detail));
+        runSafely(() -> listener.forced(result, detail));
     }
 
     /** {@return the result of the latest force of this run as text} */
@@ -131,7 +129,7 @@ final class HealRecorder {
         if (enabled) {
             journal.decision(decided, state);
         }
-        tell(() -> listener.decided(decided));
+        runSafely(() -> listener.decided(decided));
     }
 
     Plan plan() {
@@ -152,7 +150,7 @@ final class HealRecorder {
     }
 
     /** Catches listener failures, so that they cannot interrupt healing. */
-    static void tell(Runnable message) {
+    static void runSafely(Runnable message) {
         try {
             message.run();
         } catch (RuntimeException e) {

@@ -19,9 +19,7 @@ import org.jspecify.annotations.Nullable;
  * @param observedAt when the engine was last polled; null if {@code state} is
  * @param mode the policy in force
  * @param master whether this host is MASTER
- * @param decision {@link Plan#kind()}
- * @param reason the decision's named reason, e.g. {@code witness-silent}
- * @param explanation the decision as text
+ * @param plan the latest decision
  * @param waitingUntil when the decision can change at the earliest; null unless it is to wait
  * @param attempts force calls that count towards {@code max-attempts} now
  * @param forces force calls of this process by result; every result is present
@@ -32,7 +30,7 @@ import org.jspecify.annotations.Nullable;
  * @param leader null if there is none, or this node may not know it
  * @param configuredMode the policy of the configuration
  * @param modeSince since when an operator overrides the policy; null if not overridden
- * @param lineage how new this node's copy of the cluster is
+ * @param stateVersion how new this node's copy of the cluster is
  * @param outage what the services have lost since there is no leader; null while there is one, and if not checked
  * @param services their health; null without a leader
  * @param cure what is done for services that run and are not reached from this host
@@ -49,9 +47,7 @@ public record HealStatus(
         @Nullable Instant observedAt,
         HealMode mode,
         boolean master,
-        String decision,
-        String reason,
-        String explanation,
+        Plan plan,
         @Nullable Instant waitingUntil,
         int attempts,
         Map<ForceResult, Long> forces,
@@ -63,7 +59,7 @@ public record HealStatus(
         HealMode configuredMode,
         @Nullable Instant modeSince,
         @Nullable LastForce lastForce,
-        StateVersion lineage,
+        StateVersion stateVersion,
         @Nullable Outage outage,
         @Nullable ServiceHealth services,
         Plan cure,
@@ -82,7 +78,7 @@ public record HealStatus(
     /** {@return a copy with the current policy and MASTER state} A poll can take 20 s without a leader. */
     HealStatus withLatest(HealMode now, HealMode configured, @Nullable Instant since, boolean masterNow) {
         boolean same = masterNow == master;
-        Reason fresh = masterNow ? Reason.FIRST_LOOK : Reason.NOT_MASTER;
+        Plan fresh = masterNow ? new Plan.Wait(Reason.FIRST_LOOK, "", 0) : new Plan.Nothing(Reason.NOT_MASTER, "");
         return same && now == mode && configured == configuredMode && Objects.equals(since, modeSince)
                 ? this
                 : new HealStatus(
@@ -93,9 +89,7 @@ public record HealStatus(
                         observedAt,
                         now,
                         masterNow,
-                        same ? decision : masterNow ? "wait" : "nothing-to-do",
-                        same ? reason : fresh.label(),
-                        same ? explanation : fresh.text(),
+                        same ? plan : fresh,
                         same ? waitingUntil : null,
                         attempts,
                         forces,
@@ -107,7 +101,7 @@ public record HealStatus(
                         configured,
                         since,
                         lastForce,
-                        lineage,
+                        stateVersion,
                         outage,
                         services,
                         cure,

@@ -1,8 +1,9 @@
 package dev.holdfast.swarm;
 
+import static dev.holdfast.swarm.SwarmHealer.LOG;
+
 import com.fasterxml.jackson.core.JacksonException;
 import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.node.MissingNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
@@ -18,8 +19,6 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Supplier;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * Records decisions and actions as JSON lines in {@value #FILE}: for operators, and so that attempts, back-off and
@@ -38,7 +37,6 @@ public final class Journal {
     /** Also splits at the start of an entry, in case the previous line was truncated. */
     private static final Pattern BEGIN = Pattern.compile("\\n|(?=\\{\"at\":)");
 
-    private static final Logger LOG = LoggerFactory.getLogger(SwarmHealer.class);
     private final StateFolder folder;
     private final HealClock clock;
     private final Map<Action, Long> made = new ConcurrentHashMap<>();
@@ -103,7 +101,7 @@ public final class Journal {
         }
         if (plan instanceof Plan.Nothing || plan instanceof Plan.Wait) {
             LOG.info("Swarm, {}: {}: {} [{}]", topic, plan.kind(), plan.explanation(), plan.reasonLabel());
-        } else if (!(plan instanceof Plan.Act act) || act.onlySaid()) {
+        } else if (!(plan instanceof Plan.Act act) || act.dryRun()) {
             LOG.warn("Swarm, {}: {}: {} [{}]", topic, plan.kind(), plan.explanation(), plan.reasonLabel());
         }
     }
@@ -234,7 +232,8 @@ public final class Journal {
         if (id.isEmpty() || age == null) {
             return;
         }
-        long at = clock.nanos() - (age.isNegative() ? 0 : capped(age));
+        // Capped at about 30 years: enough for every cooldown, and no overflow.
+        long at = clock.nanos() - Math.clamp(age.toSeconds(), 0, 1_000_000_000L) * 1_000_000_000L;
         if (event.equals("attempt")) {
             calls.put(id, new Attempts.Call(at, null, unknownPause.toNanos()));
         } else if (event.equals("result")) {
@@ -259,11 +258,6 @@ public final class Journal {
         }
     }
 
-    /** About 30 years: enough for every cooldown, and no overflow. */
-    private static long capped(Duration age) {
-        return Math.min(age.toSeconds(), 1_000_000_000L) * 1_000_000_000L;
-    }
-
     private synchronized List<JsonNode> lines() throws IOException {
         List<JsonNode> lines = new ArrayList<>();
         for (String part : List.of(OLD, FILE)) {
@@ -271,22 +265,16 @@ public final class Journal {
             // Decoded leniently: a torn line may end within a character.
             String text = content == null ? "" : new String(content, StandardCharsets.UTF_8);
             for (String line : BEGIN.split(text, -1)) {
-                JsonNode node = parsed(line);
-                if (node.isObject()) {
-                    lines.add(node);
+                try {
+                    if (StateFolder.JSON.readTree(line) instanceof ObjectNode node) {
+                        lines.add(node);
+                    }
+                } catch (JacksonException _) {
+                    // A torn line is skipped.
                 }
             }
         }
         return lines;
-    }
-
-    /** {@return the parsed line, or a missing node if it is invalid} */
-    private static JsonNode parsed(String line) {
-        try {
-            return StateFolder.JSON.readTree(line);
-        } catch (JacksonException e) {
-            return MissingNode.getInstance();
-        }
     }
 
     private ObjectNode line(String event, String id) {

@@ -58,10 +58,7 @@ public record KnownManagers(String nodeId, @Nullable ClusterFacts cluster, List<
     /** Without what changes all the time: who leads, and who is reachable. */
     private List<Entry> entries() {
         return managers.stream()
-                .map(m -> new Entry(
-                        m.id(),
-                        m.hostname(),
-                        m.endpoint() == null ? null : m.endpoint().toString()))
+                .map(m -> new Entry(m.id(), m.hostname(), Objects.toString(m.endpoint(), null)))
                 .toList();
     }
 

@@ -16,10 +16,6 @@ public record Membership(List<List<Manager>> views) {
 
     public static final Membership UNKNOWN = new Membership(List.of());
 
-    public Membership {
-        views = views.stream().map(List::copyOf).toList();
-    }
-
     /**
      * Combines the sources. One that names nobody but this node is dropped: a swarm of one elects itself, so while there is
      * no leader such a list is out of date (the engine's is, for a while after a force).

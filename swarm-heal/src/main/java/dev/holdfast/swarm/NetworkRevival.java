@@ -71,7 +71,7 @@ final class NetworkRevival {
         ended = new Ended(id, request, answer, index, clock.nanos() + REVIVAL_WITHIN.toNanos());
         boolean over = clock.await(
                 () -> {
-                    engine.look();
+                    engine.poll();
                     finish();
                     return ended == null;
                 },

@@ -6,7 +6,6 @@ import dev.holdfast.swarm.peer.PeerRequest;
 import dev.holdfast.swarm.peer.Peers;
 import dev.holdfast.swarm.peer.StateVersion;
 import dev.holdfast.swarm.promise.PromiseStore;
-import dev.holdfast.swarm.promise.Proposer;
 import dev.holdfast.swarm.promise.View;
 import java.time.Duration;
 import java.util.Comparator;
@@ -20,8 +19,8 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Coordinates healing with the other agents: finds who sees a leader, asks the agent with the newest copy to heal, and
- * collects promises. Healer thread only, except {@link #view}.
+ * Coordinates healing with the other agents: finds who sees a leader, and asks the agent with the newest copy to heal.
+ * Healer thread only, except {@link #view}.
  */
 final class PeerCoordinator {
 
@@ -35,23 +34,21 @@ final class PeerCoordinator {
 
     private final HealPorts ports;
     private final EngineWatcher engine;
-    private final StateVersionTracker lineage;
+    private final StateVersionTracker versions;
     private final PromiseStore promises;
-    private final Proposer proposer;
     private final Executor executor;
     private PeerEvidence latest = PeerEvidence.NONE;
 
     PeerCoordinator(
             HealPorts ports,
             EngineWatcher engine,
-            StateVersionTracker lineage,
+            StateVersionTracker versions,
             PromiseStore promises,
             Executor executor) {
         this.ports = ports;
         this.engine = engine;
-        this.lineage = lineage;
+        this.versions = versions;
         this.promises = promises;
-        this.proposer = new Proposer(ports.peers(), promises, ports.clock(), ports.random(), executor);
         this.executor = executor;
     }
 
@@ -80,12 +77,12 @@ final class PeerCoordinator {
     boolean isNewerThanMasters() {
         return heardWithin(SwarmSnapshot.MAX_AGE).stream()
                 .filter(report -> report.mayHeal() && report.runsWithoutLeader() && engine.isSameCluster(report))
-                .noneMatch(report -> report.lineage().compareTo(lineage.lineage()) >= 0);
+                .noneMatch(report -> report.lineage().compareTo(versions.stateVersion()) >= 0);
     }
 
     /** Drops the reports of the other agents. */
     void forget() {
-        latest = new PeerEvidence(ports.peers().configured(), null, "", lineage.lineage(), List.of(), Set.of());
+        latest = new PeerEvidence(ports.peers().configured(), null, "", versions.stateVersion(), List.of(), Set.of());
     }
 
     /** {@return the known manager that an agent claims to run on, if any} */
@@ -126,7 +123,12 @@ final class PeerCoordinator {
         boolean leaderless = reports.stream().noneMatch(report -> report.state() == SwarmState.HAS_LEADER);
         PeerEvidence.Better better = config.mode() == HealMode.EAGER ? null : better(config, asking && leaderless);
         latest = new PeerEvidence(
-                ports.peers().configured(), better, promises.promisedTo(HEEDED), lineage.lineage(), reports, nodes);
+                ports.peers().configured(),
+                better,
+                promises.promisedTo(HEEDED),
+                versions.stateVersion(),
+                reports,
+                nodes);
     }
 
     /** {@return the agent with the newest copy, null if nobody's is newer than this node's} This node wins a tie. */
@@ -136,7 +138,7 @@ final class PeerCoordinator {
         long gone = Math.max(SwarmSnapshot.MAX_AGE.toNanos(), config.hold().toNanos());
         Peers.Heard best = ports.peers().heard().stream()
                 .filter(heard -> now - heard.atNanos() <= gone && engine.isSameCluster(heard.report()))
-                .filter(heard -> isNewer(heard.report(), lineage.lineage()))
+                .filter(heard -> isNewer(heard.report(), versions.stateVersion()))
                 .max(Comparator.comparing((Peers.Heard heard) -> heard.report().lineage())
                         .thenComparing(heard -> heard.report().agent()))
                 .orElse(null);
@@ -174,55 +176,11 @@ final class PeerCoordinator {
                 : new PeerEvidence.Better(agent, reply.objection(), null);
     }
 
-    // ---- promises
-
-    /** Asks for the promises of a majority, some seconds at most; {@return null if they are there, or else why not} */
-    @Nullable
-    Plan askForPromises(String nodeId) {
-        return proposer.ask(view(nodeId), engine.membership());
-    }
-
-    /**
-     * Records the force. Call it right before calling the engine.
-     *
-     * @param promised whether the force needs the promises of a majority, which it uses up
-     * @return null, or else why the engine must not be called
-     */
-    @Nullable
-    Reason begin(String nodeId, boolean promised) {
-        if (promised) {
-            return proposer.begin(nodeId);
-        }
-        // A force without promises also gets an epoch, which marks its copy as newer.
-        return promises.beginUnpromised(nodeId) ? null : Reason.STATE_NOT_SAVED;
-    }
-
-    /** Releases unused promises. */
-    void release() {
-        proposer.release();
-    }
-
-    /** {@return the view used to answer promise requests; may be called from any thread} */
-    View view() {
-        return view(lineage.nodeId());
-    }
-
-    private View view(String nodeId) {
-        SwarmHealer.Look look = engine.latest();
-        SwarmSnapshot seen = look == null ? null : look.snapshot();
-        boolean lately =
-                seen != null && ports.clock().nanos() - seen.observedNanos() <= SwarmSnapshot.MAX_AGE.toNanos();
-        @Nullable SwarmState state = lately && seen != null ? seen.state() : null;
-        return new View(state, nodeId, lineage.clusterId(), lineage.lineage());
-    }
-
-    /** {@return the last call of this agent, to restore if the next one is not made} */
-    PromiseStore.Called called() {
-        return promises.called();
-    }
-
-    /** The engine was not called after all. */
-    void takeBack(PromiseStore.Called before) {
-        promises.takeBack(before);
+    /** {@return what this agent sees, as the rules for promises need it; may be called from any thread} */
+    View view(String nodeId) {
+        SwarmHealer.Poll poll = engine.latest();
+        SwarmSnapshot seen = poll == null ? null : poll.snapshot();
+        SwarmState state = seen == null || seen.isStale(ports.clock().nanos()) ? null : seen.state();
+        return new View(state, nodeId, versions.clusterId(), versions.stateVersion());
     }
 }

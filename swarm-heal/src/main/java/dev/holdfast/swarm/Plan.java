@@ -20,7 +20,7 @@ public sealed interface Plan {
             case Nothing _ -> "nothing-to-do";
             case Wait _ -> "wait";
             case Refuse _ -> "refuse";
-            case Act act -> (act.onlySaid ? "would-" : "") + act.action.label();
+            case Act act -> (act.dryRun ? "would-" : "") + act.action.label();
         };
     }
 
@@ -56,9 +56,9 @@ public sealed interface Plan {
      * Something is done.
      *
      * @param subject what it is done to, a node id or an address; empty for this node
-     * @param onlySaid whether it is only reported, because the policy or the mode is observe
+     * @param dryRun whether it is only reported, because the policy or the mode is observe
      */
-    record Act(Action action, String subject, Reason reason, String detail, boolean onlySaid) implements Plan {
+    record Act(Action action, String subject, Reason reason, String detail, boolean dryRun) implements Plan {
         @Override
         public boolean sameAs(Plan other) {
             return Plan.super.sameAs(other) && other instanceof Act act && act.subject.equals(subject);

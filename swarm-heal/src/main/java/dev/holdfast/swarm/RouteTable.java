@@ -14,8 +14,6 @@ import java.util.Optional;
 /** Reads the default route from the text tables the kernel shows in {@code /proc/net}. */
 public final class RouteTable {
 
-    private static final Path IPV4_ROUTES = Path.of("/proc/net/route");
-    private static final Path IPV6_ROUTES = Path.of("/proc/net/ipv6_route");
     private static final int RTF_UP = 0x1;
     private static final int RTF_GATEWAY = 0x2;
     private static final int RTF_REJECT = 0x200;
@@ -24,12 +22,12 @@ public final class RouteTable {
 
     /** This host's default route as it is now, over IPv4 if there is one. */
     public static Optional<DefaultRoute> defaultRoute() {
-        return ipv4Default(read(IPV4_ROUTES)).or(() -> ipv6Default(read(IPV6_ROUTES)));
+        return ipv4Default(read("route")).or(() -> ipv6Default(read("ipv6_route")));
     }
 
-    private static String read(Path file) {
+    private static String read(String table) {
         try {
-            return Files.readString(file);
+            return Files.readString(Path.of("/proc/net", table));
         } catch (IOException e) {
             return "";
         }

@@ -42,7 +42,7 @@ final class StateVersionTracker {
         this.saved = copy;
     }
 
-    StateVersion lineage() {
+    StateVersion stateVersion() {
         return copy.lineage();
     }
 
@@ -60,7 +60,7 @@ final class StateVersionTracker {
      *
      * @param startedNanos when the poll began; later reports are ignored
      */
-    void looked(SwarmSnapshot seen, long startedNanos, Peers peers) {
+    void polled(SwarmSnapshot seen, long startedNanos, Peers peers) {
         Copy before = copy;
         Copy now = switch (seen.state()) {
             // The raft data of such a node is gone, or will be.

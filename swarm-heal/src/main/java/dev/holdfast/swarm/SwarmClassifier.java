@@ -3,7 +3,6 @@ package dev.holdfast.swarm;
 import java.util.List;
 import java.util.Locale;
 import java.util.Objects;
-import org.jspecify.annotations.Nullable;
 
 /**
  * Classifies an observation. Pure. An unknown case is never {@link SwarmState#NO_LEADER}.
@@ -23,12 +22,19 @@ public final class SwarmClassifier {
     /** The detail of an engine that is in no Swarm, where it reports nothing else. */
     static final String IN_NO_SWARM = "the engine is in no swarm";
 
-    private SwarmClassifier() {}
+    private final EngineInfo info;
+    private final long now;
+
+    private SwarmClassifier(EngineInfo info, long now) {
+        this.info = info;
+        this.now = now;
+    }
 
     /** Classifies one observation, completed at {@code observedNanos}. */
     public static SwarmSnapshot classify(SwarmObservation observation, long observedNanos) {
         return switch (observation.info()) {
-            case ApiReply.Ok<EngineInfo>(EngineInfo info) -> classify(info, observation.nodes(), observedNanos);
+            case ApiReply.Ok<EngineInfo>(EngineInfo info) ->
+                new SwarmClassifier(info, observedNanos).byInfo(observation.nodes());
             case ApiReply.Failed<EngineInfo>(EngineFault fault, String detail) ->
                 down(fault, "engine " + fault.label() + ": " + detail, observedNanos);
             case ApiReply.Refused<EngineInfo>(int status, String message) ->
@@ -40,58 +46,45 @@ public final class SwarmClassifier {
         };
     }
 
-    private static SwarmSnapshot classify(EngineInfo info, ApiReply<List<SwarmNode>> nodes, long now) {
+    private SwarmSnapshot byInfo(ApiReply<List<SwarmNode>> nodes) {
         String state = info.localNodeState().toLowerCase(Locale.ROOT);
         String reported = info.error().isEmpty() ? "" : ": " + info.error();
         return switch (state) {
-            case "inactive", "" -> of(SwarmState.INACTIVE, IN_NO_SWARM + reported, info, now);
-            case "locked" ->
-                of(SwarmState.LOCKED, "the swarm is locked; it needs its unlock key" + reported, info, now);
+            case "inactive", "" -> of(SwarmState.INACTIVE, IN_NO_SWARM + reported);
+            case "locked" -> of(SwarmState.LOCKED, "the swarm is locked; it needs its unlock key" + reported);
             case "active", "pending", "error" -> {
                 if (info.nodeId().isEmpty() && !state.equals("pending")) {
-                    yield of(
-                            SwarmState.BROKEN,
-                            "the engine says '" + state + "' but has no node id" + reported,
-                            info,
-                            now);
+                    yield of(SwarmState.BROKEN, "the engine says '" + state + "' but has no node id" + reported);
                 }
                 if (!info.controlAvailable()) {
                     yield switch (state) {
-                        case "active" ->
-                            of(SwarmState.WORKER, "a worker, or a manager that left raft" + reported, info, now);
-                        case "pending" -> of(SwarmState.STARTING, "the node is joining" + reported, info, now);
-                        default -> of(SwarmState.BROKEN, "the node reports an error" + reported, info, now);
+                        case "active" -> of(SwarmState.WORKER, "a worker, or a manager that left raft" + reported);
+                        case "pending" -> of(SwarmState.STARTING, "the node is joining" + reported);
+                        default -> of(SwarmState.BROKEN, "the node reports an error" + reported);
                     };
                 }
-                yield byNodes(info, state, nodes, now);
+                yield byNodes(state, nodes);
             }
-            default ->
-                of(SwarmState.ELECTING, "unknown node state '" + info.localNodeState() + "'" + reported, info, now);
+            default -> of(SwarmState.ELECTING, "unknown node state '" + info.localNodeState() + "'" + reported);
         };
     }
 
-    private static SwarmSnapshot byNodes(EngineInfo info, String state, ApiReply<List<SwarmNode>> nodes, long now) {
+    private SwarmSnapshot byNodes(String state, ApiReply<List<SwarmNode>> nodes) {
         return switch (nodes) {
-            case ApiReply.Ok<List<SwarmNode>>(List<SwarmNode> all) -> hasLeader(info, all, now);
-            case ApiReply.Refused<List<SwarmNode>>(int status, String message) -> {
-                SwarmState said = byMessage(status, message);
+            case ApiReply.Ok<List<SwarmNode>>(List<SwarmNode> all) -> hasLeader(all);
+            case ApiReply.Refused<List<SwarmNode>>(int status, String message) ->
                 // A raft node that did not start also lacks a leader, and no force will start it.
-                yield state.equals("error")
-                        ? of(
-                                SwarmState.BROKEN,
-                                "the node reports an error: " + info.error() + "; " + message,
-                                info,
-                                now)
-                        : of(said, message, info, now);
-            }
+                state.equals("error")
+                        ? of(SwarmState.BROKEN, "the node reports an error: " + info.error() + "; " + message)
+                        : of(byMessage(status, message), message);
             case ApiReply.Failed<List<SwarmNode>>(EngineFault fault, String detail) ->
                 switch (fault) {
                     case NOT_RUNNING, PERMISSION_DENIED -> down(fault, "engine " + fault.label() + ": " + detail, now);
                     case NO_ANSWER, NOT_UNDERSTOOD ->
-                        of(SwarmState.ELECTING, "no certain answer from the control plane: " + detail, info, now);
+                        of(SwarmState.ELECTING, "no certain answer from the control plane: " + detail);
                 };
             case ApiReply.NotAsked<List<SwarmNode>>() ->
-                of(SwarmState.ELECTING, "no certain answer from the control plane: " + info.error(), info, now);
+                of(SwarmState.ELECTING, "no certain answer from the control plane: " + info.error());
         };
     }
 
@@ -113,7 +106,7 @@ public final class SwarmClassifier {
         return text.contains(NOT_A_MANAGER) || text.contains(NOT_IN_SWARM) ? SwarmState.INACTIVE : SwarmState.ELECTING;
     }
 
-    private static SwarmSnapshot hasLeader(EngineInfo info, List<SwarmNode> nodes, long now) {
+    private SwarmSnapshot hasLeader(List<SwarmNode> nodes) {
         // Raft's members: a node whose role is manager but that is in no raft takes part in no vote.
         List<Manager> managers =
                 nodes.stream().map(SwarmNode::manager).filter(Objects::nonNull).toList();
@@ -122,32 +115,20 @@ public final class SwarmClassifier {
                 .map(Manager::displayName)
                 .findFirst()
                 .orElse("not named by the engine");
-        return new SwarmSnapshot(
-                SwarmState.HAS_LEADER,
-                managers.size() + (managers.size() == 1 ? " manager" : " managers") + ", leader " + leader,
-                null,
-                info.nodeId(),
-                info.nodeAddress(),
-                managers,
-                nodes,
-                info.cluster(),
-                now);
+        String detail = managers.size() + (managers.size() == 1 ? " manager" : " managers") + ", leader " + leader;
+        return of(SwarmState.HAS_LEADER, detail, managers, nodes);
     }
 
-    private static SwarmSnapshot of(SwarmState state, String detail, EngineInfo info, long now) {
-        return new SwarmSnapshot(
-                state,
-                detail,
-                null,
-                info.nodeId(),
-                info.nodeAddress(),
-                info.remoteManagers(),
-                List.of(),
-                info.cluster(),
-                now);
+    private SwarmSnapshot of(SwarmState state, String detail) {
+        return of(state, detail, info.remoteManagers(), List.of());
     }
 
-    private static SwarmSnapshot down(@Nullable EngineFault fault, String detail, long now) {
+    private SwarmSnapshot of(SwarmState state, String detail, List<Manager> managers, List<SwarmNode> nodes) {
+        return new SwarmSnapshot(
+                state, detail, null, info.nodeId(), info.nodeAddress(), managers, nodes, info.cluster(), now);
+    }
+
+    private static SwarmSnapshot down(EngineFault fault, String detail, long now) {
         return new SwarmSnapshot(SwarmState.DOCKER_DOWN, detail, fault, "", "", List.of(), List.of(), null, now);
     }
 }

@@ -8,7 +8,6 @@ import dev.holdfast.swarm.peer.PeerRequest;
 import dev.holdfast.swarm.peer.StateVersion;
 import dev.holdfast.swarm.promise.PromiseStore;
 import java.io.IOException;
-import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
@@ -16,10 +15,10 @@ import java.util.Queue;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.ExecutorService;
-import java.util.concurrent.Executors;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
+import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -47,7 +46,8 @@ public final class SwarmHealer implements AutoCloseable {
     private static final Duration MANDATE = Duration.ofSeconds(15);
 
     private static final int ORDER_ROUNDS = 3;
-    private static final Logger LOG = LoggerFactory.getLogger(SwarmHealer.class);
+    /** The parts of the healer log under its name. */
+    static final Logger LOG = LoggerFactory.getLogger(SwarmHealer.class);
 
     /**
      * The latest poll of the engine.
@@ -55,7 +55,7 @@ public final class SwarmHealer implements AutoCloseable {
      * @param stateSinceNanos since when every poll had its state, without a break, on the healer's clock
      * @param everInSwarm whether the engine was ever seen in a Swarm, also before a restart
      */
-    public record Look(SwarmSnapshot snapshot, long stateSinceNanos, boolean everInSwarm) {}
+    public record Poll(SwarmSnapshot snapshot, long stateSinceNanos, boolean everInSwarm) {}
 
     /** A period as MASTER. The number distinguishes periods with the same start time. */
     private record MasterTerm(long number, long sinceNanos) {}
@@ -75,6 +75,10 @@ public final class SwarmHealer implements AutoCloseable {
         SwarmConfig config() {
             return ordered == null ? configured : configured.withMode(ordered);
         }
+
+        HealMode mode() {
+            return config().heal().mode();
+        }
     }
 
     private final HealPorts ports;
@@ -85,7 +89,7 @@ public final class SwarmHealer implements AutoCloseable {
     private final EngineWatcher engine;
     private final PeerCoordinator peers;
     private final HealCycle cycle;
-    private final StateVersionTracker lineage;
+    private final StateVersionTracker versions;
     private final PromiseStore promises;
     private final Maintenance maintenance;
     private final Semaphore wake = new Semaphore(0);
@@ -104,22 +108,11 @@ public final class SwarmHealer implements AutoCloseable {
     /**
      * A healer that does nothing until {@link #start()}.
      *
-     * @param stateDir for the journal and the known managers; made if it does not exist
+     * @param folder for the journal and the known managers
      * @param maintenance called after each poll
+     * @param probes runs blocking probes in parallel; the healer shuts it down
      */
     public SwarmHealer(
-            SwarmConfig config, HealPorts ports, Path stateDir, HealListener listener, Maintenance maintenance) {
-        this(
-                config,
-                ports,
-                StateFolder.in(stateDir),
-                listener,
-                maintenance,
-                Executors.newVirtualThreadPerTaskExecutor());
-    }
-
-    /** For simulations, with any state folder and executor. */
-    SwarmHealer(
             SwarmConfig config,
             HealPorts ports,
             StateFolder folder,
@@ -133,10 +126,11 @@ public final class SwarmHealer implements AutoCloseable {
         this.journal = new Journal(folder, clock);
         this.recorder = new HealRecorder(journal, clock, listener);
         this.promises = new PromiseStore(folder, clock);
-        this.lineage = new StateVersionTracker(folder, promises, clock.nanos());
-        this.engine = new EngineWatcher(ports, folder, lineage, listener);
-        this.peers = new PeerCoordinator(ports, engine, lineage, promises, probes);
-        this.cycle = new HealCycle(ports, folder, journal, recorder, engine, peers, probes, () -> status = describe());
+        this.versions = new StateVersionTracker(folder, promises, clock.nanos());
+        this.engine = new EngineWatcher(ports, folder, versions, listener);
+        this.peers = new PeerCoordinator(ports, engine, versions, promises, probes);
+        this.cycle = new HealCycle(
+                ports, folder, journal, recorder, engine, peers, promises, probes, () -> status = describe());
         this.maintenance = maintenance;
         this.status = describe();
     }
@@ -152,14 +146,10 @@ public final class SwarmHealer implements AutoCloseable {
     /** Starts a thread for a {@link RaftReconnector}, which ends with the healer. Call once. */
     public void startReconnecting(RaftReconnector.Connections connections) {
         RaftReconnector reconnector = new RaftReconnector(
-                connections,
-                ports.managers(),
-                journal,
-                clock,
-                () -> closed ? HealMode.OBSERVE : settings.config().heal().mode());
+                connections, ports.managers(), journal, clock, () -> closed ? HealMode.OBSERVE : settings.mode());
         Thread.ofPlatform().daemon().name("raft-reconnector").start(() -> {
             while (!closed) {
-                HealRecorder.tell(() -> reconnector.run(status.managers()));
+                HealRecorder.runSafely(() -> reconnector.run(status.managers()));
                 LockSupport.parkNanos(RaftReconnector.EVERY.toNanos());
             }
         });
@@ -168,7 +158,7 @@ public final class SwarmHealer implements AutoCloseable {
     private void run() {
         try {
             while (!closed) {
-                lookAndRest();
+                pollAndWait();
             }
         } finally {
             // Not in close(), which would abort a running call.
@@ -176,7 +166,7 @@ public final class SwarmHealer implements AutoCloseable {
         }
     }
 
-    private void lookAndRest() {
+    private void pollAndWait() {
         long pause = IDLE_POLL.toNanos();
         try {
             pause = step();
@@ -202,24 +192,21 @@ public final class SwarmHealer implements AutoCloseable {
     long step() {
         carryOutOrders();
         Plan plan = cycle.run(authority(false));
-        if (plan.reason() == Reason.NOT_MASTER && entitled() != null) {
+        if (plan.reason() == Reason.NOT_MASTER && healingTerm() != null) {
             // This host became MASTER during the poll.
             plan = new Plan.Wait(Reason.FIRST_LOOK, "", clock.nanos());
         }
-        SwarmSnapshot seen = engine.snapshot();
-        recorder.decided(
-                plan, seen == null ? null : seen.state(), settings.config().enabled());
+        recorder.decided(plan, engine.state(), settings.config().enabled());
         status = describe();
         maintain();
         return pause(plan).toNanos();
     }
 
     private Duration pause(Plan plan) {
-        if (entitled() == null) {
+        if (healingTerm() == null) {
             return closely || peers.isAnyoneLeaderless() ? MASTER_POLL : IDLE_POLL;
         }
-        SwarmSnapshot seen = engine.snapshot();
-        if (seen == null || seen.state() != SwarmState.NO_LEADER) {
+        if (engine.state() != SwarmState.NO_LEADER) {
             return MASTER_POLL;
         }
         // Wake up early if the wait ends before the next poll.
@@ -230,14 +217,10 @@ public final class SwarmHealer implements AutoCloseable {
 
     private void maintain() {
         SwarmSnapshot seen = engine.snapshot();
-        Look look = engine.latest();
-        if (seen != null && look != null) {
-            HealRecorder.tell(() -> maintenance.maintain(new Maintenance.Round(
-                    seen,
-                    term != null,
-                    clock.nanos(),
-                    look.everInSwarm(),
-                    () -> settings.config().heal().mode() == HealMode.OBSERVE)));
+        Poll poll = engine.latest();
+        if (seen != null && poll != null) {
+            HealRecorder.runSafely(() -> maintenance.maintain(new Maintenance.Round(
+                    seen, term != null, clock.nanos(), poll.everInSwarm(), () -> settings.mode() == HealMode.OBSERVE)));
         }
     }
 
@@ -295,29 +278,31 @@ public final class SwarmHealer implements AutoCloseable {
     public PeerAnswers answers() {
         return (from, request) -> switch (request) {
             case PeerRequest.Promise promise ->
-                promises.answer(from, promise, peers.view(), ports.peers().configured());
+                promises.answer(
+                        from,
+                        promise,
+                        peers.view(versions.nodeId()),
+                        ports.peers().configured());
             case PeerRequest.Release release -> promises.release(from, release);
-            case PeerRequest.Heal() -> entitle(from);
-            case PeerRequest.Services() -> cycle.servicesForWorkers();
+            case PeerRequest.Heal() -> acceptMandate(from);
+            case PeerRequest.Services() -> cycle.services().forWorkers();
             default -> new PeerReply.Refused("unknown-request", "not about healing");
         };
     }
 
     /** The MASTER asks this node to heal because its copy is newer. All other conditions still apply. */
-    private synchronized PeerReply entitle(String from) {
+    private synchronized PeerReply acceptMandate(String from) {
         SwarmConfig now = settings.config();
-        Look look = engine.latest();
-        SwarmSnapshot seen = look == null ? null : look.snapshot();
+        Poll poll = engine.latest();
+        SwarmState state = poll == null ? null : poll.snapshot().state();
         if (closed || !now.enabled()) {
             return PeerReply.refused(Reason.DISABLED, "");
         }
         if (now.heal().mode() == HealMode.OBSERVE) {
             return PeerReply.refused(Reason.POLICY_OBSERVE, "");
         }
-        if (seen == null || seen.state() != SwarmState.NO_LEADER) {
-            return new PeerReply.Refused(
-                    "other-state",
-                    seen == null ? "not polled yet" : seen.state().name());
+        if (state != SwarmState.NO_LEADER) {
+            return new PeerReply.Refused("other-state", state == null ? "not polled yet" : state.name());
         }
         long nanos = clock.nanos();
         Mandate before = mandate;
@@ -328,11 +313,11 @@ public final class SwarmHealer implements AutoCloseable {
             LOG.info("Swarm: {} asks this node to heal because its state is newer", from);
             wake.release();
         }
-        return new PeerReply.Done(status.explanation());
+        return new PeerReply.Done(status.plan().explanation());
     }
 
     /** {@return the term as MASTER, or of a MASTER's valid request; otherwise null} */
-    private @Nullable MasterTerm entitled() {
+    private @Nullable MasterTerm healingTerm() {
         MasterTerm mine = term;
         Mandate given = mandate;
         return mine != null || given == null || given.untilNanos() - clock.nanos() <= 0 || !peers.isNewerThanMasters()
@@ -343,16 +328,11 @@ public final class SwarmHealer implements AutoCloseable {
     /** @param ordered whether an operator ordered it; that needs no MASTER, but a policy change cancels it */
     private HealCycle.Authority authority(boolean ordered) {
         SwarmConfig now = settings.config();
-        MasterTerm mine = ordered ? term : entitled();
-        return new HealCycle.Authority(
-                now,
-                mine == null ? null : mine.sinceNanos(),
-                () -> isStill(now),
-                () -> isStill(now) && (ordered || (mine != null && mine.equals(entitled()))));
-    }
-
-    private boolean isStill(SwarmConfig config) {
-        return !closed && config.equals(settings.config());
+        MasterTerm mine = ordered ? term : healingTerm();
+        BooleanSupplier configLasts = () -> !closed && now.equals(settings.config());
+        BooleanSupplier lasts =
+                () -> configLasts.getAsBoolean() && (ordered || (mine != null && mine.equals(healingTerm())));
+        return new HealCycle.Authority(now, mine == null ? null : mine.sinceNanos(), configLasts, lasts);
     }
 
     /**
@@ -397,12 +377,11 @@ public final class SwarmHealer implements AutoCloseable {
      */
     public CompletableFuture<HealPreview> preview() {
         return submit(() -> {
-            HealCycle.Authority operator = authority(true);
-            Situation now = cycle.examine(operator, 1);
+            Situation now = cycle.examine(authority(true), 1);
             SwarmSnapshot seen = engine.snapshot();
             Plan plan = Conditions.order(now);
             return new HealPreview(
-                    seen == null ? null : seen.state(),
+                    engine.state(),
                     seen == null ? "" : seen.detail(),
                     plan,
                     plan instanceof Plan.Act ? Conditions.overruled(now) : List.of(),
@@ -471,18 +450,17 @@ public final class SwarmHealer implements AutoCloseable {
     /** {@return the status after the latest poll, with the current policy} */
     public HealStatus status() {
         Settings now = settings;
-        return status.withLatest(
-                now.config().heal().mode(), now.configured().heal().mode(), now.since(), term != null);
+        return status.withLatest(now.mode(), now.configured().heal().mode(), now.since(), term != null);
     }
 
     /** {@return the latest poll of the engine, null before the first} */
-    public @Nullable Look latest() {
+    public @Nullable Poll latest() {
         return engine.latest();
     }
 
     /** {@return how new this node's copy of the cluster is, for the others} */
-    public StateVersion lineage() {
-        return lineage.lineage();
+    public StateVersion stateVersion() {
+        return versions.stateVersion();
     }
 
     private HealStatus describe() {
@@ -493,32 +471,30 @@ public final class SwarmHealer implements AutoCloseable {
         Plan plan = recorder.plan();
         Attempts attempts = recorder.attempts();
         Attempts.Call last = attempts.last();
-        boolean leaderless = term != null && seen != null && seen.state() == SwarmState.NO_LEADER;
+        boolean leaderless = term != null && engine.state() == SwarmState.NO_LEADER;
         return new HealStatus(
-                seen == null ? null : seen.state(),
+                engine.state(),
                 seen == null ? "" : seen.detail(),
                 seen == null ? null : seen.fault(),
                 seen == null ? null : engine.stateSinceWall(),
                 seen == null ? null : clock.wall(seen.observedNanos()),
                 now.heal().mode(),
                 term != null,
-                plan.kind(),
-                plan.reasonLabel(),
-                plan.explanation(),
+                plan,
                 plan instanceof Plan.Wait wait ? clock.wall(wait.untilNanos()) : null,
                 attempts.inARow(clock.nanos(), now.heal().cooldown().toNanos()),
                 recorder.forces(),
                 recorder.refusals(),
                 seen == null ? "" : seen.nodeId(),
                 cluster == null ? "" : cluster.id(),
-                managers(seen),
+                managers(),
                 seen == null ? null : seen.leader().orElse(null),
                 settled.configured().heal().mode(),
                 settled.since(),
                 last == null ? null : new HealStatus.LastForce(clock.wall(last.atNanos()), last.result()),
-                lineage.lineage(),
+                versions.stateVersion(),
                 leaderless ? cycle.outage() : null,
-                cycle.services(),
+                cycle.services().health(),
                 cycle.cure(),
                 journal.made(),
                 now.enabled() ? cycle.diagnosis() : null,
@@ -526,8 +502,8 @@ public final class SwarmHealer implements AutoCloseable {
     }
 
     /** Without a leader nobody can tell who is reachable. */
-    private List<Manager> managers(@Nullable SwarmSnapshot seen) {
-        return seen != null && seen.state() == SwarmState.HAS_LEADER
+    private List<Manager> managers() {
+        return engine.state() == SwarmState.HAS_LEADER
                 ? engine.managers()
                 : engine.managers().stream()
                         .map(m -> new Manager(m.id(), m.hostname(), m.endpoint(), "", false))

@@ -57,6 +57,11 @@ public record SwarmSnapshot(
         return nodes.stream().filter(node -> node.id().equals(id)).findFirst();
     }
 
+    /** {@return whether it is older than {@link #MAX_AGE}} */
+    public boolean isStale(long nowNanos) {
+        return nowNanos - observedNanos > MAX_AGE.toNanos();
+    }
+
     /** {@return the managers that the leader reaches} */
     public List<Manager> reachedManagers() {
         return managers.stream().filter(Manager::isReached).toList();

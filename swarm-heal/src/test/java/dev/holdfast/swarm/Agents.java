@@ -72,11 +72,11 @@ final class Agents {
     }
 
     private AgentReport report(Rig rig) {
-        SwarmHealer.Look look = rig.healer.latest();
-        if (look == null) {
-            return new AgentReport(name(rig), false, null, 0, "", "", "", "", rig.healer.lineage(), false, null);
+        SwarmHealer.Poll poll = rig.healer.latest();
+        if (poll == null) {
+            return new AgentReport(name(rig), false, null, 0, "", "", "", "", rig.healer.stateVersion(), false, null);
         }
-        SwarmSnapshot seen = look.snapshot();
+        SwarmSnapshot seen = poll.snapshot();
         return new AgentReport(
                 name(rig),
                 rig.healer.status().master(),
@@ -86,7 +86,7 @@ final class Agents {
                 seen.nodeAddress(),
                 rig.healer.status().clusterId(),
                 seen.leader().map(Manager::id).orElse(""),
-                rig.healer.lineage(),
+                rig.healer.stateVersion(),
                 true,
                 null);
     }

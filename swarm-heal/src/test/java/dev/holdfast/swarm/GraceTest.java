@@ -18,7 +18,7 @@ class GraceTest {
 
     private static void assertForcedAfterThe(String grace, Rig rig) {
         assertThat(rig.forced).isEmpty();
-        assertThat(rig.healer.status().reason()).isEqualTo(grace);
+        assertThat(rig.healer.status().plan().reasonLabel()).isEqualTo(grace);
         rig.runSeconds(GRACE);
         assertThat(rig.forced).hasSize(1);
     }
@@ -39,7 +39,7 @@ class GraceTest {
         rig.master();
         rig.runSeconds(GRACE - 1);
         assertThat(rig.forced).isEmpty();
-        assertThat(rig.healer.status().reason()).isEqualTo("boot-grace");
+        assertThat(rig.healer.status().plan().reasonLabel()).isEqualTo("boot-grace");
         assertThat(rig.healer.status().waitingUntil()).isNotNull();
         rig.runSeconds(30);
         assertThat(rig.forced).hasSize(1);
@@ -99,7 +99,7 @@ class GraceTest {
         rig.master();
         rig.runSeconds(GRACE - 101);
         assertThat(rig.forced).isEmpty();
-        assertThat(rig.healer.status().reason()).isEqualTo("boot-grace");
+        assertThat(rig.healer.status().plan().reasonLabel()).isEqualTo("boot-grace");
         rig.runSeconds(10);
         assertThat(rig.forced).hasSize(1);
     }
@@ -127,7 +127,7 @@ class GraceTest {
         rig.engine = () -> Swarms.booting(5);
         rig.runSeconds(120);
         assertThat(rig.forced).isEmpty();
-        assertThat(rig.healer.status().reason()).isEqualTo("boot-grace");
+        assertThat(rig.healer.status().plan().reasonLabel()).isEqualTo("boot-grace");
     }
 
     @Test

@@ -85,7 +85,7 @@ class HealOrderTest {
         rig.master();
         rig.runSeconds(400);
         assertThat(rig.forced).hasSize(3);
-        assertThat(rig.healer.status().reason()).isEqualTo("cooldown");
+        assertThat(rig.healer.status().plan().reasonLabel()).isEqualTo("cooldown");
         assertThat(preview(rig).overruled()).extracting(Plan::reasonLabel).contains("cooldown");
         SwarmHealer.HealOutcome outcome = order(rig);
         assertThat(outcome.result()).isEqualTo(ForceResult.FAILURE);
@@ -166,10 +166,10 @@ class HealOrderTest {
     @Test
     void aLeaderThatComesAtTheLastMomentStopsTheOrder() {
         Rig rig = cautious();
-        int[] looks = {0};
-        rig.engine = () -> ++looks[0] <= 2 ? Swarms.noLeader(2) : Swarms.hasLeader(2, 2);
+        int[] polls = {0};
+        rig.engine = () -> ++polls[0] <= 2 ? Swarms.noLeader(2) : Swarms.hasLeader(2, 2);
         assertThat(order(rig).plan().reasonLabel()).isEqualTo("has-leader");
-        assertThat(looks[0]).isGreaterThan(2);
+        assertThat(polls[0]).isGreaterThan(2);
         assertThat(rig.forced).isEmpty();
     }
 
@@ -182,7 +182,7 @@ class HealOrderTest {
         rig.runSeconds(120);
         assertThat(rig.forced).isEmpty();
         HealStatus status = rig.healer.status();
-        assertThat(status.decision()).isEqualTo("would-force");
+        assertThat(status.plan().kind()).isEqualTo("would-force");
         assertThat(status.configuredMode()).isEqualTo(HealMode.GUARDED);
         assertThat(status.modeSince()).isNotNull();
         assertThat(rig.healer.journal(100))
@@ -222,6 +222,6 @@ class HealOrderTest {
         rig.healer.watchClosely(true);
         assertThat(rig.healer.step()).isEqualTo(SwarmHealer.MASTER_POLL.toNanos());
         rig.runSeconds(5);
-        assertThat(rig.looks).isEqualTo(5);
+        assertThat(rig.polls).isEqualTo(5);
     }
 }

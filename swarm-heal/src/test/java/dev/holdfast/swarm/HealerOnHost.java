@@ -200,7 +200,7 @@ final class HealerOnHost implements Agent, SwarmGateway, Peers, HealListener, He
 
     @Override
     public SwarmObservation observe() {
-        Host.View view = host.look();
+        Host.View view = host.poll();
         if (view.says() == Host.Says.DOWN) {
             return Swarms.down();
         }
@@ -278,8 +278,8 @@ final class HealerOnHost implements Agent, SwarmGateway, Peers, HealListener, He
     }
 
     private AgentReport report() {
-        SwarmHealer.Look look = healer.latest();
-        SwarmSnapshot seen = look == null ? null : look.snapshot();
+        SwarmHealer.Poll poll = healer.latest();
+        SwarmSnapshot seen = poll == null ? null : poll.snapshot();
         return new AgentReport(
                 "a" + host.id,
                 healer.status().master(),
@@ -289,7 +289,7 @@ final class HealerOnHost implements Agent, SwarmGateway, Peers, HealListener, He
                 seen == null ? "" : seen.nodeAddress(),
                 healer.status().clusterId(),
                 seen == null ? "" : seen.leader().map(Manager::id).orElse(""),
-                healer.lineage(),
+                healer.stateVersion(),
                 true,
                 null);
     }

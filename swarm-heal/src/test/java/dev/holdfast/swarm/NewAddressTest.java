@@ -37,7 +37,7 @@ class NewAddressTest {
         rig.runSeconds(3600);
         assertThat(rig.forced).isEmpty();
         HealStatus status = rig.healer.status();
-        assertThat(status.reason()).isEqualTo("address-changed");
+        assertThat(status.plan().reasonLabel()).isEqualTo("address-changed");
         assertThat(status.diagnosis()).isNotNull();
         assertThat(status.diagnosis().steps()).first().asString().startsWith("ip addr add 10.0.0.1/24 dev eth0");
         assertThat(rig.healer.order().isDone()).isFalse();
@@ -76,7 +76,7 @@ class NewAddressTest {
                 new SwarmObservation(new ApiReply.Ok<>(info), new ApiReply.Ok<>(Swarms.nodes(Swarms.managers(1, 1))));
         rig.runSeconds(30);
         HealStatus status = rig.healer.status();
-        assertThat(status.reason()).isEqualTo("has-leader");
+        assertThat(status.plan().reasonLabel()).isEqualTo("has-leader");
         assertThat(status.diagnosis()).extracting(Diagnosis::reason).isEqualTo(Reason.ADDRESS_CHANGED);
     }
 

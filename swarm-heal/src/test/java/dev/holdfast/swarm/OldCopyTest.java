@@ -30,7 +30,7 @@ class OldCopyTest {
     void onlyACopyThatLacksMuchIsNotForced(long lastIndex, String reason, int forces) {
         Rig rig = leaderLost(lastIndex);
         rig.runSeconds(3600);
-        assertThat(rig.healer.status().reason()).isEqualTo(reason);
+        assertThat(rig.healer.status().plan().reasonLabel()).isEqualTo(reason);
         assertThat(rig.forced).hasSize(forces);
     }
 

@@ -49,8 +49,8 @@ class PeersHealTest {
         agents.rig(2).answering.add(Swarms.endpoint(3));
         agents.runSeconds(120);
         assertThat(agents.forces()).isZero();
-        assertThat(agents.rig(1).healer.status().reason()).isEqualTo("quorum-still-possible");
-        assertThat(agents.rig(1).healer.status().explanation()).contains("host3 (10.0.0.3:2377) as agent2 says");
+        assertThat(agents.rig(1).healer.status().plan().reasonLabel()).isEqualTo("quorum-still-possible");
+        assertThat(agents.rig(1).healer.status().plan().explanation()).contains("host3 (10.0.0.3:2377) as agent2 says");
         agents.rig(2).answering.clear();
         agents.runSeconds(60);
         assertThat(agents.forces()).isEqualTo(1);
@@ -66,7 +66,7 @@ class PeersHealTest {
             agents.shows(1, Swarms.noLeader(3));
             agents.runSeconds(120);
             assertThat(agents.forces()).as("%s", mode).isZero();
-            assertThat(agents.rig(1).healer.status().reason()).isEqualTo("peer-sees-leader");
+            assertThat(agents.rig(1).healer.status().plan().reasonLabel()).isEqualTo("peer-sees-leader");
             var order = agents.rig(1).healer.order();
             agents.rig(1).healer.step();
             assertThat(order.join().plan().reasonLabel()).isEqualTo("peer-sees-leader");
@@ -89,7 +89,7 @@ class PeersHealTest {
         Agents agents = agents(3, HealMode.GUARDED);
         agents.shows(2, hasLeader(3, 3, 50));
         agents.runSeconds(15);
-        assertThat(agents.rig(2).healer.lineage()).isEqualTo(new StateVersion(0, 50));
+        assertThat(agents.rig(2).healer.stateVersion()).isEqualTo(new StateVersion(0, 50));
         lose(agents, 3);
         agents.shows(1, Swarms.noLeader(3));
         agents.shows(2, Swarms.noLeader(3));
@@ -98,7 +98,7 @@ class PeersHealTest {
             return new ApiReply.Ok<>("m2");
         };
         agents.runSeconds(20);
-        assertThat(agents.rig(1).healer.status().reason()).isEqualTo("hold");
+        assertThat(agents.rig(1).healer.status().plan().reasonLabel()).isEqualTo("hold");
         agents.runSeconds(40);
         assertThat(agents.rig(2).forced).hasSize(1);
         assertThat(agents.rig(1).forced).isEmpty();
@@ -132,7 +132,7 @@ class PeersHealTest {
         agents.shows(2, Swarms.electing(3));
         agents.runSeconds(120);
         assertThat(agents.forces()).isZero();
-        assertThat(agents.rig(1).healer.status().reason()).isEqualTo("better-candidate");
+        assertThat(agents.rig(1).healer.status().plan().reasonLabel()).isEqualTo("better-candidate");
         lose(agents, 2);
         agents.runSeconds(25);
         assertThat(agents.forces()).isZero();
@@ -151,8 +151,8 @@ class PeersHealTest {
         agents.shows(2, Swarms.noLeader(3));
         agents.runSeconds(120);
         assertThat(agents.forces()).isZero();
-        assertThat(agents.rig(1).healer.status().reason()).isEqualTo("better-candidate");
-        assertThat(agents.rig(1).healer.status().explanation()).contains("policy-observe");
+        assertThat(agents.rig(1).healer.status().plan().reasonLabel()).isEqualTo("better-candidate");
+        assertThat(agents.rig(1).healer.status().plan().explanation()).contains("policy-observe");
     }
 
     @Test
@@ -167,7 +167,7 @@ class PeersHealTest {
         agents.rig(1).healer.notMaster();
         agents.runSeconds(300);
         assertThat(agents.forces()).isZero();
-        assertThat(agents.rig(2).healer.status().reason()).isEqualTo("not-master");
+        assertThat(agents.rig(2).healer.status().plan().reasonLabel()).isEqualTo("not-master");
     }
 
     @Test
@@ -178,7 +178,7 @@ class PeersHealTest {
         agents.shows(2, Swarms.noLeader(3));
         agents.runSeconds(60);
         assertThat(agents.rig(1).forced).hasSize(1);
-        assertThat(agents.rig(1).healer.lineage().epoch()).isEqualTo(1);
+        assertThat(agents.rig(1).healer.stateVersion().epoch()).isEqualTo(1);
         assertThat(stateDir.resolve("a1").resolve(PromiseStore.FILE)).exists();
         assertThat(stateDir.resolve("a2").resolve(PromiseStore.FILE)).exists();
     }
@@ -190,7 +190,7 @@ class PeersHealTest {
         agents.shows(1, Swarms.noLeader(3));
         agents.runSeconds(600);
         assertThat(agents.forces()).isZero();
-        assertThat(agents.rig(1).healer.status().reason()).isEqualTo("no-majority");
+        assertThat(agents.rig(1).healer.status().plan().reasonLabel()).isEqualTo("no-majority");
     }
 
     @Test
@@ -233,7 +233,7 @@ class PeersHealTest {
         agents.shows(2, Swarms.noLeader(3));
         agents.runSeconds(120);
         assertThat(agents.forces()).isZero();
-        assertThat(agents.rig(1).healer.status().reason()).isEqualTo("promises-unreadable");
+        assertThat(agents.rig(1).healer.status().plan().reasonLabel()).isEqualTo("promises-unreadable");
     }
 
     @Test
@@ -244,11 +244,11 @@ class PeersHealTest {
         agents.shows(2, Swarms.noLeader(3));
         agents.runSeconds(40);
         assertThat(agents.rig(1).forced).hasSize(1);
-        assertThat(agents.rig(1).healer.lineage().epoch()).isEqualTo(1);
+        assertThat(agents.rig(1).healer.stateVersion().epoch()).isEqualTo(1);
         // A member of the new cluster comes from that force; the old one that is MASTER now leaves it to that.
-        assertThat(agents.rig(2).healer.lineage().epoch()).isZero();
+        assertThat(agents.rig(2).healer.stateVersion().epoch()).isZero();
         agents.shows(2, hasLeader(2, 1, 70));
         agents.runSeconds(20);
-        assertThat(agents.rig(2).healer.lineage()).isEqualTo(new StateVersion(1, 70));
+        assertThat(agents.rig(2).healer.stateVersion()).isEqualTo(new StateVersion(1, 70));
     }
 }

@@ -70,7 +70,7 @@ final class Rig implements HealListener {
     /** How often it was revived. */
     int revived;
 
-    int looks;
+    int polls;
 
     /** How long ago the host booted when the next healer is made. */
     Duration uptime = Duration.ofDays(9);
@@ -228,8 +228,8 @@ final class Rig implements HealListener {
     }
 
     @Override
-    public void looked(SwarmHealer.Look look) {
-        looks++;
+    public void polled(SwarmHealer.Poll poll) {
+        polls++;
     }
 
     @Override

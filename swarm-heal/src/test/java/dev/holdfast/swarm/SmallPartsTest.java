@@ -325,7 +325,7 @@ class SmallPartsTest {
                 directory.resolve(StateVersionTracker.FILE),
                 "{\"nodeId\":\"m1\",\"clusterId\":\"c\",\"epoch\":3,\"index\":70}");
         StateVersionTracker lineage = new StateVersionTracker(store, new PromiseStore(store, HealClock.system()), 0);
-        assertThat(lineage.lineage()).isEqualTo(new StateVersion(3, 70));
+        assertThat(lineage.stateVersion()).isEqualTo(new StateVersion(3, 70));
         assertThat(lineage.nodeId() + " of " + lineage.clusterId()).isEqualTo("m1 of c");
     }
 

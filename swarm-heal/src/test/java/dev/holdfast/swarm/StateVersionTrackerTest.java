@@ -40,10 +40,10 @@ class StateVersionTrackerTest {
         List<Manager> managers = Swarms.managers(3, 2);
         SwarmSnapshot seen = new SwarmSnapshot(
                 SwarmState.HAS_LEADER, "", null, "m1", "10.0.0.1", managers, Swarms.nodes(managers), Swarms.CLUSTER, 1);
-        keeper.looked(seen, 1, heard(besideTheLeader("a-liar", 1000)));
-        assertThat(keeper.lineage().epoch()).isZero();
-        keeper.looked(seen, 1, heard(besideTheLeader("a-liar", 1000), besideTheLeader("b", 1)));
-        assertThat(keeper.lineage().epoch()).isEqualTo(1);
+        keeper.polled(seen, 1, heard(besideTheLeader("a-liar", 1000)));
+        assertThat(keeper.stateVersion().epoch()).isZero();
+        keeper.polled(seen, 1, heard(besideTheLeader("a-liar", 1000), besideTheLeader("b", 1)));
+        assertThat(keeper.stateVersion().epoch()).isEqualTo(1);
     }
 
     /** The agent b is the one that is reached at the leader's address. */

@@ -12,6 +12,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.Executors;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -31,7 +32,7 @@ class SwarmHealerTest {
         rig.engine = () -> Swarms.noLeader(2);
         rig.runSeconds(29);
         assertThat(rig.forced).isEmpty();
-        assertThat(rig.healer.status().reason()).isEqualTo("hold");
+        assertThat(rig.healer.status().plan().reasonLabel()).isEqualTo("hold");
         rig.runSeconds(600);
 
         assertThat(rig.forced).containsExactly(new SwarmGateway.ForceRequest(Swarms.ip("10.0.0.1"), 2377, 4789));
@@ -78,7 +79,7 @@ class SwarmHealerTest {
         rig.engine = () -> Swarms.hasLeader(3, 3);
         rig.runSeconds(600);
         assertThat(rig.forced).isEmpty();
-        assertThat(rig.healer.status().reason()).isEqualTo("has-leader");
+        assertThat(rig.healer.status().plan().reasonLabel()).isEqualTo("has-leader");
     }
 
     @Test
@@ -89,8 +90,8 @@ class SwarmHealerTest {
         rig.master();
         rig.runSeconds(3600);
         assertThat(rig.forced).isEmpty();
-        assertThat(rig.healer.status().reason()).isEqualTo("quorum-still-possible");
-        assertThat(rig.healer.status().explanation())
+        assertThat(rig.healer.status().plan().reasonLabel()).isEqualTo("quorum-still-possible");
+        assertThat(rig.healer.status().plan().explanation())
                 .contains("host3", "10.0.0.3:2377")
                 .contains("quorum is 2 of 3");
         assertThat(rig.healer.status().refusals()).containsEntry(Reason.QUORUM_STILL_POSSIBLE, 1L);
@@ -125,14 +126,14 @@ class SwarmHealerTest {
         Rig rig = new Rig(stateDir);
         rig.engine = () -> Swarms.noLeader(2);
         rig.runSeconds(5);
-        assertThat(rig.healer.status().reason()).isEqualTo("not-master");
+        assertThat(rig.healer.status().plan().reasonLabel()).isEqualTo("not-master");
         rig.master();
         assertThat(rig.healer.status().master()).isTrue();
-        assertThat(rig.healer.status().reason()).isEqualTo("first-look");
+        assertThat(rig.healer.status().plan().reasonLabel()).isEqualTo("first-look");
         rig.runSeconds(5);
-        assertThat(rig.healer.status().reason()).isEqualTo("hold");
+        assertThat(rig.healer.status().plan().reasonLabel()).isEqualTo("hold");
         rig.healer.notMaster();
-        assertThat(rig.healer.status().reason()).isEqualTo("not-master");
+        assertThat(rig.healer.status().plan().reasonLabel()).isEqualTo("not-master");
     }
 
     @Test
@@ -144,7 +145,7 @@ class SwarmHealerTest {
         rig.healer.notMaster();
         rig.runSeconds(600);
         assertThat(rig.forced).isEmpty();
-        assertThat(rig.healer.status().reason()).isEqualTo("not-master");
+        assertThat(rig.healer.status().plan().reasonLabel()).isEqualTo("not-master");
         // And the hold begins anew.
         rig.master();
         rig.runSeconds(29);
@@ -155,12 +156,12 @@ class SwarmHealerTest {
 
     @Test
     void losingMasterBetweenTheDecisionAndTheCallCancels() {
-        for (int look = 1; look <= 40; look++) {
-            Rig rig = new Rig(stateDir.resolve("look" + look));
-            int losesAt = look;
-            int[] looks = {0};
+        for (int poll = 1; poll <= 40; poll++) {
+            Rig rig = new Rig(stateDir.resolve("look" + poll));
+            int losesAt = poll;
+            int[] polls = {0};
             rig.engine = () -> {
-                if (++looks[0] == losesAt) {
+                if (++polls[0] == losesAt) {
                     rig.healer.notMaster();
                 }
                 return Swarms.noLeader(2);
@@ -168,8 +169,8 @@ class SwarmHealerTest {
             rig.master();
             rig.runSeconds(30 + 2);
             int needed = 17; // looks until the hold is over, one more right before the call
-            if (look <= needed) {
-                assertThat(rig.forced).as("MASTER lost in look %d", look).isEmpty();
+            if (poll <= needed) {
+                assertThat(rig.forced).as("MASTER lost in look %d", poll).isEmpty();
             }
         }
     }
@@ -177,16 +178,16 @@ class SwarmHealerTest {
     @Test
     void aGateThatClosesBetweenTheDecisionAndTheCallStops() {
         Rig rig = new Rig(stateDir);
-        List<Integer> looks = new ArrayList<>();
+        List<Integer> polls = new ArrayList<>();
         rig.engine = () -> {
-            looks.add(1);
+            polls.add(1);
             // The 16th look at 30 s opens the gates, the 17th comes right before the call.
-            return looks.size() < 17 ? Swarms.noLeader(2) : Swarms.electing(2);
+            return polls.size() < 17 ? Swarms.noLeader(2) : Swarms.electing(2);
         };
         rig.master();
         rig.runSeconds(300);
         assertThat(rig.forced).isEmpty();
-        assertThat(rig.healer.status().reason()).isEqualTo("election-running");
+        assertThat(rig.healer.status().plan().reasonLabel()).isEqualTo("election-running");
     }
 
     @Test
@@ -245,7 +246,7 @@ class SwarmHealerTest {
         rig.runSeconds(600);
         assertThat(rig.forced).hasSize(1);
         assertThat(rig.healer.status().forces()).containsEntry(ForceResult.FAILURE, 1L);
-        assertThat(rig.healer.status().reason()).isEqualTo("has-leader");
+        assertThat(rig.healer.status().plan().reasonLabel()).isEqualTo("has-leader");
     }
 
     @Test
@@ -260,7 +261,7 @@ class SwarmHealerTest {
         rig.master();
         rig.run(Duration.ofMinutes(8));
         assertThat(times).hasSize(3);
-        assertThat(rig.healer.status().reason()).isEqualTo("cooldown");
+        assertThat(rig.healer.status().plan().reasonLabel()).isEqualTo("cooldown");
         assertThat(rig.healer.status().attempts()).isEqualTo(3);
         assertThat(rig.healer.status().waitingUntil()).isAfter(rig.clock.now());
         rig.run(Duration.ofMinutes(40));
@@ -317,7 +318,7 @@ class SwarmHealerTest {
         rig.master();
         rig.run(Duration.ofHours(2));
         assertThat(rig.forced).isEmpty();
-        assertThat(rig.healer.status().reason()).isEqualTo("witness-silent");
+        assertThat(rig.healer.status().plan().reasonLabel()).isEqualTo("witness-silent");
     }
 
     /** A cut of the Swarm's own network alone: over another one the agents of the living quorum tell of their leader. */
@@ -332,13 +333,13 @@ class SwarmHealerTest {
         rig.master();
         rig.runSeconds(600);
         assertThat(rig.forced).isEmpty();
-        assertThat(rig.healer.status().reason()).isEqualTo("peer-sees-leader");
+        assertThat(rig.healer.status().plan().reasonLabel()).isEqualTo("peer-sees-leader");
         // Two of five are left, so a force would be right, were it known what the other one's agent does.
         rig.told = _ ->
                 new AgentReport("b", false, SwarmState.NO_LEADER, 0, "m2", "", "", "", StateVersion.NONE, true, null);
         rig.runSeconds(600);
         assertThat(rig.forced).isEmpty();
-        assertThat(rig.healer.status().reason()).isEqualTo("agent-not-asked");
+        assertThat(rig.healer.status().plan().reasonLabel()).isEqualTo("agent-not-asked");
     }
 
     /** Ordinary load sharing: both hosts hold an address, both survive, and the three others are dead. */
@@ -364,7 +365,7 @@ class SwarmHealerTest {
                     "10.0.0.2",
                     "cluster1",
                     "",
-                    other.healer.lineage(),
+                    other.healer.stateVersion(),
                     true,
                     null);
             rig.master();
@@ -461,19 +462,19 @@ class SwarmHealerTest {
 
     @Test
     void aPolicyThatChangesWhileAForceIsDecidedStopsIt() {
-        for (int look = 1; look <= 17; look++) {
-            Rig rig = new Rig(stateDir.resolve("look" + look));
-            int changesAt = look;
-            int[] looks = {0};
+        for (int poll = 1; poll <= 17; poll++) {
+            Rig rig = new Rig(stateDir.resolve("look" + poll));
+            int changesAt = poll;
+            int[] polls = {0};
             rig.engine = () -> {
-                if (++looks[0] == changesAt) {
+                if (++polls[0] == changesAt) {
                     rig.healer.setPolicy(HealMode.OBSERVE);
                 }
                 return Swarms.noLeader(2);
             };
             rig.master();
             rig.runSeconds(120);
-            assertThat(rig.forced).as("observe in look %d", look).isEmpty();
+            assertThat(rig.forced).as("observe in look %d", poll).isEmpty();
             assertThat(rig.healer.status().mode()).isEqualTo(HealMode.OBSERVE);
         }
     }
@@ -486,21 +487,21 @@ class SwarmHealerTest {
             MemoryFiles files = new MemoryFiles();
             rig.store = new SlowDisk(files, () -> rig.clock.advance(Duration.ofSeconds(seconds)));
             rig.newHealer(HealMode.GUARDED);
-            long[] lookedAt = {0};
+            long[] polledAt = {0};
             rig.engine = () -> {
-                lookedAt[0] = rig.clock.nanos();
+                polledAt[0] = rig.clock.nanos();
                 return Swarms.noLeader(2);
             };
             long[] age = {Long.MAX_VALUE};
             var works = rig.onForce;
             rig.onForce = request -> {
-                age[0] = rig.clock.nanos() - lookedAt[0];
+                age[0] = rig.clock.nanos() - polledAt[0];
                 return works.apply(request);
             };
             rig.master();
             rig.runSeconds(600);
             assertThat(rig.forced).as("writes of %d s", seconds).hasSize(1);
-            assertThat(Duration.ofNanos(age[0])).isLessThanOrEqualTo(HealCycle.LAST_LOOK);
+            assertThat(Duration.ofNanos(age[0])).isLessThanOrEqualTo(HealCycle.FINAL_POLL_MAX_AGE);
         }
     }
 
@@ -548,7 +549,7 @@ class SwarmHealerTest {
         rig.master();
         rig.runSeconds(600);
         assertThat(rig.forced).isEmpty();
-        assertThat(rig.healer.status().reason()).isEqualTo("stale-evidence");
+        assertThat(rig.healer.status().plan().reasonLabel()).isEqualTo("stale-evidence");
         assertThat(rig.heard).doesNotContain("force quorum-lost").hasSizeLessThan(10);
         assertThat(rig.healer.journal(10_000)).hasSizeLessThan(100);
     }
@@ -560,8 +561,8 @@ class SwarmHealerTest {
         rig.master();
         rig.run(Duration.ofHours(2));
         assertThat(rig.forced).isEmpty();
-        assertThat(rig.healer.status().decision()).isEqualTo("would-force");
-        assertThat(rig.healer.status().explanation()).contains("10.0.0.1");
+        assertThat(rig.healer.status().plan().kind()).isEqualTo("would-force");
+        assertThat(rig.healer.status().plan().explanation()).contains("10.0.0.1");
     }
 
     @Test
@@ -612,7 +613,7 @@ class SwarmHealerTest {
         rig.master();
         rig.runSeconds(90);
         assertThat(rig.forced).hasSize(3);
-        assertThat(rig.healer.status().reason()).isEqualTo("cooldown");
+        assertThat(rig.healer.status().plan().reasonLabel()).isEqualTo("cooldown");
     }
 
     /** What no handler catches: the process dies. */
@@ -632,7 +633,7 @@ class SwarmHealerTest {
         rig.master();
         rig.run(Duration.ofMinutes(4));
         assertThat(rig.forced).hasSize(3);
-        assertThat(rig.healer.status().reason()).isEqualTo("cooldown");
+        assertThat(rig.healer.status().plan().reasonLabel()).isEqualTo("cooldown");
     }
 
     @Test
@@ -643,7 +644,7 @@ class SwarmHealerTest {
         rig.master();
         rig.runSeconds(600);
         assertThat(rig.forced).isEmpty();
-        assertThat(rig.healer.status().reason()).isEqualTo("state-not-saved");
+        assertThat(rig.healer.status().plan().reasonLabel()).isEqualTo("state-not-saved");
     }
 
     @Test
@@ -654,7 +655,7 @@ class SwarmHealerTest {
         rig.master();
         rig.runSeconds(600);
         assertThat(rig.forced).isEmpty();
-        assertThat(rig.healer.status().reason()).isEqualTo("state-not-saved");
+        assertThat(rig.healer.status().plan().reasonLabel()).isEqualTo("state-not-saved");
     }
 
     @Test
@@ -678,7 +679,7 @@ class SwarmHealerTest {
         rig.master();
         rig.runSeconds(600);
         assertThat(rig.forced).isEmpty();
-        assertThat(rig.healer.status().reason()).isEqualTo("autolock");
+        assertThat(rig.healer.status().plan().reasonLabel()).isEqualTo("autolock");
     }
 
     @Test
@@ -705,12 +706,12 @@ class SwarmHealerTest {
             HealStatus status = rig.healer.status();
             assertThat(status.state()).isEqualTo(SwarmState.DOCKER_DOWN);
             assertThat(status.fault()).isEqualTo(fault);
-            assertThat(status.reason())
+            assertThat(status.plan().reasonLabel())
                     .isEqualTo(fault == EngineFault.PERMISSION_DENIED ? "socket-not-permitted" : "engine-down");
         }
         rig.engine = Swarms::inactive;
         rig.runSeconds(60);
-        assertThat(rig.healer.status().reason()).isEqualTo("not-in-swarm");
+        assertThat(rig.healer.status().plan().reasonLabel()).isEqualTo("not-in-swarm");
         assertThat(rig.forced).isEmpty();
     }
 
@@ -745,14 +746,15 @@ class SwarmHealerTest {
                         _ -> List.of(),
                         () -> Duration.ofDays(1000),
                         _ -> new ApiReply.NotAsked<>()),
-                stateDir,
+                StateFolder.in(stateDir),
                 new HealListener() {
                     @Override
                     public void decided(Plan plan) {
                         throw new IllegalStateException("listener");
                     }
                 },
-                _ -> {});
+                _ -> {},
+                Executors.newVirtualThreadPerTaskExecutor());
         rig.healer = healer;
         rig.master();
         rig.runSeconds(60);
@@ -762,16 +764,16 @@ class SwarmHealerTest {
     @Test
     void theThreadLooksAtOnceWhenMasterAndStopsWhenClosed() throws Exception {
         Rig rig = new Rig(stateDir);
-        var looks = new java.util.concurrent.LinkedBlockingQueue<Boolean>();
+        var polls = new java.util.concurrent.LinkedBlockingQueue<Boolean>();
         rig.engine = () -> {
-            looks.add(true);
+            polls.add(true);
             return Swarms.hasLeader(2, 2);
         };
         rig.healer.start();
-        assertThat(looks.poll(5, java.util.concurrent.TimeUnit.SECONDS)).isTrue();
+        assertThat(polls.poll(5, java.util.concurrent.TimeUnit.SECONDS)).isTrue();
         rig.master();
         // Long before the idle poll would come.
-        assertThat(looks.poll(5, java.util.concurrent.TimeUnit.SECONDS)).isTrue();
+        assertThat(polls.poll(5, java.util.concurrent.TimeUnit.SECONDS)).isTrue();
         rig.healer.close();
         assertThat(Thread.getAllStackTraces().keySet())
                 .extracting(Thread::getName)

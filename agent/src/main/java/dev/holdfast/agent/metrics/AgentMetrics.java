@@ -256,7 +256,7 @@ public final class AgentMetrics {
             reachable.add(heal.managers().stream()
                     .filter(manager -> manager.reachability().equals("reachable"))
                     .count());
-            plan.add(1, "plan", heal.decision(), "reason", heal.reason());
+            plan.add(1, "plan", heal.plan().kind(), "reason", heal.plan().reasonLabel());
             for (Action action : Action.CURES) {
                 cures.add(heal.cures().getOrDefault(action, 0L), "action", action.label());
             }

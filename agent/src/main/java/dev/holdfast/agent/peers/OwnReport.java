@@ -21,21 +21,21 @@ public final class OwnReport {
      *
      * @param node this agent's name
      * @param status empty if it does not watch a Swarm
-     * @param look the latest poll of the engine; empty before the first
+     * @param poll the latest poll of the engine; empty before the first
      * @param nowNanos on the healer's clock
      */
     public static AgentReport of(
             String node,
             boolean master,
             Optional<HealStatus> status,
-            Optional<SwarmHealer.Look> look,
+            Optional<SwarmHealer.Poll> poll,
             StateVersion lineage,
             long nowNanos) {
-        if (look.isEmpty()) {
+        if (poll.isEmpty()) {
             return new AgentReport(node, master, null, 0, "", "", "", "", lineage, false, null);
         }
-        SwarmSnapshot seen = look.get().snapshot();
-        long watched = seen.observedNanos() - look.get().stateSinceNanos();
+        SwarmSnapshot seen = poll.get().snapshot();
+        long watched = seen.observedNanos() - poll.get().stateSinceNanos();
         // Do not report a stale state: the engine may be hanging.
         boolean fresh = nowNanos - seen.observedNanos() <= SwarmSnapshot.MAX_AGE.toNanos();
         @Nullable SwarmState state = fresh ? seen.state() : null;
@@ -49,7 +49,7 @@ public final class OwnReport {
                 status.map(HealStatus::clusterId).orElse(""),
                 fresh ? seen.leader().map(Manager::id).orElse("") : "",
                 lineage,
-                look.get().everInSwarm(),
+                poll.get().everInSwarm(),
                 status.map(HealStatus::mode).orElse(HealMode.OBSERVE) == HealMode.OBSERVE);
     }
 }

@@ -21,8 +21,8 @@ public final class SwarmAddresses {
     private Set<InetAddress> nodes = Set.of();
 
     /** {@return the addresses of all nodes last known} */
-    public synchronized Set<InetAddress> of(Optional<HealStatus> status, Optional<SwarmHealer.Look> look) {
-        Set<InetAddress> told = look.stream()
+    public synchronized Set<InetAddress> of(Optional<HealStatus> status, Optional<SwarmHealer.Poll> poll) {
+        Set<InetAddress> told = poll.stream()
                 .flatMap(latest -> latest.snapshot().nodes().stream())
                 .map(SwarmNode::address)
                 .map(address -> Endpoint.parse(address, Endpoint.SWARM_PORT))
@@ -34,7 +34,7 @@ public final class SwarmAddresses {
             nodes = told;
         }
         Set<InetAddress> all = new LinkedHashSet<>(nodes);
-        managers(status, look).stream()
+        managers(status, poll).stream()
                 .map(Endpoint::address)
                 .filter(Objects::nonNull)
                 .forEach(all::add);
@@ -42,10 +42,10 @@ public final class SwarmAddresses {
     }
 
     /** {@return the managers' endpoints, from the engine's list and from the last leader's list} */
-    public static Set<Endpoint> managers(Optional<HealStatus> status, Optional<SwarmHealer.Look> look) {
+    public static Set<Endpoint> managers(Optional<HealStatus> status, Optional<SwarmHealer.Poll> poll) {
         return Stream.concat(
                         status.stream().flatMap(heal -> heal.managers().stream()),
-                        look.stream().flatMap(latest -> latest.snapshot().managers().stream()))
+                        poll.stream().flatMap(latest -> latest.snapshot().managers().stream()))
                 .map(Manager::endpoint)
                 .filter(Objects::nonNull)
                 .collect(Collectors.toSet());

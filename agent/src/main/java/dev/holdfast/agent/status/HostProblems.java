@@ -192,7 +192,7 @@ public final class HostProblems {
                     ProblemKind.SWARM_NO_LEADER,
                     "swarm",
                     "the Swarm has no leader, so nothing can be started or moved"
-                            + (swarm.master() ? "; healing: " + swarm.explanation() : ""),
+                            + (swarm.master() ? "; healing: " + swarm.plan().explanation() : ""),
                     "sudo holdfast heal status");
         } else if (state == SwarmState.DOCKER_DOWN && !swarm.managers().isEmpty()) {
             add(

@@ -211,9 +211,9 @@ public final class StatusJson {
                         "policySetAt",
                         heal.modeSince() == null ? null : heal.modeSince().toString())
                 .put("master", heal.master())
-                .put("plan", heal.decision())
-                .put("reason", heal.reason())
-                .put("explanation", heal.explanation())
+                .put("plan", heal.plan().kind())
+                .put("reason", heal.plan().reasonLabel())
+                .put("explanation", heal.plan().explanation())
                 .put(
                         "waitingUntil",
                         heal.waitingUntil() == null ? null : heal.waitingUntil().toString())
@@ -221,8 +221,8 @@ public final class StatusJson {
                 .put("nodeId", heal.nodeId())
                 .put("clusterId", heal.clusterId());
         node.putObject("lineage")
-                .put("epoch", heal.lineage().epoch())
-                .put("index", heal.lineage().index());
+                .put("epoch", heal.stateVersion().epoch())
+                .put("index", heal.stateVersion().index());
         Outage outage = heal.outage();
         if (outage != null) {
             ObjectNode services = node.putObject("services")

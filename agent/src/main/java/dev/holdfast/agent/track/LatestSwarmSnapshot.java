@@ -6,7 +6,7 @@ import org.jspecify.annotations.Nullable;
 
 /** Shares the healer's latest Swarm snapshot, so that trackers do not poll Docker again. */
 public final class LatestSwarmSnapshot {
-    private @Nullable Look latest;
+    private @Nullable Poll latest;
     private boolean bootstrap;
 
     /**
@@ -14,7 +14,7 @@ public final class LatestSwarmSnapshot {
      *
      * @param beforeFirstSwarm whether bootstrap is on and this host has not been in a Swarm yet
      */
-    record Look(SwarmSnapshot snapshot, boolean beforeFirstSwarm) {}
+    record Poll(SwarmSnapshot snapshot, boolean beforeFirstSwarm) {}
 
     /** Whether {@code swarm.bootstrap} is on. */
     public synchronized void bootstrap(boolean on) {
@@ -26,19 +26,19 @@ public final class LatestSwarmSnapshot {
      *
      * @param everInSwarm whether this host was ever seen in a Swarm
      */
-    public synchronized void looked(SwarmSnapshot snapshot, boolean everInSwarm) {
-        latest = new Look(snapshot, bootstrap && !everInSwarm && snapshot.isCleanlyInactive());
+    public synchronized void polled(SwarmSnapshot snapshot, boolean everInSwarm) {
+        latest = new Poll(snapshot, bootstrap && !everInSwarm && snapshot.isCleanlyInactive());
         notifyAll();
     }
 
     /** The latest snapshot; empty before the first poll. */
     public synchronized Optional<SwarmSnapshot> latest() {
-        return Optional.ofNullable(latest).map(Look::snapshot);
+        return Optional.ofNullable(latest).map(Poll::snapshot);
     }
 
     /** Waits for a result that is newer than the given one. */
-    synchronized Look awaitOther(@Nullable Look than) throws InterruptedException {
-        Look now = latest;
+    synchronized Poll awaitOther(@Nullable Poll than) throws InterruptedException {
+        Poll now = latest;
         while (now == null
                 || (than != null
                         && now.snapshot().observedNanos() == than.snapshot().observedNanos())) {

@@ -29,9 +29,9 @@ final class SwarmHealth {
      * @param answers whether a port of this host accepts a connection; called only when needed
      * @return empty if unknown
      */
-    static Optional<Reading> health(LatestSwarmSnapshot.Look look, SwarmTracking tracking, IntPredicate answers) {
-        SwarmSnapshot seen = look.snapshot();
-        if (look.beforeFirstSwarm()) {
+    static Optional<Reading> health(LatestSwarmSnapshot.Poll poll, SwarmTracking tracking, IntPredicate answers) {
+        SwarmSnapshot seen = poll.snapshot();
+        if (poll.beforeFirstSwarm()) {
             return good("waiting for the MASTER to create the first Swarm");
         }
         return switch (seen.state()) {

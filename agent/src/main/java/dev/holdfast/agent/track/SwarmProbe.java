@@ -21,14 +21,14 @@ final class SwarmProbe implements Probe {
 
     private final String name;
     private final SwarmTracking tracking;
-    private final LatestSwarmSnapshot looks;
-    private LatestSwarmSnapshot.@Nullable Look last;
+    private final LatestSwarmSnapshot polls;
+    private LatestSwarmSnapshot.@Nullable Poll last;
 
     /** @param name {@link SwarmTracking#HEALTH} or {@link SwarmTracking#LEADER} */
-    SwarmProbe(String name, SwarmTracking tracking, LatestSwarmSnapshot looks) {
+    SwarmProbe(String name, SwarmTracking tracking, LatestSwarmSnapshot polls) {
         this.name = name;
         this.tracking = tracking.withoutWeights();
-        this.looks = looks;
+        this.polls = polls;
     }
 
     @Override
@@ -58,7 +58,7 @@ final class SwarmProbe implements Probe {
 
     @Override
     public void look(Consumer<Reading> outcome) throws InterruptedException {
-        LatestSwarmSnapshot.Look seen = looks.awaitOther(last);
+        LatestSwarmSnapshot.Poll seen = polls.awaitOther(last);
         last = seen;
         Optional<Reading> reading = name.equals(SwarmTracking.LEADER)
                 ? SwarmHealth.leader(seen.snapshot())

@@ -54,7 +54,7 @@ record HealingForecast(String host, String plan, String reason, long afterSecond
         }
         long seconds = TimeUnit.NANOSECONDS.toSeconds(nanos);
         String text = switch (plan) {
-            case Plan.Act act when act.onlySaid() -> host + " could heal it, but its policy is observe.";
+            case Plan.Act act when act.dryRun() -> host + " could heal it, but its policy is observe.";
             case Plan.Act _ ->
                 host + " heals it " + StatusTable.span(seconds)
                         + " after Docker reports the loss, which takes 15 to 45 s." + waited

@@ -36,7 +36,7 @@ class SwarmHealthTest {
         return new SwarmTracking(require, List.of(ports), 2, 3, weight, leaderWeight);
     }
 
-    private static SwarmSnapshot look(long nanos, SwarmState state, @Nullable EngineFault fault, SwarmNode... nodes) {
+    private static SwarmSnapshot poll(long nanos, SwarmState state, @Nullable EngineFault fault, SwarmNode... nodes) {
         List<Manager> managers = List.of(nodes).stream()
                 .map(SwarmNode::manager)
                 .filter(manager -> manager != null)
@@ -68,14 +68,14 @@ class SwarmHealthTest {
         "unknown,      active, well,    well",
     })
     void theLeadersWordOnThisNodeCounts(String state, String availability, String on, String all) {
-        SwarmSnapshot seen = look(1, SwarmState.HAS_LEADER, null, me(state, availability, false), other(true));
-        assertThat(verdict(SwarmHealth.health(new LatestSwarmSnapshot.Look(seen, false), SwarmTracking.ON, _ -> false)))
+        SwarmSnapshot seen = poll(1, SwarmState.HAS_LEADER, null, me(state, availability, false), other(true));
+        assertThat(verdict(SwarmHealth.health(new LatestSwarmSnapshot.Poll(seen, false), SwarmTracking.ON, _ -> false)))
                 .isEqualTo(on);
         assertThat(verdict(SwarmHealth.health(
-                        new LatestSwarmSnapshot.Look(seen, false), tracking(ALL, -50, 0), _ -> false)))
+                        new LatestSwarmSnapshot.Poll(seen, false), tracking(ALL, -50, 0), _ -> false)))
                 .isEqualTo(all);
         assertThat(verdict(SwarmHealth.health(
-                        new LatestSwarmSnapshot.Look(seen, false),
+                        new LatestSwarmSnapshot.Poll(seen, false),
                         tracking(Set.of(Condition.DOCKER), 0, 0),
                         _ -> false)))
                 .isEqualTo("well");
@@ -98,29 +98,29 @@ class SwarmHealthTest {
     })
     void theStateCounts(SwarmState state, @Nullable EngineFault fault, String on, String all) {
         // With a leader that names no node at all: this one was removed.
-        SwarmSnapshot seen = look(1, state, fault);
-        assertThat(verdict(SwarmHealth.health(new LatestSwarmSnapshot.Look(seen, false), SwarmTracking.ON, _ -> true)))
+        SwarmSnapshot seen = poll(1, state, fault);
+        assertThat(verdict(SwarmHealth.health(new LatestSwarmSnapshot.Poll(seen, false), SwarmTracking.ON, _ -> true)))
                 .isEqualTo(on);
         assertThat(verdict(SwarmHealth.health(
-                        new LatestSwarmSnapshot.Look(seen, false), tracking(ALL, -50, 0), _ -> true)))
+                        new LatestSwarmSnapshot.Poll(seen, false), tracking(ALL, -50, 0), _ -> true)))
                 .isEqualTo(all);
     }
 
     @Test
     void beforeItsFirstSwarmAHostIsWellForElseNobodyCouldMakeIt() {
-        SwarmSnapshot seen = look(1, SwarmState.INACTIVE, null);
+        SwarmSnapshot seen = poll(1, SwarmState.INACTIVE, null);
         assertThat(verdict(SwarmHealth.health(
-                        new LatestSwarmSnapshot.Look(seen, true), tracking(ALL, -50, 0, 80), _ -> false)))
+                        new LatestSwarmSnapshot.Poll(seen, true), tracking(ALL, -50, 0, 80), _ -> false)))
                 .isEqualTo("well");
     }
 
     @ParameterizedTest
     @EnumSource(SwarmState.class)
     void aSilentPortCountsOnlyWhereTheSwarmCanHelpIt(SwarmState state) {
-        SwarmSnapshot seen = look(1, state, null, me("ready", "active", false), other(true));
+        SwarmSnapshot seen = poll(1, state, null, me("ready", "active", false), other(true));
         SwarmTracking tracking = tracking(Set.of(Condition.DOCKER), 0, 0, 80, 443);
         String verdict =
-                verdict(SwarmHealth.health(new LatestSwarmSnapshot.Look(seen, false), tracking, port -> port == 80));
+                verdict(SwarmHealth.health(new LatestSwarmSnapshot.Poll(seen, false), tracking, port -> port == 80));
         assertThat(verdict)
                 .isEqualTo(
                         switch (state) {
@@ -133,23 +133,23 @@ class SwarmHealthTest {
     @Test
     void theLeaderIsToldFromTheOthersAndTheLastOneStaysItWithoutAnother() {
         assertThat(verdict(SwarmHealth.leader(
-                        look(1, SwarmState.HAS_LEADER, null, me("ready", "active", true), other(false)))))
+                        poll(1, SwarmState.HAS_LEADER, null, me("ready", "active", true), other(false)))))
                 .isEqualTo("well");
         assertThat(verdict(SwarmHealth.leader(
-                        look(1, SwarmState.HAS_LEADER, null, me("ready", "active", false), other(true)))))
+                        poll(1, SwarmState.HAS_LEADER, null, me("ready", "active", false), other(true)))))
                 .isEqualTo("ill");
-        assertThat(verdict(SwarmHealth.leader(look(1, SwarmState.NO_LEADER, null))))
+        assertThat(verdict(SwarmHealth.leader(poll(1, SwarmState.NO_LEADER, null))))
                 .isEqualTo("unknown");
-        assertThat(verdict(SwarmHealth.leader(look(1, SwarmState.ELECTING, null))))
+        assertThat(verdict(SwarmHealth.leader(poll(1, SwarmState.ELECTING, null))))
                 .isEqualTo("unknown");
-        assertThat(verdict(SwarmHealth.leader(look(1, SwarmState.WORKER, null))))
+        assertThat(verdict(SwarmHealth.leader(poll(1, SwarmState.WORKER, null))))
                 .isEqualTo("ill");
     }
 
     /** An instance of priority 100 that follows a Swarm. */
     private static final class Followed implements AutoCloseable {
-        private final LatestSwarmSnapshot looks = new LatestSwarmSnapshot();
-        private final Trackers trackers = new Trackers((_, _) -> {}, new Interfaces(), looks);
+        private final LatestSwarmSnapshot polls = new LatestSwarmSnapshot();
+        private final Trackers trackers = new Trackers((_, _) -> {}, new Interfaces(), polls);
         private long nanos;
 
         Followed(SwarmTracking tracking) {
@@ -162,7 +162,7 @@ class SwarmHealthTest {
         /** Shows the same again and again, until that comes of it. */
         void seeUntil(EffectivePriority wanted, SwarmState state, SwarmNode... nodes) {
             await().until(() -> {
-                looks.looked(look(++nanos, state, null, nodes), true);
+                polls.polled(poll(++nanos, state, null, nodes), true);
                 return trackers.effective("VI_1", 100).equals(wanted);
             });
         }

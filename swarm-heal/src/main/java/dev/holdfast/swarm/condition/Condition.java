@@ -12,9 +12,4 @@ interface Condition {
     /** {@return null if it holds, or else the plan in place of a force} */
     @Nullable
     Plan objection(Situation now);
-
-    /** {@return whether an operator's order overrides it} False for conditions that prevent damage. */
-    default boolean yieldsToOrder() {
-        return false;
-    }
 }

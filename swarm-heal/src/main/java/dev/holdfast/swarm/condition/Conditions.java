@@ -67,7 +67,7 @@ public final class Conditions {
     public static Plan order(Situation now) {
         String overruled = overruled(now).stream().map(Plan::reasonLabel).collect(Collectors.joining(", "));
         String why = "an operator's order; " + evidence(now) + (overruled.isEmpty() ? "" : "; overruled: " + overruled);
-        return objections(now, condition -> !condition.yieldsToOrder())
+        return objections(now, condition -> !(condition instanceof OverridableCondition))
                 .findFirst()
                 .orElseGet(() -> force(now, false, why));
     }
@@ -78,14 +78,14 @@ public final class Conditions {
 
     /** {@return what an order would override now; empty if a force is due anyway} */
     public static List<Plan> overruled(Situation now) {
-        List<Plan> overruled =
-                new ArrayList<>(objections(now, Condition::yieldsToOrder).toList());
+        List<Plan> overruled = new ArrayList<>(
+                objections(now, OverridableCondition.class::isInstance).toList());
         switch (now.config().mode()) {
             case OBSERVE -> overruled.add(new Plan.Refuse(Reason.POLICY_OBSERVE, ""));
             case QUORUM -> overruled.add(new Plan.Refuse(Reason.POLICY_QUORUM, ""));
             case GUARDED, EAGER -> {}
         }
-        return overruled;
+        return List.copyOf(overruled);
     }
 
     /** {@return every condition with its result, in order} */
@@ -95,12 +95,12 @@ public final class Conditions {
                 .toList();
     }
 
-    private static Plan force(Situation now, boolean onlySaid, String evidence) {
+    private static Plan force(Situation now, boolean dryRun, String evidence) {
         if (!(now.advertise() instanceof AdvertiseAddress.Usable(var address))) {
             throw new IllegalStateException("no condition asks for the address");
         }
         String host = address.getHostAddress();
-        return new Plan.Act(Action.FORCE, host, Reason.QUORUM_LOST, "advertising " + host + "; " + evidence, onlySaid);
+        return new Plan.Act(Action.FORCE, host, Reason.QUORUM_LOST, "advertising " + host + "; " + evidence, dryRun);
     }
 
     /** Describes the evidence for a force. */

@@ -26,11 +26,7 @@ final class HoldElapsed implements OverridableCondition {
         long since = master != null && master - now.stateSinceNanos() > 0 ? master : now.stateSinceNanos();
         long hold = now.config().hold().toNanos();
         long held = Math.max(0, seen.observedNanos() - since);
-        return held < hold
-                ? new Plan.Wait(
-                        Reason.HOLD,
-                        "for %d of %d s".formatted(held / 1_000_000_000L, hold / 1_000_000_000L),
-                        since + hold)
-                : null;
+        String detail = "for %d of %d s".formatted(held / 1_000_000_000L, hold / 1_000_000_000L);
+        return held < hold ? new Plan.Wait(Reason.HOLD, detail, since + hold) : null;
     }
 }

@@ -27,11 +27,9 @@ final class LeaderLost implements Condition {
                         : null;
             case HAS_LEADER -> new Plan.Nothing(Reason.HAS_LEADER, seen.detail());
             case DOCKER_DOWN ->
-                refuse(
-                        seen.fault() == EngineFault.PERMISSION_DENIED
-                                ? Reason.SOCKET_NOT_PERMITTED
-                                : Reason.ENGINE_DOWN,
-                        seen);
+                seen.fault() == EngineFault.PERMISSION_DENIED
+                        ? refuse(Reason.SOCKET_NOT_PERMITTED, seen)
+                        : refuse(Reason.ENGINE_DOWN, seen);
             case INACTIVE -> refuse(Reason.NOT_IN_SWARM, seen);
             case LOCKED -> refuse(Reason.SWARM_LOCKED, seen);
             case WORKER -> refuse(Reason.NOT_A_MANAGER, seen);

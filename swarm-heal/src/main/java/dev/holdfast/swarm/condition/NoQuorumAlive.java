@@ -81,15 +81,10 @@ final class NoQuorumAlive implements Condition {
 
     private static String numbers(List<Manager> view, Situation now) {
         List<Manager> alive = alive(view, now);
+        String names = alive.stream().map(now::name).collect(Collectors.joining(", "));
         return "%d of %d other managers answer%s, quorum is %d of %d"
                 .formatted(
-                        alive.size(),
-                        view.size(),
-                        alive.isEmpty()
-                                ? ""
-                                : ": " + alive.stream().map(now::name).collect(Collectors.joining(", ")),
-                        quorum(view),
-                        view.size() + 1);
+                        alive.size(), view.size(), alive.isEmpty() ? "" : ": " + names, quorum(view), view.size() + 1);
     }
 
     /** {@return the quorum of these and this node} */

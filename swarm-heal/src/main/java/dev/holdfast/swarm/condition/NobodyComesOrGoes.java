@@ -29,17 +29,17 @@ final class NobodyComesOrGoes implements OverridableCondition {
      */
     private static @Nullable Plan returned(Situation now, Evidence evidence) {
         Long last = null;
-        String told = "";
+        String reporter = "";
         for (Evidence.Sighting sighting : evidence.sightings().values()) {
             Long back = sighting.backNanos();
             if (back != null
                     && sighting.within(now.nowNanos(), now.config().hold().toNanos())
                     && (last == null || back - last > 0)) {
                 last = back;
-                told = sighting.told();
+                reporter = sighting.reporter();
             }
         }
-        return last == null ? null : graceAfter(last, told, Reason.RETURN_GRACE, now);
+        return last == null ? null : graceAfter(last, reporter, Reason.RETURN_GRACE, now);
     }
 
     /**
@@ -50,25 +50,25 @@ final class NobodyComesOrGoes implements OverridableCondition {
     private static @Nullable Plan gone(Situation now, Evidence evidence) {
         long hold = now.config().hold().toNanos();
         Long last = null;
-        String told = "";
+        String reporter = "";
         boolean somebodyAnswers = false;
         for (Evidence.Sighting sighting : evidence.sightings().values()) {
             if (sighting.within(now.nowNanos(), hold)) {
                 somebodyAnswers = true;
             } else if (sighting.everAnswered() && (last == null || sighting.lastAnsweredNanos() - last > 0)) {
                 last = sighting.lastAnsweredNanos();
-                told = sighting.told();
+                reporter = sighting.reporter();
             }
         }
-        return last == null || !somebodyAnswers ? null : graceAfter(last, told, Reason.GONE_GRACE, now);
+        return last == null || !somebodyAnswers ? null : graceAfter(last, reporter, Reason.GONE_GRACE, now);
     }
 
-    /** @param told the agent that reported the event, empty if this host has seen it */
-    private static @Nullable Plan graceAfter(long eventNanos, String told, Reason reason, Situation now) {
+    /** @param reporter the agent that reported the event, empty if this host has seen it */
+    private static @Nullable Plan graceAfter(long eventNanos, String reporter, Reason reason, Situation now) {
         long until = eventNanos + now.config().bootGrace().toNanos();
         Plan wait = OthersHadTimeToBoot.graceUntil(until, reason, now);
-        return wait == null || told.isEmpty()
+        return wait == null || reporter.isEmpty()
                 ? wait
-                : new Plan.Wait(reason, wait.detail() + ", as " + told + " says", until);
+                : new Plan.Wait(reason, wait.detail() + ", as " + reporter + " says", until);
     }
 }

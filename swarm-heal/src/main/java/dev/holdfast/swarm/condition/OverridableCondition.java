@@ -1,10 +1,4 @@
 package dev.holdfast.swarm.condition;
 
-/** A delay or precaution that an operator's order overrides. */
-interface OverridableCondition extends Condition {
-
-    @Override
-    default boolean yieldsToOrder() {
-        return true;
-    }
-}
+/** A delay or precaution that an operator's order overrides. Never a condition that prevents damage. */
+interface OverridableCondition extends Condition {}

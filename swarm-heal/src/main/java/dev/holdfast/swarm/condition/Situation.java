@@ -72,9 +72,9 @@ public record Situation(
     String name(Manager manager) {
         Evidence.Sighting sighting =
                 evidence == null ? null : evidence.sightings().get(manager.endpoint());
-        return sighting == null || sighting.told().isEmpty()
+        return sighting == null || sighting.reporter().isEmpty()
                 ? manager.displayName()
-                : manager.displayName() + " as " + sighting.told() + " says";
+                : manager.displayName() + " as " + sighting.reporter() + " says";
     }
 
     boolean answers(Manager manager) {

@@ -16,8 +16,6 @@ import dev.holdfast.swarm.services.TaskContainer;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.io.InputStream;
-import java.io.UncheckedIOException;
-import java.net.ConnectException;
 import java.net.Inet6Address;
 import java.net.InetAddress;
 import java.net.SocketException;
@@ -33,7 +31,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Locale;
-import java.util.Map;
+import java.util.Objects;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.FutureTask;
 import java.util.concurrent.TimeUnit;
@@ -91,32 +89,27 @@ final class DockerApi implements AutoCloseable {
             throw new IOException("the connection is closed");
         }
         if (client == null) {
-            client = client(dockerHost, readTimeout);
+            client = connect();
         }
         return client;
     }
 
-    private static DockerHttpClient client(URI dockerHost, Duration readTimeout) {
+    private DockerHttpClient connect() {
         ApacheDockerHttpClient.Builder builder = new ApacheDockerHttpClient.Builder()
                 .dockerHost(dockerHost)
                 .maxConnections(2)
                 .connectionTimeout(CONNECT_TIMEOUT)
                 .responseTimeout(readTimeout);
-        Map<String, String> environment = System.getenv();
-        String certificates = environment.get("DOCKER_CERT_PATH");
+        String certificates = System.getenv("DOCKER_CERT_PATH");
         if ("tcp".equals(dockerHost.getScheme())
-                && "1".equals(environment.get("DOCKER_TLS_VERIFY"))
+                && "1".equals(System.getenv("DOCKER_TLS_VERIFY"))
                 && certificates != null) {
             builder.sslConfig(new DockerTls(Path.of(certificates)));
         } else if ("unix".equals(dockerHost.getScheme())) {
-            builder.sslConfig(DockerApi::noTls);
+            // Without this, the client loads all system certificates even for a Unix socket.
+            builder.sslConfig(() -> new SSLContext(null, null, "none") {});
         }
         return builder.build();
-    }
-
-    /** Without this, the client loads all system certificates even for a Unix socket. */
-    private static SSLContext noTls() {
-        return new SSLContext(null, null, "none") {};
     }
 
     /**
@@ -258,11 +251,9 @@ final class DockerApi implements AutoCloseable {
             String text = body == null ? "" : body.toString();
             request.body(new ByteArrayInputStream(text.getBytes(StandardCharsets.UTF_8)));
         }
-        try (DockerHttpClient.Response response = client().execute(request.build())) {
-            byte[] bytes;
-            try (InputStream stream = response.getBody()) {
-                bytes = stream.readNBytes(MAX_BODY + 1);
-            }
+        try (DockerHttpClient.Response response = client().execute(request.build());
+                InputStream stream = response.getBody()) {
+            byte[] bytes = stream.readNBytes(MAX_BODY + 1);
             if (bytes.length > MAX_BODY) {
                 return new ApiReply.Failed<>(EngineFault.NOT_UNDERSTOOD, TOO_LONG);
             }
@@ -276,20 +267,14 @@ final class DockerApi implements AutoCloseable {
     }
 
     private static String message(byte[] body) {
-        String text = fullMessage(body);
-        return text.length() > MAX_MESSAGE ? text.substring(0, MAX_MESSAGE) + "..." : text;
-    }
-
-    private static String fullMessage(byte[] body) {
         String text = new String(body, StandardCharsets.UTF_8).strip();
         try {
-            JsonNode node = JSON.readTree(text);
-            return node != null && node.path("message").isTextual()
-                    ? node.path("message").asText()
-                    : text;
-        } catch (JacksonException e) {
-            return text;
+            text = Objects.requireNonNullElse(
+                    JSON.readTree(text).path("message").textValue(), text);
+        } catch (JacksonException _) {
+            // Not JSON: the body itself is the message.
         }
+        return text.length() > MAX_MESSAGE ? text.substring(0, MAX_MESSAGE) + "..." : text;
     }
 
     private EngineFault fault(Throwable failure) {
@@ -307,8 +292,7 @@ final class DockerApi implements AutoCloseable {
             if (t instanceof SocketTimeoutException || text.contains("timed out") || text.contains("timeout")) {
                 return EngineFault.NO_ANSWER;
             }
-            if (t instanceof ConnectException
-                    || t instanceof SocketException
+            if (t instanceof SocketException
                     || t instanceof UnknownHostException
                     || t instanceof NoSuchFileException
                     || text.contains("no such file")
@@ -329,8 +313,7 @@ final class DockerApi implements AutoCloseable {
 
     private static String detail(Throwable failure) {
         Throwable last = failure;
-        while ((last instanceof UncheckedIOException || last.getMessage() == null || last instanceof RuntimeException)
-                && last.getCause() != null) {
+        while ((last.getMessage() == null || last instanceof RuntimeException) && last.getCause() != null) {
             last = last.getCause();
         }
         return last.getMessage() == null ? last.getClass().getSimpleName() : last.getMessage();

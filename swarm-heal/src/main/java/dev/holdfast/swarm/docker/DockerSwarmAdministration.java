@@ -56,12 +56,8 @@ public final class DockerSwarmAdministration implements SwarmAdministration {
 
     @Override
     public ApiReply<String> unlock(Secret key) {
-        return hiding(
-                key,
-                api.command(
-                        "POST",
-                        "/swarm/unlock",
-                        DockerApi.JSON.createObjectNode().put("UnlockKey", key.reveal())));
+        ObjectNode body = DockerApi.JSON.createObjectNode().put("UnlockKey", key.reveal());
+        return hiding(key, api.command("POST", "/swarm/unlock", body));
     }
 
     @Override
@@ -170,8 +166,7 @@ public final class DockerSwarmAdministration implements SwarmAdministration {
                 new ApiReply.Refused<>(status, secret.hiddenIn(message));
             case ApiReply.Failed<String>(EngineFault fault, String detail) ->
                 new ApiReply.Failed<>(fault, secret.hiddenIn(detail));
-            case ApiReply.Ok<String> ok -> ok;
-            case ApiReply.NotAsked<String> notAsked -> notAsked;
+            case ApiReply.Ok<String> _, ApiReply.NotAsked<String> _ -> reply;
         };
     }
 

@@ -40,7 +40,7 @@ public final class DockerSwarmGateway implements SwarmGateway {
     private final DockerApi force;
     private final EngineLog log = new EngineLog();
     private final boolean here;
-    private volatile String dataFolder = SwarmGateway.super.dataFolder();
+    private volatile String dataFolder = "";
 
     /**
      * A gateway that connects at the first poll; {@code DOCKER_TLS_VERIFY} and {@code DOCKER_CERT_PATH} are honoured.
@@ -152,9 +152,6 @@ public final class DockerSwarmGateway implements SwarmGateway {
                 .map(m -> new Manager(
                         text(m, "NodeID"), "", Endpoint.parse(text(m, "Addr"), Endpoint.SWARM_PORT), "", false))
                 .toList();
-        JsonNode cluster = swarm.path("Cluster");
-        String clusterId = text(cluster, "ID");
-        String trustRoot = text(cluster.path("TLSInfo"), "TrustRoot");
         return new EngineInfo(
                 text(swarm, "LocalNodeState"),
                 swarm.path("ControlAvailable").asBoolean(false),
@@ -162,30 +159,19 @@ public final class DockerSwarmGateway implements SwarmGateway {
                 text(swarm, "NodeAddr"),
                 text(swarm, "Error"),
                 remote,
-                clusterId.isEmpty()
-                        ? null
-                        : new ClusterFacts(
-                                clusterId,
-                                cluster.at("/Spec/EncryptionConfig/AutoLockManagers")
-                                        .asBoolean(false),
-                                cluster.path("DataPathPort").asInt(0),
-                                trustRoot.isEmpty() ? null : trustRoot));
+                cluster(swarm.path("Cluster")));
+    }
+
+    private static @Nullable ClusterFacts cluster(JsonNode cluster) {
+        String id = text(cluster, "ID");
+        boolean autolock = cluster.at("/Spec/EncryptionConfig/AutoLockManagers").asBoolean(false);
+        int port = cluster.path("DataPathPort").asInt(0);
+        String trustRoot = text(cluster.path("TLSInfo"), "TrustRoot");
+        return id.isEmpty() ? null : new ClusterFacts(id, autolock, port, trustRoot.isEmpty() ? null : trustRoot);
     }
 
     static List<SwarmNode> nodes(JsonNode answer) {
-        List<SwarmNode> nodes = DockerApi.items(answer, node -> {
-            JsonNode spec = node.path("Spec");
-            JsonNode status = node.path("Status");
-            return new SwarmNode(
-                    text(node, "ID"),
-                    text(node.path("Description"), "Hostname"),
-                    text(spec, "Role"),
-                    text(spec, "Availability"),
-                    text(status, "State"),
-                    text(status, "Addr"),
-                    node.path("Version").path("Index").asLong(0),
-                    manager(node));
-        });
+        List<SwarmNode> nodes = DockerApi.items(answer, DockerSwarmGateway::node);
         return nodes.stream().map(node -> withTrueReachability(node, nodes)).toList();
     }
 
@@ -204,17 +190,21 @@ public final class DockerSwarmGateway implements SwarmGateway {
                 : old;
     }
 
-    private static @Nullable Manager manager(JsonNode node) {
-        JsonNode raft = node.path("ManagerStatus");
-        if (!raft.isObject()) {
-            return null;
+    private static SwarmNode node(JsonNode node) {
+        String id = text(node, "ID");
+        String hostname = text(node.path("Description"), "Hostname");
+        String address = text(node.path("Status"), "Addr");
+        Manager manager = null;
+        if (node.path("ManagerStatus") instanceof ObjectNode raft) {
+            Endpoint advertised = Endpoint.parse(text(raft, "Addr"), Endpoint.SWARM_PORT);
+            Endpoint endpoint = advertised != null ? advertised : Endpoint.parse(address, Endpoint.SWARM_PORT);
+            boolean leader = raft.path("Leader").asBoolean(false);
+            manager = new Manager(id, hostname, endpoint, text(raft, "Reachability"), leader);
         }
-        Endpoint endpoint = Endpoint.parse(text(raft, "Addr"), Endpoint.SWARM_PORT);
-        return new Manager(
-                text(node, "ID"),
-                text(node.path("Description"), "Hostname"),
-                endpoint != null ? endpoint : Endpoint.parse(text(node.path("Status"), "Addr"), Endpoint.SWARM_PORT),
-                text(raft, "Reachability"),
-                raft.path("Leader").asBoolean(false));
+        JsonNode spec = node.path("Spec");
+        String state = text(node.path("Status"), "State");
+        long version = node.at("/Version/Index").asLong(0);
+        return new SwarmNode(
+                id, hostname, text(spec, "Role"), text(spec, "Availability"), state, address, version, manager);
     }
 }

@@ -16,7 +16,9 @@ import dev.holdfast.swarm.peer.PeerRequest;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.nio.charset.StandardCharsets;
+import java.util.EnumSet;
 import java.util.List;
+import java.util.Set;
 import java.util.TreeSet;
 import java.util.UUID;
 import java.util.concurrent.atomic.AtomicReference;
@@ -32,6 +34,8 @@ final class BootstrapKeeper implements Keeper {
     /** Marker file: the agent saw somebody take this host out of its Swarm. */
     static final String LEFT = "left-swarm";
 
+    private static final Set<SwarmState> IN_SWARM =
+            EnumSet.of(SwarmState.HAS_LEADER, SwarmState.NO_LEADER, SwarmState.ELECTING, SwarmState.WORKER);
     private static final Logger LOG = LoggerFactory.getLogger(Keepers.class);
 
     private final KeeperPorts ports;
@@ -39,11 +43,9 @@ final class BootstrapKeeper implements Keeper {
     private final Repairs repairs;
     private final Function<String, AdvertiseAddress> addresses;
 
-    /** Guards state that request handlers share with the healer's thread: an agent yields, or begins, never both. */
-    private final Object lock = new Object();
-
+    // Guarded by this. Request handlers share it with the healer's thread: an agent yields, or begins, never both.
     private BootstrapClaim held = BootstrapClaim.NOBODY;
-    private ManagersConfig config = ManagersConfig.defaults();
+    private boolean enabled;
     private @Nullable SwarmSnapshot latest;
     private boolean fresh;
     private boolean ready;
@@ -91,15 +93,15 @@ final class BootstrapKeeper implements Keeper {
                     seen.state() == SwarmState.INACTIVE && now.bootstrap() ? advertise() : AdvertiseAddress.notNeeded(),
                     round.nowNanos()));
             boolean failed = failedUntil != null && failedUntil - round.nowNanos() > 0;
-            synchronized (lock) {
-                config = now;
+            synchronized (this) {
+                enabled = now.bootstrap();
                 latest = seen;
                 fresh = seen.isCleanlyInactive() && !round.everInSwarm() && !left && !rejoining;
                 ready = plan instanceof Plan.Act act && act.action() == Action.INIT && !failed;
             }
             return plan;
         } catch (IOException e) {
-            synchronized (lock) {
+            synchronized (this) {
                 fresh = false;
                 ready = false;
             }
@@ -115,7 +117,7 @@ final class BootstrapKeeper implements Keeper {
         if (!loaded) {
             BootstrapClaim read = folder.load(BootstrapClaim.FILE, BootstrapClaim.class);
             left = folder.size(LEFT) > 0;
-            synchronized (lock) {
+            synchronized (this) {
                 held = read == null ? BootstrapClaim.NOBODY : read;
             }
             loaded = true;
@@ -136,33 +138,23 @@ final class BootstrapKeeper implements Keeper {
     }
 
     private boolean wasInSwarm(SwarmSnapshot seen) {
-        Long entered = enteredNanos;
-        if (entered != null && seen.observedNanos() - entered > 0) {
+        if (enteredNanos != null && seen.observedNanos() - enteredNanos > 0) {
             enteredNanos = null;
             return true;
         }
-        return before != null
-                && switch (before) {
-                    case HAS_LEADER, NO_LEADER, ELECTING, WORKER -> true;
-                    default -> false;
-                };
+        return before != null && IN_SWARM.contains(before);
     }
 
     /** Undoes BEGUN if the engine refused the call and a later poll shows no Swarm. */
-    private void takeBack(SwarmSnapshot seen) throws IOException {
-        Long refused = refusedNanos;
-        if (refused != null && seen.isCleanlyInactive() && seen.observedNanos() - refused > 0) {
-            synchronized (lock) {
-                keep(held.takenBack());
-            }
+    private synchronized void takeBack(SwarmSnapshot seen) throws IOException {
+        if (refusedNanos != null && seen.isCleanlyInactive() && seen.observedNanos() - refusedNanos > 0) {
+            keep(held.takenBack());
             refusedNanos = null;
         }
     }
 
-    private boolean hasBegun() {
-        synchronized (lock) {
-            return held.kind() == BootstrapClaim.Kind.BEGUN;
-        }
+    private synchronized boolean hasBegun() {
+        return held.kind() == BootstrapClaim.Kind.BEGUN;
     }
 
     private void keep(BootstrapClaim next) throws IOException {
@@ -188,7 +180,7 @@ final class BootstrapKeeper implements Keeper {
         String self = ports.peers().roster().self();
         List<String> others = ports.heard().stream().map(AgentReport::agent).toList();
         BootstrapClaim own;
-        synchronized (lock) {
+        synchronized (this) {
             own = held.claimed(self, UUID.randomUUID().toString());
             keep(own);
         }
@@ -204,13 +196,12 @@ final class BootstrapKeeper implements Keeper {
             }
         }
         boolean only;
-        synchronized (lock) {
-            BootstrapClaim now = held;
-            if (!now.holds(own.nonce())) {
+        synchronized (this) {
+            if (!held.holds(own.nonce())) {
                 return notYet(Reason.NOT_PROMISED, "this agent has yielded to another meanwhile");
             }
-            only = now.kind() == BootstrapClaim.Kind.OWN;
-            keep(now.begun());
+            only = held.kind() == BootstrapClaim.Kind.OWN;
+            keep(held.begun());
         }
         AtomicReference<ApiReply<String>> answer = new AtomicReference<>(new ApiReply.NotAsked<>());
         Obstacle failed = repairs.perform(act, swarm -> {
@@ -239,7 +230,7 @@ final class BootstrapKeeper implements Keeper {
     }
 
     private @Nullable Obstacle join(Plan.Act act, InetAddress address) {
-        synchronized (lock) {
+        synchronized (this) {
             // The last poll is now out of date.
             fresh = false;
         }
@@ -260,26 +251,17 @@ final class BootstrapKeeper implements Keeper {
         String self = ports.peers().roster().self();
         List<String> others = ports.heard().stream().map(AgentReport::agent).toList();
         boolean counts = ports.peers().counts(from) && ports.peers().configured() == others.size() + 1;
-        synchronized (lock) {
+        synchronized (this) {
             BootstrapClaim known = held;
-            SwarmSnapshot seen = latest;
-            if (seen == null) {
+            if (latest == null) {
                 return PeerReply.refused(Reason.STALE_EVIDENCE, "not polled yet");
             }
-            boolean recent = ports.clock().nanos() - seen.observedNanos() <= SwarmSnapshot.MAX_AGE.toNanos();
-            BootstrapPolicy.Answer answer = BootstrapPolicy.answer(
-                    known,
-                    from,
-                    asked,
-                    new BootstrapPolicy.Situation(
-                            config.bootstrap(),
-                            counts,
-                            self,
-                            new TreeSet<>(names(self, others)),
-                            fresh && recent,
-                            ready && recent));
+            boolean recent = !latest.isStale(ports.clock().nanos());
+            BootstrapPolicy.Situation here = new BootstrapPolicy.Situation(
+                    enabled, counts, self, Set.copyOf(names(self, others)), fresh && recent, ready && recent);
+            BootstrapPolicy.Answer answer = BootstrapPolicy.answer(known, from, asked, here);
             try {
-                keep(answer.initiative());
+                keep(answer.claim());
             } catch (IOException e) {
                 LOG.error("Swarm: cannot save who makes the first swarm: {}", e.toString());
                 return PeerReply.refused(Reason.STATE_NOT_SAVED, e.toString());

@@ -13,7 +13,7 @@ import dev.holdfast.swarm.peer.Peers;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Set;
-import java.util.TreeSet;
+import java.util.function.Predicate;
 import java.util.stream.Collectors;
 
 /**
@@ -105,10 +105,10 @@ final class BootstrapPolicy {
             return new Plan.Refuse(Reason.ADVERTISE_ADDRESS_UNKNOWN, reason.text() + ": " + detail);
         }
         if (!clusters.isEmpty()) {
-            return new Plan.Act(Action.JOIN, "", Reason.SWARM_EXISTS, names(in.heard(), true), false);
+            return new Plan.Act(Action.JOIN, "", Reason.SWARM_EXISTS, names(in, BootstrapPolicy::hasSwarm), false);
         }
         if (in.heard().stream().anyMatch(BootstrapPolicy::isInSwarm)) {
-            return new Plan.Wait(Reason.WAITING_FOR_LEADER, names(in.heard(), false), in.nowNanos());
+            return new Plan.Wait(Reason.WAITING_FOR_LEADER, names(in, BootstrapPolicy::isInSwarm), in.nowNanos());
         }
         return first(in);
     }
@@ -119,7 +119,10 @@ final class BootstrapPolicy {
             return new Plan.Refuse(Reason.NOT_FRESH, "");
         }
         if (in.heard().size() != in.configured() - 1) {
-            return new Plan.Wait(Reason.WAITING_FOR_AGENTS, missing(in), in.nowNanos());
+            List<String> silent = in.roster().silent();
+            String count = "%d of %d".formatted(in.heard().size() + 1, in.configured());
+            String missing = silent.isEmpty() ? "" : ", missing: " + String.join(", ", silent);
+            return new Plan.Wait(Reason.WAITING_FOR_AGENTS, count + missing, in.nowNanos());
         }
         String others = in.heard().stream()
                 .filter(report -> report.state() != SwarmState.INACTIVE || report.everInSwarm())
@@ -136,15 +139,6 @@ final class BootstrapPolicy {
                 : new Plan.Wait(Reason.WAITING_FOR_MASTER, "", in.nowNanos());
     }
 
-    private static String missing(Inputs in) {
-        List<String> silent = in.roster().silent();
-        return "%d of %d%s"
-                .formatted(
-                        in.heard().size() + 1,
-                        in.configured(),
-                        silent.isEmpty() ? "" : ", missing: " + String.join(", ", silent));
-    }
-
     private static boolean hasSwarm(AgentReport report) {
         return report.state() == SwarmState.HAS_LEADER && !report.clusterId().isEmpty();
     }
@@ -154,11 +148,8 @@ final class BootstrapPolicy {
         return !report.nodeId().isEmpty() && report.state() != SwarmState.INACTIVE;
     }
 
-    private static String names(List<AgentReport> heard, boolean leading) {
-        return heard.stream()
-                .filter(report -> leading ? hasSwarm(report) : isInSwarm(report))
-                .map(AgentReport::agent)
-                .collect(Collectors.joining(", "));
+    private static String names(Inputs in, Predicate<AgentReport> wanted) {
+        return in.heard().stream().filter(wanted).map(AgentReport::agent).collect(Collectors.joining(", "));
     }
 
     /**
@@ -173,15 +164,16 @@ final class BootstrapPolicy {
             boolean bootstrap, boolean counts, String self, Set<String> agents, boolean fresh, boolean ready) {}
 
     /** The answer, and what must be on disk before it is given. */
-    record Answer(BootstrapClaim initiative, PeerReply reply) {}
+    record Answer(BootstrapClaim claim, PeerReply reply) {}
 
     /** Answers another agent's request to create the Swarm. */
     static Answer answer(BootstrapClaim held, String from, PeerRequest.Bootstrap asked, Situation here) {
         if (!here.bootstrap()) {
             return no(held, Reason.BOOTSTRAP_OFF, "");
         }
-        if (!here.counts() || !asked.agents().equals(List.copyOf(new TreeSet<>(here.agents())))) {
-            return no(held, Reason.OTHER_AGENTS, "here: " + String.join(", ", new TreeSet<>(here.agents())));
+        List<String> agents = here.agents().stream().sorted().toList();
+        if (!here.counts() || !asked.agents().equals(agents)) {
+            return no(held, Reason.OTHER_AGENTS, "here: " + String.join(", ", agents));
         }
         if (!here.fresh()) {
             return no(held, Reason.NOT_FRESH, "");

@@ -13,7 +13,6 @@ import dev.holdfast.swarm.SwarmNode;
 import dev.holdfast.swarm.SwarmSnapshot;
 import dev.holdfast.swarm.SwarmState;
 import dev.holdfast.swarm.peer.NodeStatus;
-import dev.holdfast.swarm.peer.PeerAnswers;
 import dev.holdfast.swarm.peer.PeerReply;
 import dev.holdfast.swarm.peer.PeerRequest;
 import dev.holdfast.swarm.peer.Peers;
@@ -26,7 +25,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /** Answers other agents' requests for a node's status, the Swarm's inventory and join tokens. */
-final class KeeperAnswers implements PeerAnswers {
+final class KeeperAnswers {
 
     /** Time for a fresh host to become a manager after it gets the token. */
     private static final Duration JOINING = Duration.ofSeconds(60);
@@ -50,19 +49,18 @@ final class KeeperAnswers implements PeerAnswers {
     }
 
     /** Remembers a poll. Healer thread only. */
-    synchronized void looked(SwarmSnapshot seen, ManagersConfig now) {
+    synchronized void polled(SwarmSnapshot seen, ManagersConfig now) {
         config = now;
         latest = seen;
-        roles.looked(seen.nodes());
+        roles.polled(seen.nodes());
     }
 
-    @Override
-    public PeerReply answer(String from, PeerRequest request) {
+    PeerReply answer(String from, PeerRequest request) {
         SwarmSnapshot seen = latest;
         if (seen == null
                 || seen.state() != SwarmState.HAS_LEADER
                 || seen.cluster() == null
-                || ports.clock().nanos() - seen.observedNanos() > SwarmSnapshot.MAX_AGE.toNanos()) {
+                || seen.isStale(ports.clock().nanos())) {
             return PeerReply.refused(Reason.NO_LEADER, "");
         }
         String cluster = seen.cluster().id();
@@ -87,18 +85,16 @@ final class KeeperAnswers implements PeerAnswers {
     }
 
     private NodeStatus standing(String nodeId, SwarmSnapshot seen) {
-        NodeStatus.Kind kind = kind(seen.node(nodeId).orElse(null));
-        return new NodeStatus(
-                kind == NodeStatus.Kind.WORKER && roles.returns(nodeId) ? NodeStatus.Kind.LIMBO : kind,
-                roles.roleOf(nodeId).equals("worker"));
+        return new NodeStatus(kind(nodeId, seen), roles.roleOf(nodeId).equals("worker"));
     }
 
-    private static NodeStatus.Kind kind(@Nullable SwarmNode node) {
+    private NodeStatus.Kind kind(String nodeId, SwarmSnapshot seen) {
+        SwarmNode node = seen.node(nodeId).orElse(null);
         if (node == null) {
             return NodeStatus.Kind.ABSENT;
         }
         if (!node.isManagerByRole()) {
-            return NodeStatus.Kind.WORKER;
+            return roles.returns(nodeId) ? NodeStatus.Kind.LIMBO : NodeStatus.Kind.WORKER;
         }
         Manager raft = node.manager();
         if (raft == null) {
@@ -145,8 +141,7 @@ final class KeeperAnswers implements PeerAnswers {
 
     /** Admits a fresh host. Only the leader's agent does this, so that it knows who else is joining. */
     private synchronized PeerReply letIn(String from, SwarmSnapshot seen) {
-        ManagersConfig now = config;
-        if (!now.bootstrap()) {
+        if (!config.bootstrap()) {
             return PeerReply.refused(Reason.BOOTSTRAP_OFF, "");
         }
         if (!seen.selfIsLeader()) {
@@ -154,7 +149,7 @@ final class KeeperAnswers implements PeerAnswers {
         }
         LetIn other = last != null && isUnderWay(last, from, seen) ? last : null;
         BootstrapPolicy.Entry entry =
-                BootstrapPolicy.entry(seen, now.target(), ports.peers().configured(), other != null);
+                BootstrapPolicy.entry(seen, config.target(), ports.peers().configured(), other != null);
         if (entry == BootstrapPolicy.Entry.LATER) {
             return PeerReply.refused(Reason.ONE_AT_A_TIME, other == null ? "" : other.agent());
         }
@@ -194,16 +189,13 @@ final class KeeperAnswers implements PeerAnswers {
 
     /** Demotes an unreachable node, and records that it may return as a manager. */
     private boolean makeRoom(String nodeId, String numbers) {
-        return roles.letReturn(nodeId)
-                && repairs.perform(
-                                new Plan.Act(Action.DEMOTE, nodeId, Reason.REJOINING, numbers, false),
-                                swarm -> swarm.setRole(nodeId, "worker"))
-                        == null;
+        Plan.Act demotion = new Plan.Act(Action.DEMOTE, nodeId, Reason.REJOINING, numbers, false);
+        return roles.letReturn(nodeId) && repairs.perform(demotion, swarm -> swarm.setRole(nodeId, "worker")) == null;
     }
 
     /** {@return the role in which the node may rejoin; empty if it is reachable or unknown} */
     private String roleOf(String nodeId, SwarmSnapshot seen) {
-        return switch (standing(nodeId, seen).kind()) {
+        return switch (kind(nodeId, seen)) {
             case LIMBO, UNREACHABLE -> "manager";
             // It was demoted while away, so it returns as a worker.
             case WORKER -> "worker";

@@ -16,7 +16,7 @@ import java.util.function.Supplier;
  *
  * @param administration the engine's calls
  * @param peers the other agents
- * @param lineage how new this node's copy of the cluster is
+ * @param stateVersion how new this node's copy of the cluster is
  * @param managers whether a manager can be reached from here
  * @param addresses this host's addresses
  * @param clock time, on {@link System#nanoTime()} where there are other agents
@@ -24,7 +24,7 @@ import java.util.function.Supplier;
 public record KeeperPorts(
         SwarmAdministration administration,
         Peers peers,
-        Supplier<StateVersion> lineage,
+        Supplier<StateVersion> stateVersion,
         ManagerProbe managers,
         LocalAddresses addresses,
         HealClock clock) {

@@ -27,7 +27,7 @@ public final class Keepers implements Maintenance, PeerAnswers, AutoCloseable {
 
     private final KeeperPorts ports;
     private final Repairs repairs;
-    private final Map<KeepTask, Keeper> keepers;
+    private final Map<KeepTask, Keeper> keepers = new EnumMap<>(KeepTask.class);
     private final EnumMap<KeepTask, Plan> plans = new EnumMap<>(KeepTask.class);
     private final EnumMap<KeepTask, Keeper.Obstacle> obstacles = new EnumMap<>(KeepTask.class);
     private final KeeperAnswers answers;
@@ -48,19 +48,12 @@ public final class Keepers implements Maintenance, PeerAnswers, AutoCloseable {
         this.repairs = new Repairs(new Journal(folder, ports.clock()), ports.administration(), ports.clock());
         this.answers = new KeeperAnswers(ports, folder, repairs);
         this.bootstrap = new BootstrapKeeper(ports, folder, repairs, this::advertise);
-        this.keepers = new EnumMap<>(Map.of(
-                KeepTask.UNLOCK,
-                new UnlockKeeper(folder, repairs),
-                KeepTask.REJOIN,
-                new RejoinKeeper(ports, folder, repairs, this::advertiseAnew),
-                KeepTask.BOOTSTRAP,
-                bootstrap,
-                KeepTask.MANAGERS,
-                new RedundancyKeeper(RedundancyPolicy::decide, ports.peers(), repairs),
-                KeepTask.OLD_ENTRIES,
-                new RedundancyKeeper(OldEntriesPolicy::decide, ports.peers(), repairs),
-                KeepTask.REBALANCE,
-                new RebalanceKeeper(ports.administration(), repairs)));
+        keepers.put(KeepTask.UNLOCK, new UnlockKeeper(folder, repairs));
+        keepers.put(KeepTask.REJOIN, new RejoinKeeper(ports, folder, repairs, this::advertiseAnew));
+        keepers.put(KeepTask.BOOTSTRAP, bootstrap);
+        keepers.put(KeepTask.MANAGERS, new RedundancyKeeper(RedundancyPolicy::decide, ports.peers(), repairs));
+        keepers.put(KeepTask.OLD_ENTRIES, new RedundancyKeeper(OldEntriesPolicy::decide, ports.peers(), repairs));
+        keepers.put(KeepTask.REBALANCE, new RebalanceKeeper(ports.administration(), repairs));
         this.status = describe(config);
     }
 
@@ -104,14 +97,14 @@ public final class Keepers implements Maintenance, PeerAnswers, AutoCloseable {
     public void maintain(Round round) {
         ManagersConfig now = config;
         repairs.follow(round.observing());
-        answers.looked(round.snapshot(), now);
+        answers.polled(round.snapshot(), now);
         boolean acted = false;
         for (Map.Entry<KeepTask, Keeper> entry : keepers.entrySet()) {
             KeepTask task = entry.getKey();
             Plan plan = plan(task, entry.getValue(), round, now);
             Journal.logChange(task.label(), plans.getOrDefault(task, Plan.allWell()), plan);
             plans.put(task, plan);
-            if (plan instanceof Plan.Act act && !act.onlySaid() && !acted) {
+            if (plan instanceof Plan.Act act && !act.dryRun() && !acted) {
                 status = describe(now);
                 obstacles.compute(task, (_, _) -> act(entry.getValue(), act, now));
                 acted = true;

@@ -16,7 +16,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
-import org.jspecify.annotations.Nullable;
 
 /** Finds the agents whose engines have a leader of this node's cluster, and asks them. */
 final class LeaderSearch {
@@ -42,12 +41,13 @@ final class LeaderSearch {
      */
     List<RejoinPolicy.Survivor> find(Maintenance.Round round, OwnNode own) {
         SwarmSnapshot seen = round.snapshot();
-        boolean fallen = own.manager() && (seen.state() == SwarmState.WORKER || seen.state() == SwarmState.BROKEN);
-        boolean maybeFork = switch (seen.state()) {
+        boolean mayBeOutside = switch (seen.state()) {
+            case WORKER, BROKEN -> own.manager();
+            // Its copy may be a fork.
             case HAS_LEADER, NO_LEADER, ELECTING -> true;
             default -> false;
         };
-        if (own.clusterId().isEmpty() || (!fallen && !maybeFork)) {
+        if (own.clusterId().isEmpty() || !mayBeOutside) {
             last = List.of();
             return last;
         }
@@ -87,21 +87,17 @@ final class LeaderSearch {
     private List<RejoinPolicy.Survivor> ask(List<AgentReport> leading, OwnNode own) {
         List<RejoinPolicy.Survivor> all = new ArrayList<>();
         for (AgentReport report : leading) {
-            NodeStatus standing = standing(report, own);
+            PeerReply reply = ports.peers().ask(report.agent(), new PeerRequest.Standing(own.nodeId()), PATIENCE);
+            NodeStatus standing = reply instanceof PeerReply.Standing(String cluster, NodeStatus status)
+                            && cluster.equals(own.clusterId())
+                    ? status
+                    : null;
             if (standing != null && standing.belongs()) {
                 return List.of(new RejoinPolicy.Survivor(report, standing));
             }
             all.add(new RejoinPolicy.Survivor(report, standing));
         }
         return List.copyOf(all);
-    }
-
-    private @Nullable NodeStatus standing(AgentReport report, OwnNode own) {
-        return ports.peers().ask(report.agent(), new PeerRequest.Standing(own.nodeId()), PATIENCE)
-                                instanceof PeerReply.Standing(String cluster, NodeStatus standing)
-                        && cluster.equals(own.clusterId())
-                ? standing
-                : null;
     }
 
     /**

@@ -14,19 +14,12 @@ import org.jspecify.annotations.Nullable;
  *
  * @param nodes what was seen of each node
  * @param membersSince since when roles and raft's members have been the same
- * @param lookNanos when the latest poll with a leader was; meaningless if {@code nodes} is empty
+ * @param pollNanos when the latest poll with a leader was; meaningless if {@code nodes} is empty
  */
-public record NodeHistory(Map<String, Seen> nodes, long membersSince, long lookNanos) {
+public record NodeHistory(Map<String, Seen> nodes, long membersSince, long pollNanos) {
 
     /** Nothing was seen yet. */
     public static final NodeHistory NONE = new NodeHistory(Map.of(), 0, 0);
-
-    public enum Health {
-        /** A manager that raft reaches, or any other node that is ready. */
-        WELL,
-        /** A manager that raft does not reach, or any other node that is not ready. */
-        GONE
-    }
 
     /** A node's role and raft membership. */
     public enum Membership {
@@ -40,16 +33,12 @@ public record NodeHistory(Map<String, Seen> nodes, long membersSince, long lookN
         WORKER
     }
 
-    record Seen(Health health, long healthSince, Membership membership, long membershipSince) {}
+    record Seen(boolean well, long healthSince, Membership membership, long membershipSince) {}
 
-    public NodeHistory {
-        nodes = Map.copyOf(nodes);
-    }
-
-    static Health healthOf(SwarmNode node) {
+    /** {@return whether it is a manager that raft reaches, or any other node that is ready} Otherwise it is gone. */
+    static boolean isWell(SwarmNode node) {
         Manager raft = node.manager();
-        boolean well = raft != null ? raft.isReached() : node.isReady();
-        return well ? Health.WELL : Health.GONE;
+        return raft != null ? raft.isReached() : node.isReady();
     }
 
     static Membership membershipOf(SwarmNode node) {
@@ -60,38 +49,40 @@ public record NodeHistory(Map<String, Seen> nodes, long membersSince, long lookN
     }
 
     /** {@return the history updated with a poll} */
-    public NodeHistory after(SwarmSnapshot look) {
-        if (look.state() != SwarmState.HAS_LEADER) {
+    public NodeHistory after(SwarmSnapshot poll) {
+        if (poll.state() != SwarmState.HAS_LEADER) {
             return NONE;
         }
-        long now = look.observedNanos();
-        boolean gap = nodes.isEmpty() || now - lookNanos > SwarmSnapshot.MAX_AGE.toNanos();
-        boolean sameMembers = !gap && nodes.size() == look.nodes().size();
+        long now = poll.observedNanos();
+        boolean gap = nodes.isEmpty() || now - pollNanos > SwarmSnapshot.MAX_AGE.toNanos();
+        boolean sameMembers = !gap && nodes.size() == poll.nodes().size();
         Map<String, Seen> next = new HashMap<>();
-        for (SwarmNode node : look.nodes()) {
-            Health health = healthOf(node);
+        for (SwarmNode node : poll.nodes()) {
+            boolean well = isWell(node);
             Membership membership = membershipOf(node);
             @Nullable Seen before = gap ? null : nodes.get(node.id());
             sameMembers &= before != null && before.membership() == membership;
-            next.put(
-                    node.id(),
-                    new Seen(
-                            health,
-                            before != null && before.health() == health ? before.healthSince() : now,
-                            membership,
-                            before != null && before.membership() == membership ? before.membershipSince() : now));
+            long healthSince = before != null && before.well() == well ? before.healthSince() : now;
+            long memberSince = before != null && before.membership() == membership ? before.membershipSince() : now;
+            next.put(node.id(), new Seen(well, healthSince, membership, memberSince));
         }
-        return new NodeHistory(next, sameMembers ? membersSince : now, now);
+        return new NodeHistory(Map.copyOf(next), sameMembers ? membersSince : now, now);
     }
 
-    /** {@return how long the node has had that health, in nanoseconds; 0 if it has another} */
-    long longBeing(Health wanted, SwarmNode node, long nowNanos) {
+    /** {@return how long the node has been well, in nanoseconds; 0 if it is gone} */
+    long wellFor(SwarmNode node, long nowNanos) {
         Seen seen = nodes.get(node.id());
-        return seen == null || seen.health() != wanted ? 0 : nowNanos - seen.healthSince();
+        return seen != null && seen.well() ? nowNanos - seen.healthSince() : 0;
+    }
+
+    /** {@return how long the node has been gone, in nanoseconds; 0 if it is well} */
+    long goneFor(SwarmNode node, long nowNanos) {
+        Seen seen = nodes.get(node.id());
+        return seen != null && !seen.well() ? nowNanos - seen.healthSince() : 0;
     }
 
     /** {@return how long the node's membership has been unchanged, in nanoseconds} */
-    long longMember(SwarmNode node, long nowNanos) {
+    long membershipAge(SwarmNode node, long nowNanos) {
         Seen seen = nodes.get(node.id());
         return seen == null ? 0 : nowNanos - seen.membershipSince();
     }

@@ -4,7 +4,6 @@ import dev.holdfast.swarm.Action;
 import dev.holdfast.swarm.Plan;
 import dev.holdfast.swarm.Reason;
 import dev.holdfast.swarm.SwarmNode;
-import dev.holdfast.swarm.managers.NodeHistory.Health;
 import java.time.Duration;
 import org.jspecify.annotations.Nullable;
 
@@ -63,7 +62,7 @@ final class OldEntriesPolicy {
                 && node.hostname().isEmpty()
                 && node.address().isEmpty()
                 && node.manager() == null
-                && in.history().longBeing(Health.GONE, node, in.nowNanos()) >= NEVER.toNanos();
+                && in.history().goneFor(node, in.nowNanos()) >= NEVER.toNanos();
     }
 
     private static @Nullable SwarmNode successorOf(SwarmNode old, RedundancyPolicy.Inputs in) {
@@ -73,12 +72,12 @@ final class OldEntriesPolicy {
         if (!old.state().equals("down")
                 || old.hostname().isEmpty()
                 || address.isEmpty()
-                || in.history().longBeing(Health.GONE, old, now) < stable) {
+                || in.history().goneFor(old, now) < stable) {
             return null;
         }
         return in.snapshot().nodes().stream()
                 .filter(node -> !node.id().equals(old.id()))
-                .filter(node -> node.isReady() && in.history().longBeing(Health.WELL, node, now) >= stable)
+                .filter(node -> node.isReady() && in.history().wellFor(node, now) >= stable)
                 .filter(node -> node.hostname().equals(old.hostname())
                         && node.reachedAt().equals(address))
                 .findFirst()

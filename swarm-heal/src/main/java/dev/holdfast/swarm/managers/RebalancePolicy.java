@@ -4,7 +4,6 @@ import dev.holdfast.swarm.Action;
 import dev.holdfast.swarm.Plan;
 import dev.holdfast.swarm.Reason;
 import dev.holdfast.swarm.SwarmNode;
-import dev.holdfast.swarm.managers.NodeHistory.Health;
 import dev.holdfast.swarm.services.PlacedService;
 import dev.holdfast.swarm.services.SwarmService;
 import java.time.Duration;
@@ -29,8 +28,8 @@ final class RebalancePolicy {
     static boolean isCalm(RedundancyPolicy.Inputs in) {
         return RedundancyPolicy.mayChange(in) == null
                 && in.snapshot().nodes().stream()
-                        .allMatch(node -> node.isReady()
-                                && in.history().longBeing(Health.WELL, node, in.nowNanos()) >= SETTLED.toNanos());
+                        .allMatch(node ->
+                                node.isReady() && in.history().wellFor(node, in.nowNanos()) >= SETTLED.toNanos());
     }
 
     /** Decides what to do now; all nodes are healthy. */

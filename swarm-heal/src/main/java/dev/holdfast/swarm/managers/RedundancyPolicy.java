@@ -7,7 +7,6 @@ import dev.holdfast.swarm.Reason;
 import dev.holdfast.swarm.SwarmNode;
 import dev.holdfast.swarm.SwarmSnapshot;
 import dev.holdfast.swarm.SwarmState;
-import dev.holdfast.swarm.managers.NodeHistory.Health;
 import dev.holdfast.swarm.managers.NodeHistory.Membership;
 import java.time.Duration;
 import java.util.Comparator;
@@ -68,7 +67,16 @@ public final class RedundancyPolicy {
             NodeHistory history,
             Set<String> agentNodes,
             Set<String> passedOver,
-            long nowNanos) {}
+            long nowNanos) {
+
+        int members() {
+            return snapshot.managers().size();
+        }
+
+        int reached() {
+            return snapshot.reachedManagers().size();
+        }
+    }
 
     /** Decides what to do now. */
     public static Plan decide(Inputs in) {
@@ -79,10 +87,9 @@ public final class RedundancyPolicy {
         if (closed != null) {
             return closed;
         }
-        List<SwarmNode> voters = voters(in);
         long now = in.nowNanos();
-        if (reached(voters) < quorum(voters.size())) {
-            return new Plan.Refuse(Reason.WOULD_LOSE_QUORUM, numbers(voters));
+        if (in.reached() < quorum(in.members())) {
+            return new Plan.Refuse(Reason.WOULD_LOSE_QUORUM, numbers(in));
         }
         Plan underWay = underWay(in);
         if (underWay != null) {
@@ -94,18 +101,19 @@ public final class RedundancyPolicy {
         }
         List<SwarmNode> gone = in.snapshot().nodes().stream()
                 .filter(SwarmNode::isManagerByRole)
-                .filter(node -> NodeHistory.healthOf(node) == Health.GONE)
+                .filter(node -> !NodeHistory.isWell(node))
                 .sorted(Comparator.comparingLong(
-                        (SwarmNode node) -> -in.history().longBeing(Health.GONE, node, now)))
+                        (SwarmNode node) -> -in.history().goneFor(node, now)))
                 .toList();
         if (gone.isEmpty()) {
-            return allWell(in, voters);
+            return allWell(in);
         }
         long deadAfter = in.config().deadAfter().toNanos();
-        long longest = in.history().longBeing(Health.GONE, gone.getFirst(), now);
+        long longest = in.history().goneFor(gone.getFirst(), now);
+        String names = gone.stream().map(RedundancyPolicy::name).collect(Collectors.joining(", "));
         return longest >= deadAfter
-                ? replace(gone.getFirst(), in, voters)
-                : new Plan.Wait(Reason.MANAGER_GONE, names(gone), now + deadAfter - longest);
+                ? replace(gone.getFirst(), in)
+                : new Plan.Wait(Reason.MANAGER_GONE, names, now + deadAfter - longest);
     }
 
     /** {@return why the members must not be changed now, or null} */
@@ -116,7 +124,7 @@ public final class RedundancyPolicy {
         if (in.snapshot().state() != SwarmState.HAS_LEADER) {
             return new Plan.Refuse(Reason.NO_LEADER, in.snapshot().detail());
         }
-        if (in.nowNanos() - in.snapshot().observedNanos() > SwarmSnapshot.MAX_AGE.toNanos()) {
+        if (in.snapshot().isStale(in.nowNanos())) {
             return new Plan.Refuse(Reason.STALE_EVIDENCE, "");
         }
         return null;
@@ -126,11 +134,11 @@ public final class RedundancyPolicy {
         long now = in.nowNanos();
         for (SwarmNode node : in.snapshot().nodes()) {
             Membership membership = NodeHistory.membershipOf(node);
-            boolean coming = membership == Membership.MANAGER_OUTSIDE && NodeHistory.healthOf(node) == Health.WELL;
+            boolean coming = membership == Membership.MANAGER_OUTSIDE && NodeHistory.isWell(node);
             if (!coming && membership != Membership.LEAVING) {
                 continue;
             }
-            long end = now - in.history().longMember(node, now) + STUCK.toNanos();
+            long end = now - in.history().membershipAge(node, now) + STUCK.toNanos();
             if (end - now > 0) {
                 return new Plan.Wait(
                         Reason.CHANGE_UNDER_WAY,
@@ -144,46 +152,41 @@ public final class RedundancyPolicy {
         return null;
     }
 
-    private static Plan replace(SwarmNode dead, Inputs in, List<SwarmNode> voters) {
-        int members = voters.size();
-        int reached = reached(voters);
+    private static Plan replace(SwarmNode dead, Inputs in) {
+        int members = in.members();
+        int reached = in.reached();
         boolean votes = dead.manager() != null;
         List<SwarmNode> candidates = candidates(in);
         boolean tooFew = reached < in.config().target();
         if (tooFew && candidates.isEmpty() && !(votes && members % 2 == 0)) {
             return new Plan.Refuse(
                     Reason.NOT_ENOUGH_NODES,
-                    name(dead) + " is gone, and no healthy worker can take its place; " + numbers(voters));
+                    name(dead) + " is gone, and no healthy worker can take its place; " + numbers(in));
         }
         boolean safeFirst = !votes || reached + 1 - quorum(members + 1) >= 1;
         if (tooFew && !candidates.isEmpty() && safeFirst) {
-            return act(
-                    Action.PROMOTE,
-                    candidates.getFirst(),
-                    Reason.MANAGER_DEAD,
-                    "in the place of " + name(dead) + ", " + numbers(voters),
-                    in);
+            String detail = "in the place of " + name(dead) + ", " + numbers(in);
+            return act(Action.PROMOTE, candidates.getFirst(), Reason.MANAGER_DEAD, detail, in);
         }
         return demotion(dead, Reason.MANAGER_DEAD, in);
     }
 
     /** The demotion of a manager that is gone, if it can do no harm. */
     static Plan demotion(SwarmNode dead, Reason reason, Inputs in) {
-        List<SwarmNode> voters = voters(in);
         Manager raft = dead.manager();
         boolean harmless = raft == null
                 || (!raft.leader()
-                        && NodeHistory.healthOf(dead) == Health.GONE
+                        && !NodeHistory.isWell(dead)
                         && !dead.id().equals(in.snapshot().nodeId())
-                        && reached(voters) >= quorum(voters.size() - 1));
+                        && in.reached() >= quorum(in.members() - 1));
         return harmless
-                ? act(Action.DEMOTE, dead, reason, numbers(voters), in)
-                : new Plan.Refuse(Reason.WOULD_LOSE_QUORUM, name(dead) + ", " + numbers(voters));
+                ? act(Action.DEMOTE, dead, reason, numbers(in), in)
+                : new Plan.Refuse(Reason.WOULD_LOSE_QUORUM, name(dead) + ", " + numbers(in));
     }
 
-    private static Plan allWell(Inputs in, List<SwarmNode> voters) {
+    private static Plan allWell(Inputs in) {
         int target = in.config().target();
-        int there = voters.size();
+        int there = in.members();
         if (there >= target) {
             return new Plan.Nothing(Reason.AS_IT_SHOULD_BE, there + " managers, " + target + " wanted");
         }
@@ -203,7 +206,7 @@ public final class RedundancyPolicy {
         return in.snapshot().nodes().stream()
                 .filter(node -> NodeHistory.membershipOf(node) == Membership.WORKER)
                 .filter(node -> node.isReady() && node.isActive())
-                .filter(node -> in.history().longBeing(Health.WELL, node, in.nowNanos()) >= STABLE.toNanos())
+                .filter(node -> in.history().wellFor(node, in.nowNanos()) >= STABLE.toNanos())
                 .filter(node -> !in.passedOver().contains(node.id()))
                 .sorted(Comparator.comparing(
                                 (SwarmNode node) -> !in.agentNodes().contains(node.id()))
@@ -212,41 +215,20 @@ public final class RedundancyPolicy {
                 .toList();
     }
 
-    static List<SwarmNode> voters(Inputs in) {
-        return in.snapshot().nodes().stream()
-                .filter(node -> node.manager() != null)
-                .toList();
-    }
-
-    private static int reached(List<SwarmNode> voters) {
-        return (int) voters.stream()
-                .filter(node -> NodeHistory.healthOf(node) == Health.WELL)
-                .count();
-    }
-
     static int quorum(int members) {
         return members / 2 + 1;
     }
 
-    private static String numbers(List<SwarmNode> voters) {
-        return "%d of %d managers reached, quorum is %d"
-                .formatted(reached(voters), voters.size(), quorum(voters.size()));
+    private static String numbers(Inputs in) {
+        return "%d of %d managers reached, quorum is %d".formatted(in.reached(), in.members(), quorum(in.members()));
     }
 
     static Plan.Act act(Action action, SwarmNode node, Reason reason, String detail, Inputs in) {
-        return new Plan.Act(
-                action,
-                node.id(),
-                reason,
-                name(node) + ": " + detail,
-                in.config().mode() == KeepMode.OBSERVE);
+        boolean dryRun = in.config().mode() == KeepMode.OBSERVE;
+        return new Plan.Act(action, node.id(), reason, name(node) + ": " + detail, dryRun);
     }
 
     static String name(SwarmNode node) {
         return node.hostname().isEmpty() ? node.id() : node.hostname();
-    }
-
-    private static String names(List<SwarmNode> nodes) {
-        return nodes.stream().map(RedundancyPolicy::name).collect(Collectors.joining(", "));
     }
 }

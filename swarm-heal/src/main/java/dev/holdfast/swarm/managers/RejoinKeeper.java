@@ -66,8 +66,7 @@ final class RejoinKeeper implements Keeper {
     /** Remaining tries to restore the node's labels. */
     private int labelTries = MOST_LABEL_TRIES;
 
-    private @Nullable Plan loss;
-    private long lossEnd;
+    private @Nullable Obstacle loss;
 
     /** @param addresses chooses the address to join with, given the one that the Swarm knew this node by */
     RejoinKeeper(KeeperPorts ports, StateFolder folder, Repairs repairs, Function<String, AdvertiseAddress> addresses) {
@@ -106,28 +105,25 @@ final class RejoinKeeper implements Keeper {
     }
 
     private void learn(SwarmSnapshot seen) throws IOException {
-        OwnNode before = own;
-        OwnNode now = before;
         if (seen.state() == SwarmState.HAS_LEADER && seen.cluster() != null) {
             SwarmNode self = seen.self().orElse(null);
             // If the leader does not list this node, keep what is known.
             if (self != null) {
                 Manager raft = self.manager();
                 Endpoint endpoint = raft == null ? null : raft.endpoint();
-                now = new OwnNode(
+                keep(new OwnNode(
                         true,
                         seen.cluster().id(),
                         seen.nodeId(),
                         seen.nodeAddress(),
-                        endpoint == null ? before.port() : endpoint.port(),
+                        endpoint == null ? own.port() : endpoint.port(),
                         self.isManagerByRole(),
-                        ports.lineage().get().epoch(),
-                        seen.cluster().trustRoot());
+                        ports.stateVersion().get().epoch(),
+                        seen.cluster().trustRoot()));
             }
-        } else if (!seen.nodeId().isEmpty() && !seen.nodeId().equals(before.nodeId())) {
-            now = new OwnNode(true, "", seen.nodeId(), seen.nodeAddress(), Endpoint.SWARM_PORT, false, 0, null);
+        } else if (!seen.nodeId().isEmpty() && !seen.nodeId().equals(own.nodeId())) {
+            keep(new OwnNode(true, "", seen.nodeId(), seen.nodeAddress(), Endpoint.SWARM_PORT, false, 0, null));
         }
-        keep(now);
     }
 
     private void keep(OwnNode now) throws IOException {
@@ -176,16 +172,14 @@ final class RejoinKeeper implements Keeper {
     }
 
     private Plan deciding(Maintenance.Round round, ManagersConfig config) throws IOException {
-        OwnNode node = own;
-        RejoinPolicy.Survivor survivor = decisive(survivors.find(round, node), round, config);
-        NodeStatus told = survivor == null ? null : survivor.standing();
-        if (told != null
-                && told.kind() == NodeStatus.Kind.WORKER
+        RejoinPolicy.Survivor survivor = decisive(survivors.find(round, own), round, config);
+        NodeStatus standing = survivor == null ? null : survivor.standing();
+        if (standing != null
+                && standing.kind() == NodeStatus.Kind.WORKER
                 && round.snapshot().state() == SwarmState.WORKER) {
-            keep(node.asWorker());
+            keep(own.asWorker());
         }
-        RejoinPolicy.Inputs in = inputs(round, config, survivor, null);
-        Reason found = RejoinPolicy.caseOf(in);
+        Reason found = RejoinPolicy.caseOf(inputs(round, config, survivor, null));
         boolean leads = round.snapshot().state() == SwarmState.HAS_LEADER;
         // A copy that has just lost its leader may only be without one for a moment.
         if (found == null || found != foundCase || leads != foundLeader) {
@@ -199,14 +193,13 @@ final class RejoinKeeper implements Keeper {
             loss = null;
             return plan;
         }
-        Plan known = loss;
-        if (known == null || lossEnd - round.nowNanos() <= 0) {
-            known = RejoinPolicy.decide(inputs(round, config, survivor, lost(survivor)));
-            // Cache only a refusal: leaving needs a fresh inventory.
-            loss = known instanceof Plan.Refuse ? known : null;
-            lossEnd = ports.clock().nanos() + Repairs.PAUSE.toNanos();
+        if (loss != null && loss.untilNanos() - round.nowNanos() > 0) {
+            return loss.plan();
         }
-        return known;
+        Plan informed = RejoinPolicy.decide(inputs(round, config, survivor, lost(survivor)));
+        // Cache only a refusal: leaving needs a fresh inventory.
+        loss = informed instanceof Plan.Refuse ? repairs.stop(informed, Repairs.PAUSE) : null;
+        return informed;
     }
 
     /** A worker or broken node leaves only if every answer gives a reason to. Otherwise the newest copy decides. */
@@ -229,24 +222,23 @@ final class RejoinKeeper implements Keeper {
             RejoinPolicy.@Nullable Survivor survivor,
             @Nullable List<Inventory.Item> lost)
             throws IOException {
-        OwnNode node = own;
         return new RejoinPolicy.Inputs(
                 config.rejoin(),
                 ports.peers().configured() > 0,
                 round.snapshot(),
-                node,
-                ports.lineage().get(),
+                own,
+                ports.stateVersion().get(),
                 survivor,
                 foundCase == null ? null : caseSince,
-                hasMoved(round, node),
+                hasMoved(round),
                 lost,
-                foundCase == null ? AdvertiseAddress.notNeeded() : addresses.apply(node.address()),
-                foundCase == null ? 0 : repairs.begun(Action.LEAVE, LATELY),
+                foundCase == null ? AdvertiseAddress.notNeeded() : addresses.apply(own.address()),
+                foundCase == null ? 0 : repairs.journal().begun(Action.LEAVE, LATELY),
                 round.nowNanos());
     }
 
-    private boolean hasMoved(Maintenance.Round round, OwnNode node) {
-        Endpoint known = Endpoint.parse(node.address(), node.port());
+    private boolean hasMoved(Maintenance.Round round) {
+        Endpoint known = Endpoint.parse(own.address(), own.port());
         InetAddress address = known == null ? null : known.address();
         return round.snapshot().state() == SwarmState.NO_LEADER
                 && address != null
@@ -254,14 +246,12 @@ final class RejoinKeeper implements Keeper {
     }
 
     private @Nullable List<Inventory.Item> lost(RejoinPolicy.Survivor survivor) {
-        return ports.administration().inventory() instanceof ApiReply.Ok<Inventory>(Inventory here)
-                        && ports.peers()
-                                        .ask(
-                                                survivor.report().agent(),
-                                                new PeerRequest.Inventory(),
-                                                LeaderSearch.PATIENCE)
-                                instanceof PeerReply.Inventory(String cluster, Inventory there)
-                        && cluster.equals(own.clusterId())
+        if (!(ports.administration().inventory() instanceof ApiReply.Ok<Inventory>(Inventory here))) {
+            return null;
+        }
+        PeerReply reply =
+                ports.peers().ask(survivor.report().agent(), new PeerRequest.Inventory(), LeaderSearch.PATIENCE);
+        return reply instanceof PeerReply.Inventory(String cluster, Inventory there) && cluster.equals(own.clusterId())
                 ? here.missingFrom(there)
                 : null;
     }
@@ -296,15 +286,13 @@ final class RejoinKeeper implements Keeper {
                 .max()
                 .orElse(0);
         PendingJoin next = new PendingJoin(own.clusterId(), own.nodeId(), own.address(), own.port(), newest);
-        switch (wayBack(next)) {
-            case JoinAccess.Closed(Plan plan) -> {
-                return repairs.stop(plan, Repairs.PAUSE);
-            }
-            case JoinAccess.Open way -> {
-                if (!isTokenOfOwnCopy(way.request().token())) {
-                    return repairs.stop(new Plan.Refuse(Reason.ANOTHER_TOKEN, ""), Repairs.PAUSE);
-                }
-            }
+        Plan refusal = switch (wayBack(next)) {
+            case JoinAccess.Closed(Plan plan) -> plan;
+            case JoinAccess.Open way ->
+                isTokenOfOwnCopy(way.request().token()) ? null : new Plan.Refuse(Reason.ANOTHER_TOKEN, "");
+        };
+        if (refusal != null) {
+            return repairs.stop(refusal, Repairs.PAUSE);
         }
         folder.save(PendingJoin.FILE, next);
         pending = next;

@@ -55,7 +55,7 @@ final class RejoinPolicy {
      * @param channel whether other agents can be asked at all
      * @param snapshot the latest poll of this host's engine
      * @param own what is remembered of this node
-     * @param lineage how new this node's copy is
+     * @param stateVersion how new this node's copy is
      * @param survivor the agent to ask, null if none has a leader of this cluster
      * @param caseSinceNanos since when the same reason to rejoin has been seen without a break; null if none was
      * @param moved whether this host has lost the address by which the Swarm knows it
@@ -68,7 +68,7 @@ final class RejoinPolicy {
             boolean channel,
             SwarmSnapshot snapshot,
             OwnNode own,
-            StateVersion lineage,
+            StateVersion stateVersion,
             @Nullable Survivor survivor,
             @Nullable Long caseSinceNanos,
             boolean moved,
@@ -163,7 +163,7 @@ final class RejoinPolicy {
                 || (leads && ownLeader.equals(survivor.report().leaderId()))) {
             return Plan.allWell();
         }
-        long mine = in.lineage().epoch();
+        long mine = in.stateVersion().epoch();
         long theirs = survivor.report().lineage().epoch();
         if (theirs > mine) {
             // Unreachable managers count too: they may return soon.
@@ -174,12 +174,11 @@ final class RejoinPolicy {
                     : leave(Reason.STALE_FORK);
         }
         if (leads) {
+            String agent = survivor.report().agent();
             return theirs < mine
                     // The other node will rejoin.
-                    ? new Plan.Nothing(Reason.AS_IT_SHOULD_BE, survivor.report().agent() + " has an older copy")
-                    : new Plan.Refuse(
-                            Reason.FORKS_OF_EQUAL_AGE,
-                            "the other one is that of " + survivor.report().agent());
+                    ? new Plan.Nothing(Reason.AS_IT_SHOULD_BE, agent + " has an older copy")
+                    : new Plan.Refuse(Reason.FORKS_OF_EQUAL_AGE, "the other one is that of " + agent);
         }
         // With equal epochs there was no force, and a leader's majority has all that this copy has.
         return in.moved() && theirs == mine && !standing.belongs()
@@ -209,16 +208,14 @@ final class RejoinPolicy {
         if (in.advertise() instanceof AdvertiseAddress.Unusable(var reason, String detail)) {
             return new Plan.Refuse(Reason.ADVERTISE_ADDRESS_UNKNOWN, reason.text() + ": " + detail);
         }
-        Plan loss = name == Reason.STALE_FORK && in.mode() != RejoinMode.FORCE ? loss(in) : null;
-        return loss != null ? loss : leave(name);
-    }
-
-    private static @Nullable Plan loss(Inputs in) {
+        if (name != Reason.STALE_FORK || in.mode() == RejoinMode.FORCE) {
+            return leave(name);
+        }
         if (in.lost() == null) {
             return new Plan.Refuse(Reason.INVENTORY_UNKNOWN, "");
         }
         return in.lost().isEmpty()
-                ? null
+                ? leave(name)
                 : new Plan.Refuse(
                         Reason.WOULD_BE_LOST,
                         in.lost().stream().map(Inventory.Item::displayName).collect(Collectors.joining(", ")));

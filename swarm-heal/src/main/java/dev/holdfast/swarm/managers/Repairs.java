@@ -7,7 +7,6 @@ import dev.holdfast.swarm.Journal;
 import dev.holdfast.swarm.Plan;
 import dev.holdfast.swarm.Reason;
 import dev.holdfast.swarm.SwarmAdministration;
-import java.io.IOException;
 import java.time.Duration;
 import java.util.EnumMap;
 import java.util.Map;
@@ -84,15 +83,6 @@ final class Repairs {
         return new Keeper.Obstacle(plan, clock.nanos() + pause.toNanos());
     }
 
-    /**
-     * {@return how many calls of that kind were begun within the time, also before a restart}
-     *
-     * @throws IOException if the journal can't be read
-     */
-    int begun(Action action, Duration within) throws IOException {
-        return journal.begun(action, within);
-    }
-
     /** Doubles the pause after each failed join. If the leader can't connect back, each try leaves a node entry. */
     private Duration pauseBeforeNextJoin() {
         long pause = PAUSE.toNanos() << Math.clamp(failedJoins - 1L, 0, MOST_DOUBLINGS);
@@ -105,5 +95,9 @@ final class Repairs {
 
     synchronized Map<Action, ManagersStatus.Count> counts() {
         return Map.copyOf(counts);
+    }
+
+    Journal journal() {
+        return journal;
     }
 }

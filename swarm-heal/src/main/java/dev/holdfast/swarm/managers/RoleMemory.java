@@ -49,7 +49,7 @@ final class RoleMemory {
     }
 
     /** Records the roles from a poll. Without a leader nobody is listed. */
-    synchronized void looked(List<SwarmNode> nodes) {
+    synchronized void polled(List<SwarmNode> nodes) {
         Map<String, String> next = new LinkedHashMap<>(roles);
         for (SwarmNode node : nodes) {
             Manager raft = node.manager();
@@ -64,10 +64,7 @@ final class RoleMemory {
     }
 
     private boolean keep(Map<String, String> next) {
-        if (next.equals(roles)) {
-            return true;
-        }
-        if (!folder.keep(FILE, next)) {
+        if (!next.equals(roles) && !folder.keep(FILE, next)) {
             return false;
         }
         roles = next;

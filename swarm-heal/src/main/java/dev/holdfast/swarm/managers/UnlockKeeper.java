@@ -58,32 +58,27 @@ final class UnlockKeeper implements Keeper {
     public Plan plan(Maintenance.Round round, ManagersConfig config) throws IOException {
         SwarmState state = round.snapshot().state();
         Secret key = config.unlockKey();
-        Tries known = tries;
-        if (known == null) {
-            known = Objects.requireNonNullElse(folder.load(FILE, Tries.class), Tries.NONE);
-            tries = known;
+        if (tries == null) {
+            tries = Objects.requireNonNullElse(folder.load(FILE, Tries.class), Tries.NONE);
             // The time of the last try is not saved, so assume now.
             lastNanos = round.nowNanos();
         }
         boolean open = state == SwarmState.HAS_LEADER || state == SwarmState.NO_LEADER || state == SwarmState.WORKER;
-        if (open && known.tries() > 0) {
+        if (open && tries.tries() > 0) {
             keep(Tries.NONE);
         }
-        return state == SwarmState.LOCKED
-                ? decide(key == null ? null : known.of(key), round.nowNanos())
-                : new Plan.Nothing(Reason.AS_IT_SHOULD_BE, "not locked");
-    }
-
-    /** @param tried how often the key was tried; null if there is none */
-    private Plan decide(@Nullable Integer tried, long nowNanos) {
-        if (tried == null) {
+        if (state != SwarmState.LOCKED) {
+            return new Plan.Nothing(Reason.AS_IT_SHOULD_BE, "not locked");
+        }
+        if (key == null) {
             return new Plan.Refuse(Reason.NO_KEY, "");
         }
+        int tried = tries.of(key);
         if (tried >= MAX_TRIES) {
             return new Plan.Refuse(Reason.KEY_REFUSED, "reload with another key to try again");
         }
-        long until = tried == 0 ? nowNanos : lastNanos + PAUSE.toNanos() * (1L << (tried - 1));
-        return until - nowNanos > 0
+        long until = tried == 0 ? round.nowNanos() : lastNanos + PAUSE.toNanos() * (1L << (tried - 1));
+        return until - round.nowNanos() > 0
                 ? new Plan.Wait(Reason.BACKOFF, "tries so far: " + tried, until)
                 : new Plan.Act(Action.UNLOCK, "", Reason.SWARM_LOCKED, "", false);
     }

@@ -95,7 +95,7 @@ final class CgroupFreezer implements Freezer {
 
     @Override
     public void freezeAt(long millis, List<String> containers) {
-        guard.tell(
+        guard.setDeadline(
                 millis,
                 containers.stream().map(this::group).filter(Objects::nonNull).toList());
     }

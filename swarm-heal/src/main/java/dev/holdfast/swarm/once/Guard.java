@@ -59,7 +59,7 @@ final class Guard implements AutoCloseable {
      * @param untilMillis since the host booted; they are frozen at once if that has passed
      * @param groups their control groups
      */
-    void tell(long untilMillis, List<Path> groups) {
+    void setDeadline(long untilMillis, List<Path> groups) {
         if (groups.isEmpty() && process == null) {
             return;
         }

@@ -41,7 +41,7 @@ public final class OnceKeeper implements PeerAnswers, AutoCloseable {
     private static final Duration IDLE = Duration.ofSeconds(3);
 
     /** Time for a starting agent to get the leader's first answer, in milliseconds. */
-    private static final long FIRST_LOOK = 3_000;
+    private static final long FIRST_POLL = 3_000;
 
     private static final Duration PEER_LIMIT = Duration.ofSeconds(1);
     private static final int MOST_PEERS = 3;
@@ -111,7 +111,7 @@ public final class OnceKeeper implements PeerAnswers, AutoCloseable {
         long now = clock.sinceBoot().toMillis();
         this.policy = new OncePolicy(known.services(), known.until(), now);
         // The first poll may take long if the engine hangs.
-        freezer.freezeAt(Math.max(policy.until(), now + FIRST_LOOK), containers(known.guarded()));
+        freezer.freezeAt(Math.max(policy.until(), now + FIRST_POLL), containers(known.guarded()));
     }
 
     /** Starts the thread. Call once. */
@@ -130,7 +130,7 @@ public final class OnceKeeper implements PeerAnswers, AutoCloseable {
     private void run() {
         while (!closed) {
             try {
-                look();
+                poll();
             } catch (RuntimeException e) {
                 LOG.error("Swarm: cannot check tasks that must not run twice", e);
             }
@@ -142,7 +142,7 @@ public final class OnceKeeper implements PeerAnswers, AutoCloseable {
         }
     }
 
-    void look() {
+    void poll() {
         List<TaskContainer> seen = engine.tasks();
         // An engine that does not answer can't say what has ended.
         running = seen != null
@@ -279,11 +279,11 @@ public final class OnceKeeper implements PeerAnswers, AutoCloseable {
     @Override
     public void close() {
         closed = true;
-        Thread looking = thread;
-        if (looking != null) {
-            looking.interrupt();
+        Thread poller = thread;
+        if (poller != null) {
+            poller.interrupt();
             try {
-                looking.join(Duration.ofSeconds(4));
+                poller.join(Duration.ofSeconds(4));
             } catch (InterruptedException e) {
                 Thread.currentThread().interrupt();
             }

@@ -17,10 +17,10 @@ final class PromiseFormat {
     private PromiseFormat() {}
 
     /** The first line. */
-    private record Line(int version, @JsonUnwrapped PromiseState book) {}
+    private record Line(int version, @JsonUnwrapped PromiseState state) {}
 
-    static byte[] write(PromiseState book) {
-        String line = StateFolder.JSON.valueToTree(new Line(VERSION, book)).toString();
+    static byte[] write(PromiseState state) {
+        String line = StateFolder.JSON.valueToTree(new Line(VERSION, state)).toString();
         return StateFolder.withChecksum(line);
     }
 
@@ -37,7 +37,7 @@ final class PromiseFormat {
             if (line.version() != VERSION) {
                 throw new IOException("it is of version " + line.version() + ", not " + VERSION);
             }
-            return line.book();
+            return line.state();
         } catch (JacksonException e) {
             throw new IOException("invalid promise file: " + e.getOriginalMessage(), e);
         }

@@ -3,6 +3,7 @@ package dev.holdfast.swarm.promise;
 import dev.holdfast.swarm.Reason;
 import dev.holdfast.swarm.SwarmState;
 import dev.holdfast.swarm.peer.PeerRequest;
+import dev.holdfast.swarm.peer.StateVersion;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
@@ -56,12 +57,8 @@ public record PromiseState(
             throw new IllegalArgumentException(
                     "epochs out of order: highest %d, own %d, called %d".formatted(highest, lastOwn, lastCalled));
         }
-        for (Grant grant : grants) {
-            requireKnown(grant.epoch(), highest);
-        }
-        for (long epoch : forces.values()) {
-            requireKnown(epoch, highest);
-        }
+        grants.forEach(grant -> requireKnown(grant.epoch(), highest));
+        forces.values().forEach(epoch -> requireKnown(epoch, highest));
     }
 
     private static void requireKnown(long epoch, long highest) {
@@ -78,11 +75,11 @@ public record PromiseState(
     /**
      * The result of a request.
      *
-     * @param book to be on disk before the answer is given
+     * @param state to be on disk before the answer is given
      * @param refusal null if it is promised
      * @param detail why it is refused, in words and numbers
      */
-    public record Answer(PromiseState book, @Nullable Reason refusal, String detail) {}
+    public record Answer(PromiseState state, @Nullable Reason refusal, String detail) {}
 
     /**
      * Promises or refuses. The same request again gets the same promise, since the first answer may have been lost.
@@ -99,12 +96,9 @@ public record PromiseState(
         // The release applies even if the request is refused. The claimed epoch of the copy is not recorded: it may be
         // false.
         PromiseState known = released(ask.identity(), ask.called(), ask.epoch() - 1);
-        boolean related = isSame(own.clusterId(), ask.clusterId());
-        if (related) {
-            Answer bySight = known.bySight(ask, own);
-            if (bySight != null) {
-                return bySight;
-            }
+        Answer bySight = isSame(own.clusterId(), ask.clusterId()) ? known.bySight(ask, own) : null;
+        if (bySight != null) {
+            return bySight;
         }
         long forced = known.forced(ask.clusterId());
         if (ask.lineage().epoch() < forced) {
@@ -149,22 +143,17 @@ public record PromiseState(
         }
         // The index counts only if the engine runs and has a copy. The epoch always counts.
         boolean newer = state == SwarmState.NO_LEADER
-                ? own.lineage().compareTo(ask.lineage()) > 0
-                : own.lineage().epoch() > ask.lineage().epoch();
-        return newer
-                ? stale(
-                        ask,
-                        "here is epoch " + own.lineage().epoch() + " index "
-                                + own.lineage().index())
-                : null;
+                ? own.stateVersion().compareTo(ask.lineage()) > 0
+                : own.stateVersion().epoch() > ask.lineage().epoch();
+        return newer ? stale(ask, "here is " + text(own.stateVersion())) : null;
     }
 
     private Answer stale(PeerRequest.Promise ask, String than) {
-        return new Answer(
-                this,
-                Reason.STALE_COPY,
-                "its copy is of epoch " + ask.lineage().epoch() + " index "
-                        + ask.lineage().index() + ", " + than);
+        return new Answer(this, Reason.STALE_COPY, "its copy is of " + text(ask.lineage()) + ", " + than);
+    }
+
+    private static String text(StateVersion version) {
+        return "epoch " + version.epoch() + " index " + version.index();
     }
 
     /** A grant blocks all copies except those that come from its force, and the node it was given for. */

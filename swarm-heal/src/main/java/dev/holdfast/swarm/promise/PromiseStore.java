@@ -40,7 +40,7 @@ public final class PromiseStore {
 
     private final StateFolder folder;
     private final HealClock clock;
-    private @Nullable PromiseState book;
+    private @Nullable PromiseState state;
     private String unreadable = "";
     /** Who named the greatest epoch that is known; empty if that was this agent, or before it was started. */
     private String highestOf = "";
@@ -54,7 +54,7 @@ public final class PromiseStore {
         this.givenNanos = clock.nanos();
         try {
             byte[] content = folder.read(FILE);
-            book = content == null ? PromiseState.fresh(UUID.randomUUID().toString()) : PromiseFormat.read(content);
+            state = content == null ? PromiseState.fresh(UUID.randomUUID().toString()) : PromiseFormat.read(content);
         } catch (IOException e) {
             unreadable = e.getMessage() == null ? e.toString() : e.getMessage();
             LOG.error("Swarm: cannot read the promises, so nothing will be promised: {}", unreadable);
@@ -63,8 +63,7 @@ public final class PromiseStore {
 
     /** {@return the last call of this agent, also before a restart} */
     public synchronized Called called() {
-        PromiseState now = book;
-        return now == null ? new Called(0, "") : new Called(now.lastCalled(), now.calledNode());
+        return state == null ? new Called(0, "") : new Called(state.lastCalled(), state.calledNode());
     }
 
     /**
@@ -75,75 +74,66 @@ public final class PromiseStore {
      * @param agents how many agents are configured here
      */
     public synchronized PeerReply answer(String from, PeerRequest.Promise request, View own, int agents) {
-        PromiseState now = book;
-        if (now == null) {
-            return refused(Reason.PROMISES_UNREADABLE, unreadable, 0);
+        if (state == null) {
+            return refused(Reason.PROMISES_UNREADABLE, unreadable);
         }
-        if (now.isAnothers(request.identity(), from)) {
+        if (state.isAnothers(request.identity(), from)) {
             return refused(
-                    Reason.PEERS_DIFFER,
-                    "its state directory is a copy of another agent's, or it had another name",
-                    now.highest());
+                    Reason.PEERS_DIFFER, "its state directory is a copy of another agent's, or it had another name");
         }
         if (request.agents() != agents) {
             return refused(
                     Reason.PEERS_DIFFER,
-                    "%d agents are configured there and %d here".formatted(request.agents(), agents),
-                    now.highest());
+                    "%d agents are configured there and %d here".formatted(request.agents(), agents));
         }
-        PromiseState.Answer answer = now.answer(from, request, own);
-        if (!save(answer.book(), from)) {
-            return refused(Reason.STATE_NOT_SAVED, FILE, now.highest());
+        PromiseState.Answer answer = state.answer(from, request, own);
+        if (!save(answer.state(), from)) {
+            return refused(Reason.STATE_NOT_SAVED, FILE);
         }
         if (answer.refusal() != null) {
             boolean others = answer.refusal() == Reason.EPOCH_PASSED && !highestOf.isEmpty() && !highestOf.equals(from);
-            return refused(
-                    answer.refusal(),
-                    answer.detail() + (others ? ", which " + highestOf + " has named" : ""),
-                    answer.book().highest());
+            return refused(answer.refusal(), answer.detail() + (others ? ", which " + highestOf + " has named" : ""));
         }
         givenNanos = clock.nanos();
         LOG.warn("Swarm: promised {} not to force, epoch {}", from, request.epoch());
         return new PeerReply.Promised(request.epoch(), own.nodeId(), own.state() == SwarmState.WORKER);
     }
 
-    private static PeerReply refused(Reason refusal, String detail, long highest) {
-        return new PeerReply.NotPromised(refusal.label(), detail, highest);
+    private PeerReply refused(Reason refusal, String detail) {
+        return new PeerReply.NotPromised(refusal.label(), detail, state == null ? 0 : state.highest());
     }
 
     /** Handles another agent's release of unused epochs. */
     public synchronized PeerReply release(String from, PeerRequest.Release request) {
-        PromiseState now = book;
-        if (now == null) {
+        if (state == null) {
             return PeerReply.refused(Reason.PROMISES_UNREADABLE, unreadable);
         }
-        if (now.isAnothers(request.identity(), from)) {
+        if (state.isAnothers(request.identity(), from)) {
             return PeerReply.refused(Reason.PEERS_DIFFER, "the state directory is a copy");
         }
-        return save(now.released(request.identity(), request.after(), request.through()), from)
+        return save(state.released(request.identity(), request.after(), request.through()), from)
                 ? new PeerReply.Done("")
                 : PeerReply.refused(Reason.STATE_NOT_SAVED, FILE);
     }
 
     /** Takes the next epoch for this agent itself, under the same rules as for others. */
     synchronized Proposal propose(View own, int agents) {
-        PromiseState now = book;
-        if (now == null) {
+        if (state == null) {
             return new Proposal(null, Reason.PROMISES_UNREADABLE, unreadable);
         }
-        if (now.highest() == PeerRequest.Promise.MAX_EPOCH || own.nodeId().isEmpty()) {
+        if (state.highest() == PeerRequest.Promise.MAX_EPOCH || own.nodeId().isEmpty()) {
             return new Proposal(null, Reason.EPOCH_PASSED, "there is no next one");
         }
         PeerRequest.Promise request = new PeerRequest.Promise(
-                now.identity(),
-                now.highest() + 1,
-                now.lastCalled(),
+                state.identity(),
+                state.highest() + 1,
+                state.lastCalled(),
                 own.nodeId(),
                 own.clusterId(),
-                own.lineage(),
+                own.stateVersion(),
                 agents);
-        PromiseState.Answer answer = now.answer("this agent", request, own);
-        if (!save(answer.book())) {
+        PromiseState.Answer answer = state.answer("this agent", request, own);
+        if (!save(answer.state(), "")) {
             return new Proposal(null, Reason.STATE_NOT_SAVED, FILE);
         }
         return new Proposal(answer.refusal() == null ? request : null, answer.refusal(), answer.detail());
@@ -151,56 +141,51 @@ public final class PromiseStore {
 
     /** Releases this agent's unused epochs; {@return what to tell the others, null if there is nothing} */
     synchronized PeerRequest.@Nullable Release abandon() {
-        PromiseState now = book;
-        if (now == null || now.lastOwn() <= now.lastCalled() || !save(now.abandoned())) {
+        if (state == null || state.lastOwn() <= state.lastCalled() || !save(state.abandoned(), "")) {
             return null;
         }
-        return new PeerRequest.Release(now.identity(), now.lastCalled(), now.lastOwn());
+        return new PeerRequest.Release(state.identity(), state.lastCalled(), state.lastOwn());
     }
 
     /** Records that the engine is about to be called; {@return why it must not be, or null if it may} */
     synchronized @Nullable Reason begin(long epoch, String nodeId) {
-        PromiseState now = book;
-        if (now == null) {
+        if (state == null) {
             return Reason.PROMISES_UNREADABLE;
         }
-        if (!now.holds(epoch, nodeId)) {
+        if (!state.holds(epoch, nodeId)) {
             return Reason.EPOCH_PASSED;
         }
-        return save(now.called(epoch, nodeId)) ? null : Reason.STATE_NOT_SAVED;
+        return save(state.called(epoch, nodeId), "") ? null : Reason.STATE_NOT_SAVED;
     }
 
-    /** The same without anybody's promise, where the policy needs none; {@return false if it could not be recorded} */
-    public synchronized boolean beginUnpromised(String nodeId) {
-        PromiseState now = book;
+    /** The same without anybody's promise, where the policy needs none; {@return as {@link #begin} does} */
+    public synchronized @Nullable Reason beginUnpromised(String nodeId) {
         // An unreadable file does not block this force: here the epoch is only a label.
-        return now == null
-                || now.highest() == PeerRequest.Promise.MAX_EPOCH
-                || save(now.called(now.highest() + 1, nodeId));
+        if (state == null || state.highest() == PeerRequest.Promise.MAX_EPOCH) {
+            return null;
+        }
+        return save(state.called(state.highest() + 1, nodeId), "") ? null : Reason.STATE_NOT_SAVED;
     }
 
     /** The engine was not called after all, and never will be for that epoch. */
     public synchronized void takeBack(Called before) {
-        PromiseState now = book;
-        if (now != null) {
-            save(now.takenBack(before.epoch(), before.nodeId()));
+        if (state != null) {
+            save(state.takenBack(before.epoch(), before.nodeId()), "");
         }
     }
 
     /** Records that a force has happened. */
     public synchronized void learned(String clusterId, long epoch) {
-        PromiseState now = book;
-        if (now != null) {
-            save(now.learned(clusterId, epoch));
+        if (state != null) {
+            save(state.learned(clusterId, epoch), "");
         }
     }
 
     /** Records an epoch, so that the next proposal is greater. */
     synchronized void heardOf(long epoch) {
-        PromiseState now = book;
-        if (now != null && epoch <= PeerRequest.Promise.MAX_EPOCH) {
+        if (state != null && epoch <= PeerRequest.Promise.MAX_EPOCH) {
             // Not saved: no promise depends on it. The others must not find the next one too far ahead.
-            book = now.heardOf(Math.min(epoch, now.highest() + PromiseState.MOST_AHEAD / 2));
+            state = state.heardOf(Math.min(epoch, state.highest() + PromiseState.MOST_AHEAD / 2));
         }
     }
 
@@ -209,23 +194,19 @@ public final class PromiseStore {
      * need none.
      */
     public synchronized String promisedTo(Duration within) {
-        PromiseState.Grant last = book == null ? null : book.lastToAnother();
+        PromiseState.Grant last = state == null ? null : state.lastToAnother();
         return last != null && clock.nanos() - givenNanos < within.toNanos() ? last.holder() : "";
-    }
-
-    private boolean save(PromiseState changed) {
-        return save(changed, "");
     }
 
     /** @param from the agent that caused the change, empty if that is this one */
     private boolean save(PromiseState changed, String from) {
-        PromiseState before = book;
+        PromiseState before = state;
         if (changed.equals(before)) {
             return true;
         }
         try {
             folder.replace(FILE, PromiseFormat.write(changed));
-            book = changed;
+            state = changed;
             highestOf = before != null && before.highest() < changed.highest() ? from : highestOf;
             return true;
         } catch (IOException e) {

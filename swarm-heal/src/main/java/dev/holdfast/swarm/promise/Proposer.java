@@ -43,7 +43,7 @@ public final class Proposer {
     private final HealClock clock;
     private final RandomGenerator random;
     private final Executor executor;
-    private final Set<String> told = new HashSet<>();
+    private final Set<String> notified = new HashSet<>();
     private PeerRequest.@Nullable Release release;
     /** What a majority has promised recently, and when the first agent was asked. */
     private PeerRequest.@Nullable Promise promised;
@@ -140,12 +140,13 @@ public final class Proposer {
         }
         if (!undone.equals(release)) {
             release = undone;
-            told.clear();
+            notified.clear();
         }
-        List<String> missing = others().stream().filter(a -> !told.contains(a)).toList();
+        List<String> missing =
+                others().stream().filter(a -> !notified.contains(a)).toList();
         send(undone, missing).forEach((agent, reply) -> {
             if (reply instanceof PeerReply.Done) {
-                told.add(agent);
+                notified.add(agent);
             }
         });
     }

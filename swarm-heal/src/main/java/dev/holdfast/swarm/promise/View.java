@@ -10,6 +10,6 @@ import org.jspecify.annotations.Nullable;
  * @param state null if its engine was not polled recently
  * @param nodeId the node it is or was last on, empty if none
  * @param clusterId of its own copy, empty if not known
- * @param lineage how new its own copy is
+ * @param stateVersion how new its own copy is
  */
-public record View(@Nullable SwarmState state, String nodeId, String clusterId, StateVersion lineage) {}
+public record View(@Nullable SwarmState state, String nodeId, String clusterId, StateVersion stateVersion) {}

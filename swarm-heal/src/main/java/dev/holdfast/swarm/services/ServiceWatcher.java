@@ -77,7 +77,7 @@ public final class ServiceWatcher {
     private long nextNanos;
     private @Nullable List<TaskContainer> here;
     private @Nullable TaskMap map;
-    private volatile @Nullable Long drawnNanos;
+    private volatile @Nullable Long refreshedNanos;
     private volatile @Nullable ServiceHealth health;
     private volatile @Nullable ServiceList forWorkers;
 
@@ -105,16 +105,16 @@ public final class ServiceWatcher {
     }
 
     /** Handles a poll. With a leader it reads the services periodically, and checks them as a client after an event. */
-    public void looked(SwarmSnapshot seen) {
+    public void polled(SwarmSnapshot seen) {
         boolean worker = seen.state() == SwarmState.WORKER;
         if (!worker && seen.state() != SwarmState.HAS_LEADER) {
             forget();
-            drawnNanos = null;
+            refreshedNanos = null;
             return;
         }
         long now = clock.nanos();
-        Long drawn = drawnNanos;
-        if (drawn != null && now - drawn < EVERY.toNanos()) {
+        Long refreshed = refreshedNanos;
+        if (refreshed != null && now - refreshed < EVERY.toNanos()) {
             return;
         }
         ServiceList list = worker ? ServiceList.ask(peers, seen) : ServiceList.read(gateway, seen, clock.now());
@@ -122,11 +122,11 @@ public final class ServiceWatcher {
         if (list == null) {
             if (worker) {
                 forget();
-                drawnNanos = now;
+                refreshedNanos = now;
             }
             return;
         }
-        drawnNanos = now;
+        refreshedNanos = now;
         List<SwarmService> services = list.services();
         if (!worker) {
             answered.clear();
@@ -139,7 +139,7 @@ public final class ServiceWatcher {
         }
 
         tracker.enter(SWARMS_OWN, checks, services, now);
-        tellMissing(now);
+        reportMissing(now);
         Set<String> before = missing;
         missing = tracker.faults().stream()
                 .map(ServiceHealth.Fault::check)
@@ -171,8 +171,8 @@ public final class ServiceWatcher {
     /** {@return the latest list, for the agent of a worker; may be called from any thread} */
     public PeerReply forWorkers() {
         ServiceList list = forWorkers;
-        Long drawn = drawnNanos;
-        return list == null || drawn == null || clock.nanos() - drawn > 2 * EVERY.toNanos()
+        Long refreshed = refreshedNanos;
+        return list == null || refreshed == null || clock.nanos() - refreshed > 2 * EVERY.toNanos()
                 ? PeerReply.refused(Reason.NO_LEADER, "")
                 : new PeerReply.Services(list);
     }
@@ -210,7 +210,7 @@ public final class ServiceWatcher {
     }
 
     /** Logs services that keep lacking tasks, and their recovery. */
-    private void tellMissing(long now) {
+    private void reportMissing(long now) {
         Map<String, String> lasting = tracker.faults().stream()
                 .filter(fault -> fault.check().kind() == Check.Kind.TASKS)
                 .filter(fault -> now - fault.sinceNanos() >= STAYS.toNanos()
@@ -241,8 +241,8 @@ public final class ServiceWatcher {
                 .collect(Collectors.toMap(
                         SwarmNode::id,
                         node -> before == null ? now : before.drained().getOrDefault(node.id(), now)));
-        TaskMap drawn = TaskMap.of(seen.nodeId(), services, tasks, addresses, drained);
-        TaskMap latest = before == null ? drawn : drawn.keeping(before, seen.readyNodes());
+        TaskMap current = TaskMap.of(seen.nodeId(), services, tasks, addresses, drained);
+        TaskMap latest = before == null ? current : current.keeping(before, seen.readyNodes());
         if (!latest.equals(map)) {
             map = latest;
             folder.keep(FILE, latest);

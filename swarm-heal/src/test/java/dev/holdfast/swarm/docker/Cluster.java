@@ -101,7 +101,7 @@ final class Cluster implements AutoCloseable {
     }
 
     /** {@return one look at that engine} */
-    SwarmSnapshot look(int number) {
+    SwarmSnapshot poll(int number) {
         try (DockerSwarmGateway gateway = new DockerSwarmGateway(engine(number).uri())) {
             return SwarmClassifier.classify(gateway.observe(), System.nanoTime());
         }

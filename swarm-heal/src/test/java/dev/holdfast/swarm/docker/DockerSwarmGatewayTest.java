@@ -85,7 +85,7 @@ class DockerSwarmGatewayTest {
         assertThat(requests).hasSize(1);
     }
 
-    private SwarmSnapshot look() {
+    private SwarmSnapshot poll() {
         return SwarmClassifier.classify(gateway.observe(), 0);
     }
 
@@ -93,7 +93,7 @@ class DockerSwarmGatewayTest {
     void aManagerWithALeaderIsReadInFull() {
         answer("/info", 200, MANAGER_INFO.formatted(""));
         answer("/nodes", 200, NODES);
-        SwarmSnapshot snapshot = look();
+        SwarmSnapshot snapshot = poll();
         assertThat(snapshot.state()).isEqualTo(SwarmState.HAS_LEADER);
         assertThat(snapshot.selfIsLeader()).isTrue();
         assertThat(snapshot.managers())
@@ -108,7 +108,7 @@ class DockerSwarmGatewayTest {
     void theExplicitErrorIsNoLeader() {
         answer("/info", 200, MANAGER_INFO.formatted("rpc error: The swarm does not have a leader."));
         answer("/nodes", 500, "{\"message\":\"rpc error: The swarm does not have a leader. It's possible\"}\n");
-        SwarmSnapshot snapshot = look();
+        SwarmSnapshot snapshot = poll();
         assertThat(snapshot.state()).isEqualTo(SwarmState.NO_LEADER);
         assertThat(snapshot.managers()).extracting(Manager::id).containsExactly("m2", "m1");
     }
@@ -120,31 +120,31 @@ class DockerSwarmGatewayTest {
                 200,
                 MANAGER_INFO.formatted("rpc error: code = DeadlineExceeded desc = context deadline exceeded"));
         answer("/nodes", 200, NODES);
-        assertThat(look().state()).isEqualTo(SwarmState.ELECTING);
+        assertThat(poll().state()).isEqualTo(SwarmState.ELECTING);
         assertThat(requests).hasSize(1);
     }
 
     @Test
     void aNodeInNoSwarmIsAskedOnce() {
         answer("/info", 200, "{\"Swarm\":{\"NodeID\":\"\",\"LocalNodeState\":\"inactive\",\"RemoteManagers\":null}}");
-        assertThat(look().state()).isEqualTo(SwarmState.INACTIVE);
+        assertThat(poll().state()).isEqualTo(SwarmState.INACTIVE);
         assertThat(requests).containsExactly("GET /info ");
     }
 
     @Test
     void whatIsNoEngineIsNotUnderstood() {
         answer("/info", 200, "<html>hello</html>");
-        assertThat(look().fault()).isEqualTo(EngineFault.NOT_UNDERSTOOD);
+        assertThat(poll().fault()).isEqualTo(EngineFault.NOT_UNDERSTOOD);
         server.removeContext("/info");
         answer("/info", 200, "{}");
-        assertThat(look().fault()).isEqualTo(EngineFault.NOT_UNDERSTOOD);
+        assertThat(poll().fault()).isEqualTo(EngineFault.NOT_UNDERSTOOD);
         server.removeContext("/info");
         answer("/info", 200, "");
-        assertThat(look().fault()).isEqualTo(EngineFault.NOT_UNDERSTOOD);
+        assertThat(poll().fault()).isEqualTo(EngineFault.NOT_UNDERSTOOD);
         server.removeContext("/info");
         answer("/info", 404, "page not found");
-        assertThat(look().fault()).isEqualTo(EngineFault.NOT_UNDERSTOOD);
-        assertThat(look().detail()).contains("404").contains("page not found");
+        assertThat(poll().fault()).isEqualTo(EngineFault.NOT_UNDERSTOOD);
+        assertThat(poll().detail()).contains("404").contains("page not found");
     }
 
     @Test
@@ -177,7 +177,7 @@ class DockerSwarmGatewayTest {
     @Test
     void aClosedPortIsNotRunning() {
         server.stop(0);
-        assertThat(look().fault()).isEqualTo(EngineFault.NOT_RUNNING);
+        assertThat(poll().fault()).isEqualTo(EngineFault.NOT_RUNNING);
     }
 
     @Test

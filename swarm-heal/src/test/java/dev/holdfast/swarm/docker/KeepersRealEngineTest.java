@@ -44,6 +44,7 @@ import java.time.Instant;
 import java.util.List;
 import java.util.Random;
 import java.util.Set;
+import java.util.concurrent.Executors;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
@@ -135,21 +136,27 @@ class KeepersRealEngineTest {
         AtomicReference<SwarmSnapshot> latest = new AtomicReference<>();
         HealListener listener = new HealListener() {
             @Override
-            public void looked(SwarmHealer.Look look) {
-                latest.set(look.snapshot());
+            public void polled(SwarmHealer.Poll poll) {
+                latest.set(poll.snapshot());
             }
         };
-        SwarmHealer healer = new SwarmHealer(config, ports, stateDir, listener, keepers);
+        SwarmHealer healer = new SwarmHealer(
+                config,
+                ports,
+                StateFolder.in(stateDir),
+                listener,
+                keepers,
+                Executors.newVirtualThreadPerTaskExecutor());
         healer.masterSince(clock.nanos());
         healer.start();
         return new Agent(healer, keepers, latest);
     }
 
-    private static void awaitLook(Cluster cluster, int number, Predicate<SwarmSnapshot> wanted) {
+    private static void awaitPoll(Cluster cluster, int number, Predicate<SwarmSnapshot> wanted) {
         await().atMost(Duration.ofSeconds(90))
                 .pollInterval(Duration.ofMillis(500))
                 .untilAsserted(() -> {
-                    SwarmSnapshot seen = cluster.look(number);
+                    SwarmSnapshot seen = cluster.poll(number);
                     assertThat(wanted.test(seen))
                             .as("%s %s", seen, cluster.engine(number).log())
                             .isTrue();
@@ -165,12 +172,12 @@ class KeepersRealEngineTest {
     @Test
     void aLockedManagerIsOpenedWithTheKeyAndLeftAloneWithoutOne() throws Exception {
         try (Cluster cluster = Cluster.start(1, directory)) {
-            awaitLook(cluster, 1, seen -> seen.state() == SwarmState.INACTIVE);
+            awaitPoll(cluster, 1, seen -> seen.state() == SwarmState.INACTIVE);
             cluster.engine(1).docker("swarm", "init", "--autolock", "--advertise-addr", Cluster.address(1));
             String key = cluster.engine(1).docker("swarm", "unlock-key", "-q");
             String secret = cluster.engine(1).docker("network", "create", "--driver", "overlay", "kept");
             cluster.restart(1);
-            awaitLook(cluster, 1, seen -> seen.state() == SwarmState.LOCKED);
+            awaitPoll(cluster, 1, seen -> seen.state() == SwarmState.LOCKED);
 
             ManagersConfig without = ManagersConfig.defaults();
             ManagersConfig wrong = new ManagersConfig(
@@ -191,9 +198,9 @@ class KeepersRealEngineTest {
                 awaitTask(agent, task -> task.reason().equals("backoff"));
                 assertThat(agent.keepers().status().repairs().get(Action.UNLOCK))
                         .isEqualTo(new ManagersStatus.Count(0, 1));
-                assertThat(cluster.look(1).state()).isEqualTo(SwarmState.LOCKED);
+                assertThat(cluster.poll(1).state()).isEqualTo(SwarmState.LOCKED);
                 agent.keepers().reconfigure(right, CONFIG);
-                awaitLook(cluster, 1, SwarmSnapshot::selfIsLeader);
+                awaitPoll(cluster, 1, SwarmSnapshot::selfIsLeader);
                 awaitTask(
                         agent,
                         task -> task.task() == KeepTask.UNLOCK && task.reason().equals("as-it-should-be"));
@@ -222,13 +229,13 @@ class KeepersRealEngineTest {
     @Test
     void aDeadManagerIsDemotedAndAWorkerPromotedInItsPlace() throws Exception {
         try (Cluster cluster = Cluster.start(4, directory)) {
-            awaitLook(cluster, 1, seen -> seen.state() == SwarmState.INACTIVE);
+            awaitPoll(cluster, 1, seen -> seen.state() == SwarmState.INACTIVE);
             cluster.engine(1).docker("swarm", "init", "--advertise-addr", Cluster.address(1));
             String manager = cluster.engine(1).docker("swarm", "join-token", "-q", "manager");
             String worker = cluster.engine(1).docker("swarm", "join-token", "-q", "worker");
             for (int number = 2; number <= 4; number++) {
                 int joining = number;
-                awaitLook(cluster, joining, seen -> seen.state() == SwarmState.INACTIVE);
+                awaitPoll(cluster, joining, seen -> seen.state() == SwarmState.INACTIVE);
                 cluster.engine(number)
                         .docker(
                                 "swarm",
@@ -239,8 +246,8 @@ class KeepersRealEngineTest {
                                 Cluster.address(number),
                                 Cluster.address(1) + ":2377");
             }
-            awaitLook(cluster, 1, seen -> managers(seen) == 3 && seen.nodes().size() == 4);
-            String dead = cluster.look(3).nodeId();
+            awaitPoll(cluster, 1, seen -> managers(seen) == 3 && seen.nodes().size() == 4);
+            String dead = cluster.poll(3).nodeId();
             ManagersConfig config = new ManagersConfig(
                     3, KeepMode.ON, ManagersConfig.LEAST_DEAD_AFTER, RejoinMode.AUTO, null, false, false);
             try (Agent agent = agent(cluster.engine(1), 1, config, NoPeers.NONE)) {
@@ -248,7 +255,7 @@ class KeepersRealEngineTest {
                 await().atMost(Duration.ofMinutes(5))
                         .pollInterval(Duration.ofSeconds(1))
                         .untilAsserted(() -> {
-                            SwarmSnapshot seen = cluster.look(1);
+                            SwarmSnapshot seen = cluster.poll(1);
                             assertThat(managers(seen))
                                     .as("%s %s", seen, agent.keepers().status())
                                     .isEqualTo(3);
@@ -259,7 +266,7 @@ class KeepersRealEngineTest {
                         .containsEntry(Action.DEMOTE, new ManagersStatus.Count(1, 0))
                         .containsEntry(Action.PROMOTE, new ManagersStatus.Count(1, 0));
             }
-            awaitLook(cluster, 4, seen -> seen.state() == SwarmState.HAS_LEADER);
+            awaitPoll(cluster, 4, seen -> seen.state() == SwarmState.HAS_LEADER);
         }
     }
 
@@ -331,8 +338,8 @@ class KeepersRealEngineTest {
     }
 
     private static String ofTwoManagers(Cluster cluster) throws IOException, InterruptedException {
-        awaitLook(cluster, 1, seen -> seen.state() == SwarmState.INACTIVE);
-        awaitLook(cluster, 2, seen -> seen.state() == SwarmState.INACTIVE);
+        awaitPoll(cluster, 1, seen -> seen.state() == SwarmState.INACTIVE);
+        awaitPoll(cluster, 2, seen -> seen.state() == SwarmState.INACTIVE);
         cluster.engine(1).docker("swarm", "init", "--advertise-addr", Cluster.address(1));
         String token = cluster.engine(1).docker("swarm", "join-token", "-q", "manager");
         cluster.engine(2)
@@ -344,20 +351,20 @@ class KeepersRealEngineTest {
                         "--advertise-addr",
                         Cluster.address(2),
                         Cluster.address(1) + ":2377");
-        awaitLook(cluster, 1, seen -> managers(seen) == 2);
-        awaitLook(cluster, 2, seen -> managers(seen) == 2);
-        return cluster.look(2).nodeId();
+        awaitPoll(cluster, 1, seen -> managers(seen) == 2);
+        awaitPoll(cluster, 2, seen -> managers(seen) == 2);
+        return cluster.poll(2).nodeId();
     }
 
     private void force(Cluster cluster, int number) throws IOException, InterruptedException {
         cluster.engine(number)
                 .docker("swarm", "init", "--force-new-cluster", "--advertise-addr", Cluster.address(number));
-        awaitLook(cluster, number, SwarmSnapshot::selfIsLeader);
+        awaitPoll(cluster, number, SwarmSnapshot::selfIsLeader);
     }
 
     private void cutAndForceTheOther(Cluster cluster) throws IOException, InterruptedException {
         cluster.cut(2);
-        awaitLook(cluster, 1, seen -> managers(seen) < 2 || seen.state() != SwarmState.HAS_LEADER);
+        awaitPoll(cluster, 1, seen -> managers(seen) < 2 || seen.state() != SwarmState.HAS_LEADER);
         force(cluster, 1);
     }
 
@@ -382,11 +389,11 @@ class KeepersRealEngineTest {
     private void awaitReturn(Cluster cluster, Pair agents, String former, Predicate<ManagersStatus.Count> joins) {
         await().atMost(Duration.ofMinutes(3))
                 .pollInterval(Duration.ofSeconds(1))
-                .untilAsserted(() -> assertThat(managers(cluster.look(1)))
+                .untilAsserted(() -> assertThat(managers(cluster.poll(1)))
                         .as(
                                 "%s %s %s",
                                 agents.one().keepers().status(),
-                                cluster.look(2),
+                                cluster.poll(2),
                                 agents.two().keepers().status())
                         .isEqualTo(2));
         // The others see it before the call that did it has been answered.
@@ -395,7 +402,7 @@ class KeepersRealEngineTest {
                         .containsEntry(Action.LEAVE, new ManagersStatus.Count(1, 0))
                         .hasEntrySatisfying(
                                 Action.JOIN, count -> assertThat(count).matches(joins)));
-        assertThat(cluster.look(2).nodeId()).isNotEqualTo(former);
+        assertThat(cluster.poll(2).nodeId()).isNotEqualTo(former);
     }
 
     /** Forced without it, and out of the list: its copy has no leader, so nobody can tell what it holds. Only an order gives it up. */
@@ -456,7 +463,7 @@ class KeepersRealEngineTest {
                 await().atMost(Duration.ofMinutes(6))
                         .pollInterval(Duration.ofSeconds(2))
                         .untilAsserted(
-                                () -> assertThat(cluster.look(1).nodes()).allMatch(node -> node.manager() != null));
+                                () -> assertThat(cluster.poll(1).nodes()).allMatch(node -> node.manager() != null));
             }
             assertThat(cluster.engine(1).docker("network", "ls", "-q", "--no-trunc"))
                     .contains(kept);

@@ -13,6 +13,7 @@ import dev.holdfast.swarm.HealMode;
 import dev.holdfast.swarm.HealPorts;
 import dev.holdfast.swarm.HealStatus;
 import dev.holdfast.swarm.Manager;
+import dev.holdfast.swarm.StateFolder;
 import dev.holdfast.swarm.SwarmClassifier;
 import dev.holdfast.swarm.SwarmConfig;
 import dev.holdfast.swarm.SwarmHealer;
@@ -30,6 +31,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Random;
 import java.util.Set;
+import java.util.concurrent.Executors;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
@@ -164,14 +166,22 @@ class RealEngineTest {
                     _ -> List.of(),
                     () -> Duration.ofDays(1000),
                     _ -> new ApiReply.NotAsked<>());
-            try (SwarmHealer healer =
-                    new SwarmHealer(config, ports, directory.resolve("state"), new HealListener() {}, _ -> {})) {
+            try (SwarmHealer healer = new SwarmHealer(
+                    config,
+                    ports,
+                    StateFolder.in(directory.resolve("state")),
+                    new HealListener() {},
+                    _ -> {},
+                    Executors.newVirtualThreadPerTaskExecutor())) {
                 healer.masterSince(System.nanoTime());
                 healer.start();
                 await().atMost(Duration.ofSeconds(150))
                         .pollInterval(Duration.ofMillis(500))
                         .untilAsserted(() -> assertThat(healer.status())
-                                .extracting(HealStatus::state, s -> s.forces().toString(), s -> s.reason())
+                                .extracting(
+                                        HealStatus::state,
+                                        s -> s.forces().toString(),
+                                        s -> s.plan().reasonLabel())
                                 .as("%s", healer.status())
                                 .matches(fields -> fields.get(0) == SwarmState.HAS_LEADER
                                         && fields.get(1).toString().contains("SUCCESS=1")
@@ -201,7 +211,7 @@ class RealEngineTest {
                     System.getProperty("java.home") + "/bin/java",
                     "-cp",
                     System.getProperty("surefire.test.class.path", System.getProperty("java.class.path")),
-                    Look.class.getName(),
+                    Poll.class.getName(),
                     engine.uri().toString());
             assertThat(seen).contains(SwarmState.DOCKER_DOWN + " " + EngineFault.PERMISSION_DENIED);
         }
@@ -217,9 +227,9 @@ class RealEngineTest {
     }
 
     /** Looks once from a process of its own. */
-    static final class Look {
+    static final class Poll {
 
-        private Look() {}
+        private Poll() {}
 
         public static void main(String[] arguments) {
             try (DockerSwarmGateway gateway = new DockerSwarmGateway(URI.create(arguments[0]))) {

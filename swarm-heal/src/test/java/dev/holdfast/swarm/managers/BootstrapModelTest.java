@@ -109,7 +109,7 @@ class BootstrapModelTest {
                                         // The engine is seen in none until the call has had its effect.
                                         !asked.inSwarm,
                                         asked.master));
-                        asked.disk = answer.initiative();
+                        asked.disk = answer.claim();
                         boolean yielded = answer.reply() instanceof PeerReply.Yielded;
                         wire.add(new Message.Answer(to, from, nonce, yielded));
                         say(NAMES.get(to) + " tells " + NAMES.get(from) + " of " + nonce + ": " + answer.reply());

@@ -34,14 +34,14 @@ class BootstrapPolicyTest {
     private boolean master = true;
     private int configured = 3;
     private List<AgentReport> heard = List.of(fresh("b"), fresh("c"));
-    private SwarmSnapshot seen = look(SwarmState.INACTIVE, CLEAN);
+    private SwarmSnapshot seen = poll(SwarmState.INACTIVE, CLEAN);
     private boolean everInSwarm;
     private boolean leftOnPurpose;
     private boolean begun;
     private boolean rejoining;
     private AdvertiseAddress advertise = USABLE;
 
-    private static SwarmSnapshot look(SwarmState state, String detail) {
+    private static SwarmSnapshot poll(SwarmState state, String detail) {
         return new SwarmSnapshot(state, detail, null, "", "", List.of(), List.of(), null, 0);
     }
 
@@ -151,7 +151,7 @@ class BootstrapPolicyTest {
 
     @Test
     void anEngineWithAnErrorIsLeftAlone() {
-        seen = look(SwarmState.INACTIVE, CLEAN + ": Swarm is encrypted and needs to be unlocked");
+        seen = poll(SwarmState.INACTIVE, CLEAN + ": Swarm is encrypted and needs to be unlocked");
         is("refuse", "engine-not-clean");
     }
 
@@ -161,7 +161,7 @@ class BootstrapPolicyTest {
             names = {"INACTIVE"},
             mode = EnumSource.Mode.EXCLUDE)
     void onlyAnEngineInNoSwarmIsTouched(SwarmState state) {
-        seen = look(state, "");
+        seen = poll(state, "");
         assertThat(plan().kind()).isEqualTo("nothing-to-do");
     }
 
@@ -213,7 +213,7 @@ class BootstrapPolicyTest {
 
     private static void refuses(BootstrapClaim held, BootstrapPolicy.Situation here, String reason) {
         BootstrapPolicy.Answer answer = answer(held, here);
-        assertThat(answer.initiative()).isEqualTo(held);
+        assertThat(answer.claim()).isEqualTo(held);
         assertThat(answer.reply())
                 .isInstanceOfSatisfying(
                         PeerReply.Refused.class,
@@ -227,8 +227,8 @@ class BootstrapPolicyTest {
         for (BootstrapClaim held : List.of(BootstrapClaim.NOBODY, own, toC)) {
             BootstrapPolicy.Answer answer = answer(held, here(true, false));
             assertThat(answer.reply()).isEqualTo(new PeerReply.Yielded("n2"));
-            assertThat(answer.initiative().holds("n1")).isFalse();
-            assertThat(answer.initiative().claimed("a", "n4").nonce()).isEqualTo("n4");
+            assertThat(answer.claim().holds("n1")).isFalse();
+            assertThat(answer.claim().claimed("a", "n4").nonce()).isEqualTo("n4");
         }
     }
 
@@ -277,7 +277,7 @@ class BootstrapPolicyTest {
                         IntStream.rangeClosed(1, reached).mapToObj(Looks::manager),
                         IntStream.rangeClosed(reached + 1, members).mapToObj(Looks::gone))
                 .toArray(SwarmNode[]::new);
-        assertThat(BootstrapPolicy.entry(Looks.look(0, nodes), target, agents, underWay))
+        assertThat(BootstrapPolicy.entry(Looks.poll(0, nodes), target, agents, underWay))
                 .isEqualTo(entry);
     }
 }

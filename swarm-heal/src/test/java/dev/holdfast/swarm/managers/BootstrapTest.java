@@ -95,7 +95,7 @@ class BootstrapTest {
             return String.valueOf((char) ('a' + number - 1));
         }
 
-        SwarmSnapshot look() {
+        SwarmSnapshot poll() {
             if (!swarm.containsKey(number)) {
                 return new SwarmSnapshot(
                         SwarmState.INACTIVE,
@@ -138,7 +138,7 @@ class BootstrapTest {
         }
 
         AgentReport report() {
-            SwarmSnapshot seen = look();
+            SwarmSnapshot seen = poll();
             return new AgentReport(
                     name(),
                     master,
@@ -154,7 +154,7 @@ class BootstrapTest {
         }
 
         String round() {
-            keepers.maintain(new Maintenance.Round(look(), master, clock.nanos(), ever, () -> false));
+            keepers.maintain(new Maintenance.Round(poll(), master, clock.nanos(), ever, () -> false));
             return reason();
         }
 

@@ -1,9 +1,9 @@
 package dev.holdfast.swarm.managers;
 
 import static dev.holdfast.swarm.managers.Looks.gone;
-import static dev.holdfast.swarm.managers.Looks.look;
 import static dev.holdfast.swarm.managers.Looks.manager;
 import static dev.holdfast.swarm.managers.Looks.outside;
+import static dev.holdfast.swarm.managers.Looks.poll;
 import static dev.holdfast.swarm.managers.Looks.worker;
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -65,7 +65,7 @@ class KeepersTest {
         Keepers keepers = keepers(KeepMode.ON);
         for (int i = 0; i < 60; i++) {
             clock.advance(Duration.ofSeconds(2));
-            SwarmSnapshot seen = look(clock.nanos(), manager(1), manager(2), gone(3), worker(4));
+            SwarmSnapshot seen = poll(clock.nanos(), manager(1), manager(2), gone(3), worker(4));
             keepers.maintain(new Maintenance.Round(seen, true, clock.nanos(), true, () -> true));
         }
         assertThat(administration.calls).isEmpty();
@@ -75,7 +75,7 @@ class KeepersTest {
     private void lookFor(Keepers keepers, Duration howLong, boolean master, SwarmNode... nodes) {
         for (long seconds = 0; seconds <= howLong.toSeconds(); seconds += 2) {
             clock.advance(Duration.ofSeconds(2));
-            keepers.maintain(Looks.round(look(clock.nanos(), nodes), master));
+            keepers.maintain(Looks.round(poll(clock.nanos(), nodes), master));
         }
     }
 

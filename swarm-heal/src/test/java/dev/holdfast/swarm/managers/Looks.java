@@ -86,7 +86,7 @@ final class Looks {
         return worker(number, "active", "ready");
     }
 
-    static SwarmSnapshot look(long nanos, SwarmNode... nodes) {
+    static SwarmSnapshot poll(long nanos, SwarmNode... nodes) {
         return lookOf(1, nanos, nodes);
     }
 
@@ -108,14 +108,14 @@ final class Looks {
                 nanos);
     }
 
-    static SwarmSnapshot look(SwarmState state, long nanos) {
+    static SwarmSnapshot poll(SwarmState state, long nanos) {
         boolean none = state == SwarmState.INACTIVE || state == SwarmState.LOCKED || state == SwarmState.DOCKER_DOWN;
         return new SwarmSnapshot(
                 state, "said so", null, none ? "" : "n1", none ? "" : "10.0.0.1", List.of(), List.of(), null, nanos);
     }
 
-    static Maintenance.Round round(SwarmSnapshot look, boolean master) {
-        return new Maintenance.Round(look, master, look.observedNanos(), true, () -> false);
+    static Maintenance.Round round(SwarmSnapshot poll, boolean master) {
+        return new Maintenance.Round(poll, master, poll.observedNanos(), true, () -> false);
     }
 
     /** A replicated service, where its tasks run, and where some have ended. */

@@ -134,13 +134,13 @@ class LyingAgentTest {
 
     private String rounds(Keepers keepers, Duration howLong, SwarmNode... nodes) {
         for (long seconds = 0; seconds < howLong.toSeconds(); seconds += 2) {
-            round(keepers, Looks.look(clock.nanos(), nodes));
+            round(keepers, Looks.poll(clock.nanos(), nodes));
         }
         return reason(keepers);
     }
 
-    private void round(Keepers keepers, SwarmSnapshot look) {
-        keepers.maintain(Looks.round(look, false));
+    private void round(Keepers keepers, SwarmSnapshot poll) {
+        keepers.maintain(Looks.round(poll, false));
         clock.advance(Duration.ofSeconds(2));
     }
 
@@ -208,14 +208,14 @@ class LyingAgentTest {
         hear("liar", "nb", "nb", 9);
         hear("b", "nb", "nb", 0);
         Keepers keepers = keepers();
-        round(keepers, Looks.look(clock.nanos(), THREE));
+        round(keepers, Looks.poll(clock.nanos(), THREE));
         for (int round = 0; round < 300; round++) {
-            round(keepers, Looks.look(SwarmState.WORKER, clock.nanos()));
+            round(keepers, Looks.poll(SwarmState.WORKER, clock.nanos()));
         }
         assertThat(engine.calls).isEmpty();
         honestWord = NodeStatus.Kind.LIMBO;
         for (int round = 0; round < 70; round++) {
-            round(keepers, Looks.look(SwarmState.WORKER, clock.nanos()));
+            round(keepers, Looks.poll(SwarmState.WORKER, clock.nanos()));
         }
         assertThat(engine.calls).startsWith("leave");
     }
@@ -230,7 +230,7 @@ class LyingAgentTest {
                 {"everInSwarm":true,"clusterId":"c1","nodeId":"n1","address":"10.0.0.1","port":2377,"manager":true,"epoch":0}""");
         Keepers keepers = keepers();
         for (int round = 0; round < 100; round++) {
-            round(keepers, Looks.look(SwarmState.WORKER, clock.nanos()));
+            round(keepers, Looks.poll(SwarmState.WORKER, clock.nanos()));
         }
         assertThat(reason(keepers)).isEqualTo("authority-unknown");
         assertThat(engine.calls).isEmpty();
@@ -255,7 +255,7 @@ class LyingAgentTest {
                 call -> call.contains("wrong") ? new ApiReply.Refused<>(400, "invalid token") : new ApiReply.Ok<>("");
         Keepers keepers = keepers();
         for (int round = 0; round < 600; round++) {
-            round(keepers, Looks.look(SwarmState.INACTIVE, clock.nanos()));
+            round(keepers, Looks.poll(SwarmState.INACTIVE, clock.nanos()));
         }
         assertThat(engine.calls).anyMatch(call -> call.startsWith("join") && !call.contains("wrong"));
     }
@@ -266,7 +266,7 @@ class LyingAgentTest {
         others.removeFirst();
         Keepers keepers = keepers();
         for (int round = 0; round < 600; round++) {
-            round(keepers, Looks.look(SwarmState.INACTIVE, clock.nanos()));
+            round(keepers, Looks.poll(SwarmState.INACTIVE, clock.nanos()));
         }
         assertThat(engine.calls).containsExactly("leave");
     }

@@ -1,9 +1,9 @@
 package dev.holdfast.swarm.managers;
 
 import static dev.holdfast.swarm.managers.Looks.gone;
-import static dev.holdfast.swarm.managers.Looks.look;
 import static dev.holdfast.swarm.managers.Looks.manager;
 import static dev.holdfast.swarm.managers.Looks.outside;
+import static dev.holdfast.swarm.managers.Looks.poll;
 import static dev.holdfast.swarm.managers.Looks.worker;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.params.provider.Arguments.arguments;
@@ -34,13 +34,13 @@ class RedundancyPolicyTest {
     /** The plan after the same nodes have been seen for that long, every ten seconds. */
     private static Plan after(Duration howLong, KeepMode mode, int target, Set<String> passedOver, SwarmNode... nodes) {
         NodeHistory history = NodeHistory.NONE;
-        SwarmSnapshot look = look(START, nodes);
+        SwarmSnapshot poll = poll(START, nodes);
         for (long seconds = 0; seconds <= howLong.toSeconds(); seconds += 10) {
-            look = look(START + Duration.ofSeconds(seconds).toNanos(), nodes);
-            history = history.after(look);
+            poll = poll(START + Duration.ofSeconds(seconds).toNanos(), nodes);
+            history = history.after(poll);
         }
         return RedundancyPolicy.decide(new RedundancyPolicy.Inputs(
-                config(mode, target), true, look, history, Set.of("n8"), passedOver, look.observedNanos()));
+                config(mode, target), true, poll, history, Set.of("n8"), passedOver, poll.observedNanos()));
     }
 
     private static String inWords(Plan plan) {
@@ -119,7 +119,7 @@ class RedundancyPolicyTest {
         Plan observed = after(Duration.ofMinutes(6), KeepMode.OBSERVE, target, Set.of(), nodes);
         boolean acts = plan.startsWith("promote") || plan.startsWith("demote");
         assertThat(inWords(observed)).isEqualTo(acts ? "would-" + plan : plan);
-        assertThat(observed instanceof Plan.Act act && !act.onlySaid()).isFalse();
+        assertThat(observed instanceof Plan.Act act && !act.dryRun()).isFalse();
     }
 
     @ParameterizedTest
@@ -164,16 +164,16 @@ class RedundancyPolicyTest {
     @Test
     void onlyTheMasterWithALeaderAndAFreshLookActs() {
         SwarmNode[] nodes = {manager(1), manager(2), manager(3)};
-        SwarmSnapshot look = look(START, nodes);
-        NodeHistory history = NodeHistory.NONE.after(look);
+        SwarmSnapshot poll = poll(START, nodes);
+        NodeHistory history = NodeHistory.NONE.after(poll);
         RedundancyPolicy.Inputs in =
-                new RedundancyPolicy.Inputs(config(KeepMode.ON, 3), false, look, history, Set.of(), Set.of(), START);
+                new RedundancyPolicy.Inputs(config(KeepMode.ON, 3), false, poll, history, Set.of(), Set.of(), START);
         assertThat(inWords(RedundancyPolicy.decide(in))).isEqualTo("nothing-to-do not-master");
-        SwarmSnapshot leaderless = look(SwarmState.ELECTING, START);
+        SwarmSnapshot leaderless = poll(SwarmState.ELECTING, START);
         in = new RedundancyPolicy.Inputs(config(KeepMode.ON, 3), true, leaderless, history, Set.of(), Set.of(), START);
         assertThat(inWords(RedundancyPolicy.decide(in))).isEqualTo("refuse no-leader");
         long late = START + SwarmSnapshot.MAX_AGE.toNanos() + 1;
-        in = new RedundancyPolicy.Inputs(config(KeepMode.ON, 3), true, look, history, Set.of(), Set.of(), late);
+        in = new RedundancyPolicy.Inputs(config(KeepMode.ON, 3), true, poll, history, Set.of(), Set.of(), late);
         assertThat(inWords(RedundancyPolicy.decide(in))).isEqualTo("refuse stale-evidence");
     }
 
@@ -182,18 +182,17 @@ class RedundancyPolicyTest {
         SwarmNode[] nodes = {manager(1), manager(2), gone(3), worker(4)};
         for (long gapSeconds : List.of(10L, 120L)) {
             NodeHistory history = NodeHistory.NONE;
-            SwarmSnapshot look = look(START, nodes);
+            SwarmSnapshot poll = poll(START, nodes);
             for (long seconds = 0; seconds <= 280; seconds += 10) {
-                look = look(START + Duration.ofSeconds(seconds).toNanos(), nodes);
-                history = history.after(look);
+                poll = poll(START + Duration.ofSeconds(seconds).toNanos(), nodes);
+                history = history.after(poll);
             }
             if (gapSeconds == 10) {
-                history = history.after(look(SwarmState.NO_LEADER, look.observedNanos()));
+                history = history.after(poll(SwarmState.NO_LEADER, poll.observedNanos()));
             }
-            look = look(look.observedNanos() + Duration.ofSeconds(gapSeconds).toNanos(), nodes);
-            history = history.after(look);
-            assertThat(history.longBeing(NodeHistory.Health.GONE, nodes[2], look.observedNanos()))
-                    .isZero();
+            poll = poll(poll.observedNanos() + Duration.ofSeconds(gapSeconds).toNanos(), nodes);
+            history = history.after(poll);
+            assertThat(history.goneFor(nodes[2], poll.observedNanos())).isZero();
         }
     }
 }

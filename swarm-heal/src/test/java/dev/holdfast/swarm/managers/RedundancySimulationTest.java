@@ -113,18 +113,18 @@ class RedundancySimulationTest {
             }
         }
 
-        void look() {
+        void poll() {
             now += Duration.ofSeconds(LOOK_SECONDS).toNanos();
             SwarmNode[] nodes = new SwarmNode[count];
             for (int node = 1; node <= count; node++) {
                 nodes[node - 1] = node(node);
             }
-            SwarmSnapshot look = hasQuorum() ? Looks.look(now, nodes) : Looks.look(SwarmState.NO_LEADER, now);
-            history = history.after(look);
+            SwarmSnapshot poll = hasQuorum() ? Looks.poll(now, nodes) : Looks.poll(SwarmState.NO_LEADER, now);
+            history = history.after(poll);
             ManagersConfig config =
                     new ManagersConfig(target, KeepMode.ON, Duration.ofMinutes(5), RejoinMode.AUTO, null, false, false);
             Plan plan = RedundancyPolicy.decide(
-                    new RedundancyPolicy.Inputs(config, true, look, history, Set.of(), Set.of(), now));
+                    new RedundancyPolicy.Inputs(config, true, poll, history, Set.of(), Set.of(), now));
             if (plan instanceof Plan.Act act) {
                 apply(act);
             }
@@ -164,17 +164,17 @@ class RedundancySimulationTest {
             for (int step = 0; step < 600; step++) {
                 model.fail(false);
                 model.settle();
-                model.look();
+                model.poll();
             }
             for (int step = 0; step < 600; step++) {
                 model.fail(true);
                 model.settle();
-                model.look();
+                model.poll();
             }
             int before = model.changes;
             for (int step = 0; step < 200; step++) {
                 model.settle();
-                model.look();
+                model.poll();
             }
             assertThat(model.changes)
                     .as("seed %d comes to rest: %s", seed, model.story)

@@ -36,7 +36,7 @@ class RejoinPolicyTest {
     private static final class Given {
         RejoinMode mode = RejoinMode.AUTO;
         boolean channel = true;
-        SwarmSnapshot look;
+        SwarmSnapshot poll;
         OwnNode own = MANAGER;
         StateVersion mine = StateVersion.NONE;
         long theirEpoch;
@@ -54,7 +54,7 @@ class RejoinPolicyTest {
         int repairs;
 
         Given(SwarmState state, NodeStatus.@Nullable Kind kind) {
-            look = state == SwarmState.HAS_LEADER ? Looks.look(NOW, Looks.manager(1)) : Looks.look(state, NOW);
+            poll = state == SwarmState.HAS_LEADER ? Looks.poll(NOW, Looks.manager(1)) : Looks.poll(state, NOW);
             standing = kind == null ? null : new NodeStatus(kind, false);
         }
 
@@ -74,7 +74,7 @@ class RejoinPolicyTest {
             Plan plan = RejoinPolicy.decide(new RejoinPolicy.Inputs(
                     mode,
                     channel,
-                    look,
+                    poll,
                     own,
                     mine,
                     standing == null ? null : new RejoinPolicy.Survivor(report, standing),
@@ -170,7 +170,7 @@ class RejoinPolicyTest {
     })
     void anEngineInErrorWithoutAnIdComesBackWhereAnotherManagerLeads(NodeStatus.@Nullable Kind kind, String plan) {
         Given given = new Given(SwarmState.BROKEN, kind);
-        given.look = new SwarmSnapshot(SwarmState.BROKEN, "", null, "", "", List.of(), List.of(), null, NOW);
+        given.poll = new SwarmSnapshot(SwarmState.BROKEN, "", null, "", "", List.of(), List.of(), null, NOW);
         assertThat(given.plan()).isEqualTo(plan);
     }
 
@@ -226,7 +226,7 @@ class RejoinPolicyTest {
     void aForkWithMoreManagersIsKept() {
         Given given = new Given(SwarmState.HAS_LEADER, NodeStatus.Kind.UNREACHABLE);
         given.theirEpoch = 1;
-        given.look = Looks.look(NOW, Looks.manager(1), Looks.manager(3), Looks.manager(4));
+        given.poll = Looks.poll(NOW, Looks.manager(1), Looks.manager(3), Looks.manager(4));
         assertThat(given.plan()).isEqualTo("refuse fork-is-a-quorum");
     }
 

@@ -107,7 +107,7 @@ class RejoinTest {
                 Looks.ports(leaders, toFallen, clock),
                 StateFolder.in(directory.resolve("leader")));
         keepers = restarted();
-        round(Looks.look(clock.nanos(), BEFORE), BEFORE);
+        round(Looks.poll(clock.nanos(), BEFORE), BEFORE);
     }
 
     private Keepers restarted() {
@@ -133,7 +133,7 @@ class RejoinTest {
     private String rounds(Duration howLong, SwarmState state, SwarmNode... listed) {
         String reason = "";
         for (long seconds = 0; seconds < howLong.toSeconds(); seconds += 2) {
-            reason = round(Looks.look(state, clock.nanos()), listed);
+            reason = round(Looks.poll(state, clock.nanos()), listed);
         }
         return reason;
     }
@@ -161,7 +161,7 @@ class RejoinTest {
     void observeStopsALeaveThatIsBeingPrepared() {
         rounds(Duration.ofMinutes(2), SwarmState.WORKER, limbo());
         keepers.maintain(new Maintenance.Round(
-                Looks.look(SwarmState.WORKER, clock.nanos()), false, clock.nanos(), true, () -> tokenAsked));
+                Looks.poll(SwarmState.WORKER, clock.nanos()), false, clock.nanos(), true, () -> tokenAsked));
         assertThat(tokenAsked).isTrue();
         assertThat(fallen.calls).isEmpty();
     }
@@ -242,7 +242,7 @@ class RejoinTest {
     @Test
     void oneThatRejoinsByItselfIsLeftAlone() {
         rounds(Duration.ofSeconds(100), SwarmState.WORKER, limbo());
-        round(Looks.look(clock.nanos(), BEFORE), BEFORE);
+        round(Looks.poll(clock.nanos(), BEFORE), BEFORE);
         rounds(Duration.ofSeconds(100), SwarmState.WORKER, limbo());
         assertThat(fallen.calls).isEmpty();
     }

@@ -55,15 +55,15 @@ class UnlockTest {
                 false);
     }
 
-    private ManagersStatus.Task look(SwarmState state) {
-        keepers.maintain(Looks.round(Looks.look(state, clock.nanos()), true));
+    private ManagersStatus.Task poll(SwarmState state) {
+        keepers.maintain(Looks.round(Looks.poll(state, clock.nanos()), true));
         clock.advance(Duration.ofSeconds(2));
         return keepers.status().tasks().getFirst();
     }
 
     private void lookFor(SwarmState state, Duration howLong) {
         for (long seconds = 0; seconds < howLong.toSeconds(); seconds += 2) {
-            look(state);
+            poll(state);
         }
     }
 
@@ -73,7 +73,7 @@ class UnlockTest {
         keepers = keepers("");
         lookFor(state, Duration.ofHours(1));
         assertThat(administration.calls).isEmpty();
-        assertThat(look(state).reason())
+        assertThat(poll(state).reason())
                 .isEqualTo(state == SwarmState.LOCKED ? Reason.NO_KEY.label() : Reason.AS_IT_SHOULD_BE.label());
     }
 
@@ -86,7 +86,7 @@ class UnlockTest {
 
     @Test
     void theKeyOpensItAndEachCallIsInTheJournalBeforeAndAfterButNeverTheKey() throws Exception {
-        look(SwarmState.LOCKED);
+        poll(SwarmState.LOCKED);
         assertThat(administration.calls).containsExactly("unlock " + KEY);
         lookFor(SwarmState.HAS_LEADER, Duration.ofMinutes(1));
         assertThat(administration.calls).hasSize(1);
@@ -105,17 +105,17 @@ class UnlockTest {
     @Test
     void aWrongKeyIsTriedThreeTimesWithGrowingPausesAlsoByAnAgentThatIsStartedAgain() {
         administration.answer = _ -> new ApiReply.Refused<>(400, "invalid key provided");
-        look(SwarmState.LOCKED);
+        poll(SwarmState.LOCKED);
         assertThat(administration.calls).hasSize(1);
-        assertThat(look(SwarmState.LOCKED).reason()).isEqualTo(Reason.BACKOFF.label());
+        assertThat(poll(SwarmState.LOCKED).reason()).isEqualTo(Reason.BACKOFF.label());
         keepers = keepers(KEY);
-        assertThat(look(SwarmState.LOCKED).reason()).isEqualTo(Reason.BACKOFF.label());
+        assertThat(poll(SwarmState.LOCKED).reason()).isEqualTo(Reason.BACKOFF.label());
         lookFor(SwarmState.LOCKED, Duration.ofMinutes(10));
         assertThat(administration.calls).hasSize(UnlockKeeper.MAX_TRIES);
         keepers = keepers(KEY);
         lookFor(SwarmState.LOCKED, Duration.ofMinutes(10));
         assertThat(administration.calls).hasSize(UnlockKeeper.MAX_TRIES);
-        assertThat(look(SwarmState.LOCKED).reason()).isEqualTo(Reason.KEY_REFUSED.label());
+        assertThat(poll(SwarmState.LOCKED).reason()).isEqualTo(Reason.KEY_REFUSED.label());
     }
 
     @Test
@@ -130,9 +130,9 @@ class UnlockTest {
     @Test
     void oneThatWorkedCountsAfreshAtTheNextRestartOfTheEngine() {
         for (int restarts = 1; restarts <= 10; restarts++) {
-            look(SwarmState.LOCKED);
-            look(SwarmState.STARTING);
-            look(SwarmState.HAS_LEADER);
+            poll(SwarmState.LOCKED);
+            poll(SwarmState.STARTING);
+            poll(SwarmState.HAS_LEADER);
             assertThat(administration.calls).hasSize(restarts);
         }
     }
@@ -140,21 +140,21 @@ class UnlockTest {
     @Test
     void aTryThatCantBeCountedIsNotMade() throws Exception {
         Files.writeString(stateDir.resolve(UnlockKeeper.FILE), "{torn");
-        assertThat(look(SwarmState.LOCKED).reason()).isEqualTo(Reason.STATE_NOT_SAVED.label());
+        assertThat(poll(SwarmState.LOCKED).reason()).isEqualTo(Reason.STATE_NOT_SAVED.label());
         assertThat(administration.calls).isEmpty();
     }
 
     @Test
     void aCallThatCantBeWrittenDownIsNotMade() throws Exception {
         Files.createDirectory(stateDir.resolve(Journal.FILE));
-        look(SwarmState.LOCKED);
+        poll(SwarmState.LOCKED);
         assertThat(administration.calls).isEmpty();
     }
 
     @Test
     void aTornLineOfTheJournalDoesNotSpoilTheNext() throws Exception {
         Files.write(stateDir.resolve(Journal.FILE), "{\"at\":\"20".getBytes(StandardCharsets.UTF_8));
-        look(SwarmState.LOCKED);
+        poll(SwarmState.LOCKED);
         List<String> lines = Files.readAllLines(stateDir.resolve(Journal.FILE));
         assertThat(lines).hasSize(3).last().asString().contains("\"after\"");
     }

@@ -44,7 +44,7 @@ class OnceKeeperTest {
 
     private void lookAfter(long millis) {
         now += millis;
-        keeper.look();
+        keeper.poll();
     }
 
     @Test

@@ -157,7 +157,7 @@ final class OnceWorld {
                 > 1) {
             twice += TICK;
         }
-        hosts.forEach(Host::look);
+        hosts.forEach(Host::poll);
     }
 
     private void lead() {
@@ -281,7 +281,7 @@ final class OnceWorld {
                     .forEach(task -> task.endsAt = now + 10_000);
         }
 
-        void look() {
+        void poll() {
             if (!guarded || looking || sleeps() || has(Fault.AGENT_HANGS) || now < looksAt) {
                 return;
             }
@@ -293,7 +293,7 @@ final class OnceWorld {
             }
             looking = true;
             try {
-                agent.look();
+                agent.poll();
                 looksAt = now + 1_000;
             } catch (Killed e) {
                 // The next one begins at looksAt.

@@ -199,8 +199,8 @@ final class PromiseModel {
                     bounds.agents());
             PromiseState.Answer answer = answer(book, i, request, agent);
             if (answer.refusal() == null) {
-                Agent next =
-                        agent.with(book(answer.book()), true).with(new Vote(request, 0, withoutLeader(world.agents())));
+                Agent next = agent.with(book(answer.state()), true)
+                        .with(new Vote(request, 0, withoutLeader(world.agents())));
                 World asked = new World(
                         replace(world.agents(), i, next),
                         plus(world.network(), new Message(i, -1, request, 0)),
@@ -349,7 +349,7 @@ final class PromiseModel {
                 Set<Message> network = answer.refusal() == null && waits
                         ? plus(world.network(), new Message(i, message.from(), null, request.epoch()))
                         : world.network();
-                Agent next = agent.with(book(answer.book()), mutant != Mutant.PROMISE_NOT_SAVED);
+                Agent next = agent.with(book(answer.state()), mutant != Mutant.PROMISE_NOT_SAVED);
                 reach(
                         with(world, i, next, network),
                         world,
@@ -395,10 +395,10 @@ final class PromiseModel {
                     book.forces());
             PromiseState.Answer answer = unchecked.answer("agent" + from, told, view);
             if (answer.refusal() == Reason.EPOCH_PASSED) {
-                List<PromiseState.Grant> all = new ArrayList<>(answer.book().grants());
+                List<PromiseState.Grant> all = new ArrayList<>(answer.state().grants());
                 all.add(new PromiseState.Grant(
                         told.epoch(), told.identity(), "agent" + from, told.nodeId(), told.clusterId()));
-                PromiseState b = answer.book();
+                PromiseState b = answer.state();
                 return new PromiseState.Answer(
                         new PromiseState(
                                 b.identity(),

@@ -102,7 +102,7 @@ final class PromiseSchedule {
                 case 0, 1, 2 -> ask(agent);
                 case 3, 4 -> giveUp(agent);
                 case 5 -> effect(agent);
-                case 6, 7 -> agents.forEach(this::look);
+                case 6, 7 -> agents.forEach(this::poll);
                 default -> engine(agent);
             }
             for (int packets = random.nextInt(20); packets > 0; packets--) {
@@ -245,7 +245,7 @@ final class PromiseSchedule {
 
     // ---- what the engines do, and what agents learn from them
 
-    private void look(Agent agent) {
+    private void poll(Agent agent) {
         PromiseStore.Called called = agent.desk.called();
         if (agent.engine == agent.number && called.nodeId().equals("node" + agent.number) && !agent.calling) {
             agent.label = called.epoch();
@@ -297,7 +297,7 @@ final class PromiseSchedule {
         for (Agent agent : agents) {
             agent.store.crash(MemoryStore.At.NEVER);
             effect(agent);
-            look(agent);
+            poll(agent);
         }
         agents.forEach(a -> become(a, NO_LEADER));
         network.clear();

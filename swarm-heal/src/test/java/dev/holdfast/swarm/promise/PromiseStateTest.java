@@ -34,7 +34,7 @@ class PromiseStateTest {
 
     private @Nullable Reason answer(PeerRequest.Promise ask, View view) {
         PromiseState.Answer answer = book.answer(ask.identity(), ask, view);
-        book = answer.book();
+        book = answer.state();
         return answer.refusal();
     }
 

@@ -155,7 +155,7 @@ class PromiseStoreTest {
         assertThat(full.release("a", new PeerRequest.Release("a", 0, 1)))
                 .isEqualTo(new PeerReply.Refused(label, PromiseStore.FILE));
         assertThat(full.propose(OWN, 3).refusal()).isEqualTo(Reason.STATE_NOT_SAVED);
-        assertThat(full.beginUnpromised("node")).isFalse();
+        assertThat(full.beginUnpromised("node")).isEqualTo(Reason.STATE_NOT_SAVED);
     }
 
     private static final class FullDisk extends MemoryStore {
@@ -242,7 +242,7 @@ class PromiseStoreTest {
         desk.answer("a", ask("a", 4), ALONE, 3);
         assertThat(desk.promisedTo(Duration.ofMinutes(10))).isEqualTo("a");
         assertThat(desk.promisedTo(Duration.ZERO)).isEmpty();
-        assertThat(desk.beginUnpromised("node")).isTrue();
+        assertThat(desk.beginUnpromised("node")).isNull();
         assertThat(desk().called()).isEqualTo(new PromiseStore.Called(5, "node"));
         assertThat(desk().promisedTo(Duration.ofMinutes(10)))
                 .as("it may be as young as this run")

@@ -55,7 +55,7 @@ class ServiceWatcherTest {
         return new SwarmTask(service + node, service, node, 1, "running", "running", "", Instant.EPOCH, Map.of());
     }
 
-    private static SwarmSnapshot look(SwarmState state, String drained) {
+    private static SwarmSnapshot poll(SwarmState state, String drained) {
         List<SwarmNode> nodes = new ArrayList<>();
         for (int i = 1; i <= 3; i++) {
             String id = "n" + i;
@@ -98,37 +98,37 @@ class ServiceWatcherTest {
 
     @Test
     void aServiceThatRanOnLostHostsAloneIsMissingAndOneThatRunsHereIsNot() {
-        watcher().looked(look(SwarmState.HAS_LEADER, ""));
+        watcher().polled(poll(SwarmState.HAS_LEADER, ""));
         answering.retainAll(Set.of("10.0.0.1"));
         // Also after a restart of the agent.
-        Outage outage = watcher().outage(look(SwarmState.NO_LEADER, ""), Set.of(), Map.of(), 5, HOLD);
+        Outage outage = watcher().outage(poll(SwarmState.NO_LEADER, ""), Set.of(), Map.of(), 5, HOLD);
         assertThat(outage).isEqualTo(new Outage(5, true, List.of("db"), 1, 1, List.of()));
         assertThat(outage.text()).contains("without a running task: db", "stop 1 container here");
     }
 
     @Test
     void whatRunsOnAHostThatAnswersIsNotMissing() {
-        watcher().looked(look(SwarmState.HAS_LEADER, ""));
+        watcher().polled(poll(SwarmState.HAS_LEADER, ""));
         answering.remove("10.0.0.2");
-        Outage outage = watcher.outage(look(SwarmState.NO_LEADER, ""), Set.of(), Map.of(), 5, HOLD);
+        Outage outage = watcher.outage(poll(SwarmState.NO_LEADER, ""), Set.of(), Map.of(), 5, HOLD);
         assertThat(outage.missing()).isEmpty();
         assertThat(outage.running()).isEqualTo(2);
     }
 
     @Test
     void whatRunsOnAHostWhoseAgentIsHeardOnAnotherNetworkIsNotMissing() {
-        watcher().looked(look(SwarmState.HAS_LEADER, ""));
+        watcher().polled(poll(SwarmState.HAS_LEADER, ""));
         answering.clear();
-        assertThat(watcher.outage(look(SwarmState.NO_LEADER, ""), Set.of("n3"), Map.of(), 5, HOLD)
+        assertThat(watcher.outage(poll(SwarmState.NO_LEADER, ""), Set.of("n3"), Map.of(), 5, HOLD)
                         .missing())
                 .isEmpty();
     }
 
     @Test
     void aSilentManagerThatWasDrainedOrShutDownIsExpectedBack() {
-        watcher().looked(look(SwarmState.HAS_LEADER, "n2"));
+        watcher().polled(poll(SwarmState.HAS_LEADER, "n2"));
         answering.clear();
-        SwarmSnapshot lost = look(SwarmState.NO_LEADER, "");
+        SwarmSnapshot lost = poll(SwarmState.NO_LEADER, "");
         SwarmSnapshot managers = new SwarmSnapshot(
                 lost.state(),
                 "",
@@ -150,7 +150,7 @@ class ServiceWatcherTest {
                 .isEmpty();
         answering.clear();
         clock.advance(Duration.ofMinutes(59));
-        watcher.looked(look(SwarmState.HAS_LEADER, "n2"));
+        watcher.polled(poll(SwarmState.HAS_LEADER, "n2"));
         clock.advance(Duration.ofMinutes(1));
         assertThat(watcher.outage(managers, Set.of(), Map.of(), 5, HOLD).expectedBack())
                 .as("a manager that is drained for good")
@@ -163,17 +163,17 @@ class ServiceWatcherTest {
 
     @Test
     void withoutAMemoryOnlyThisHostIsKnown() {
-        Outage outage = watcher().outage(look(SwarmState.NO_LEADER, ""), Set.of(), Map.of(), 5, HOLD);
+        Outage outage = watcher().outage(poll(SwarmState.NO_LEADER, ""), Set.of(), Map.of(), 5, HOLD);
         assertThat(outage.known()).isFalse();
         assertThat(outage.here()).isEqualTo(1);
     }
 
     @Test
     void anEngineThatDoesNotListItsContainersHasNotSaidThatThereAreNone() {
-        watcher().looked(look(SwarmState.HAS_LEADER, ""));
+        watcher().polled(poll(SwarmState.HAS_LEADER, ""));
         containersAreListed = false;
         answering.clear();
-        Outage outage = watcher.outage(look(SwarmState.NO_LEADER, ""), Set.of(), Map.of(), 5, HOLD);
+        Outage outage = watcher.outage(poll(SwarmState.NO_LEADER, ""), Set.of(), Map.of(), 5, HOLD);
         assertThat(outage).isEqualTo(Outage.unknown(5, Outage.NOT_KNOWN));
         assertThat(outage.text()).contains("would stop the service containers here");
     }
@@ -182,21 +182,21 @@ class ServiceWatcherTest {
     void healthTellsOfMissingTasksAndOfADeadNetwork() {
         tasks.removeFirst();
         answering.remove("10.0.0.1");
-        watcher().looked(look(SwarmState.HAS_LEADER, ""));
+        watcher().polled(poll(SwarmState.HAS_LEADER, ""));
         ServiceHealth health = Objects.requireNonNull(watcher.health());
         assertThat(health.missing()).containsExactly("web 1/2");
         assertThat(health.networkUp()).isFalse();
-        watcher.looked(look(SwarmState.NO_LEADER, ""));
+        watcher.polled(poll(SwarmState.NO_LEADER, ""));
         assertThat(watcher.health()).isNull();
     }
 
     @Test
     void anEngineThatDoesNotTellLeavesWhatIsKnown() {
-        watcher().looked(look(SwarmState.HAS_LEADER, ""));
+        watcher().polled(poll(SwarmState.HAS_LEADER, ""));
         engineAnswers = false;
-        watcher().looked(look(SwarmState.HAS_LEADER, ""));
+        watcher().polled(poll(SwarmState.HAS_LEADER, ""));
         answering.clear();
-        assertThat(watcher.outage(look(SwarmState.NO_LEADER, ""), Set.of(), Map.of(), 5, HOLD)
+        assertThat(watcher.outage(poll(SwarmState.NO_LEADER, ""), Set.of(), Map.of(), 5, HOLD)
                         .missing())
                 .containsExactly("db");
     }
@@ -205,7 +205,7 @@ class ServiceWatcherTest {
     void aWorkerChecksWithTheListOfAManager() {
         tasks.removeFirst();
         services.add(new SwarmService("proxy", "proxy", 0, Map.of("auth", "a password"), List.of(), 1, false, false));
-        watcher().looked(look(SwarmState.HAS_LEADER, ""));
+        watcher().polled(poll(SwarmState.HAS_LEADER, ""));
         PeerReply list = watcher.forWorkers();
         assertThat(list.toString()).contains("proxy").doesNotContain("a password");
         answering.remove("10.0.0.2");
@@ -256,7 +256,7 @@ class ServiceWatcherTest {
         };
         List<Manager> managers = List.of(new Manager("n1", "", new Endpoint("10.0.0.1", 2377), "", false));
         watcher()
-                .looked(new SwarmSnapshot(SwarmState.WORKER, "", null, "n2", "10.0.0.2", managers, List.of(), null, 0));
+                .polled(new SwarmSnapshot(SwarmState.WORKER, "", null, "n2", "10.0.0.2", managers, List.of(), null, 0));
         return watcher.health();
     }
 }

@@ -348,7 +348,7 @@ public final class Host {
     }
 
     /** Asks the engine for its part in the Swarm. */
-    public View look() {
+    public View poll() {
         pass(slowEngine ? random.nextInt(8000) : 2 + random.nextInt(30));
         for (int second = 0; runs(); second++) {
             if (!isManager() || evicted || forcing) {
