@@ -193,7 +193,7 @@ final class HealCycle {
     }
 
     /** @param asking whether the agent with the newer copy is asked to heal */
-    private void gather(Authority mine, boolean asking) {
+    private void probe(Authority mine, boolean asking) {
         HealConfig heal = mine.config().heal();
         Membership membership = engine.membership();
         CompletableFuture<List<AgentReport>> open = CompletableFuture.supplyAsync(
@@ -206,8 +206,13 @@ final class HealCycle {
                 seen == null ? null : AdvertiseAddress.literal(seen.nodeAddress()),
                 peers.present());
         peers.consult(heal, asking, open.join());
-        long lost = engine.leaderlessSince();
-        long hold = heal.hold().toNanos();
+        }
+
+/** Probes, and finds out which services still run. */
+private void gather(Authority mine, boolean asking) {
+probe(mine, asking);
+SwarmSnapshot seen = engine.snapshot();
+long lost = engine.leaderlessSince(); long hold = mine.config().heal().hold().toNanos();
         outage = seen == null
                 ? Outage.unknown(lost, 0)
                 : services.outage(seen, peers.latest().nodes(), expectedBack(lost), lost, hold);
@@ -304,10 +309,17 @@ final class HealCycle {
     private @Nullable Plan finalPoll(
             Authority mine, String nodeId, Function<Situation, Plan> decide, boolean promised) {
         for (int i = 0; i < FINAL_POLL_TRIES; i++) {
-            long started = clock.nanos();
-            Instant startedAt = clock.now();
-            gather(mine, false);
-            SwarmSnapshot seen = poll(mine);
+            // A slow engine alone can use up the time, so later tries poll it first.
+// A leader that appears after that needs other managers, which the probes find.
+SwarmSnapshot seen = i == 0 ? null : poll(mine);
+long started = seen == null ? clock.nanos() : seen.observedNanos();
+Instant startedAt = clock.wall(started);
+if (seen == null) {
+gather(mine, false);
+seen = poll(mine);
+} else {
+probe(mine, false);
+}
             Plan again = decide.apply(situation(mine));
             if (!(again instanceof Plan.Act)) {
                 return again;
