@@ -1,5 +1,7 @@
 package dev.holdfast.agent;
 
+import dev.holdfast.agent.doctor.Probes;
+
 import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.JsonNodeFactory;
 import com.fasterxml.jackson.databind.node.ObjectNode;
@@ -128,6 +130,7 @@ public final class Agent {
     private final OtherAgents others =
             new OtherAgents(LocalAddresses.ofThisHost()::current, swarmLooks::latest, this::configuredAgents);
     private final KnownHosts hosts;
+    private final Probes probes;
     private final HostSetup setup = new HostSetup();
     private final Thread hostNews = Thread.ofVirtual().name("host-news").unstarted(this::askForHosts);
     private final ClusterView cluster = new ClusterView(new ClusterSource());
@@ -155,6 +158,7 @@ public final class Agent {
         this.config = config;
         this.runDir = runDir;
         this.stateDir = stateDir;
+        this.probes = new Probes(() -> this.config, swarmLooks::latest);
         this.hosts = new KnownHosts(StateFolder.in(stateDir), KnownHosts::isInOwnNetwork);
         Interfaces interfaces = new Interfaces();
         this.transitions = new Transitions(timeline, this::entered, this::groupEntered, interfaces::changed);
@@ -240,6 +244,7 @@ public final class Agent {
                 request -> JsonNodeFactory.instance
                         .objectNode()
                         .put("known", hosts.forget(request.path("host").asText())));
+        commands.put("probe", _ -> probes.measure(statusOfAll(), this::askToProbe));
         commands.put("whatif", request -> whatIf(request.path("lose").asText()));
         commands.put("handover", new HandOverCommand(engine::handOver, peers::announceHandOver)::handle);
         control = ControlServer.open(runDir, commands);
@@ -561,6 +566,12 @@ public final class Agent {
         }
     }
 
+    private ObjectNode askToProbe(InetAddress local, InetAddress remote, String request) throws IOException {
+        return new AgentClient(PEER_LIMIT, 16 << 10, 1)
+                .get(local, remote, config.http().listen().getPort(), "/api/v1/probe", "Holdfast-Probe: " + request)
+                .body();
+    }
+
     private Optional<SwarmHealer> healer() {
         return swarm.healer();
     }
@@ -745,6 +756,11 @@ public final class Agent {
         public Page hosts(InetAddress from, String node) {
             hosts.heard(from, node);
             return new Page(200, "application/json", hosts.tell(config.node()) + "\n");
+        }
+
+        @Override
+        public Page probe(InetAddress local, InetAddress from, String request) {
+            return new Page(200, "application/json", probes.answer(local, from, request) + "\n");
         }
 
         @Override

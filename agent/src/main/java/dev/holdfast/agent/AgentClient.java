@@ -1,5 +1,7 @@
 package dev.holdfast.agent;
 
+import org.jspecify.annotations.Nullable;
+
 import com.fasterxml.jackson.core.JsonFactory;
 import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.core.StreamReadConstraints;
@@ -75,9 +77,17 @@ final class AgentClient {
 
     /** Asks by HTTP/1.0, so that the answer has no chunks and ends with the connection. */
     Answer get(InetAddress agent, int port, String path, String header) throws IOException {
+        return get(null, agent, port, path, header);
+    }
+
+    /** The same from a certain address of this host. */
+    Answer get(@Nullable InetAddress local, InetAddress agent, int port, String path, String header) throws IOException {
         String host = agent instanceof Inet6Address ? "[" + agent.getHostAddress() + "]" : agent.getHostAddress();
         String request = "GET " + path + " HTTP/1.0\r\nHost: " + host + ":" + port + "\r\n" + header + "\r\n\r\n";
         try (Socket socket = new Socket(Proxy.NO_PROXY)) {
+            if (local != null) {
+                socket.bind(new InetSocketAddress(local, 0));
+            }
             socket.connect(new InetSocketAddress(agent, port), millisLeft());
             socket.getOutputStream().write(request.getBytes(StandardCharsets.UTF_8));
             return parse(read(socket), Instant.now());

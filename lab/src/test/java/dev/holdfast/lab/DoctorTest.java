@@ -1,5 +1,9 @@
 package dev.holdfast.lab;
 
+import java.util.stream.IntStream;
+import java.nio.charset.StandardCharsets;
+import java.net.Socket;
+
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.holdfast.lab.Router.Mode;
@@ -47,11 +51,10 @@ class DoctorTest {
 
     private static void healthy(Host host, Path config) {
         Command.Output output = doctor(host, config);
-        assertThat(output.out().lines())
-                .as("%s%s", output.out(), output.err())
-                .singleElement()
-                .asString()
-                .startsWith("Nothing to complain about");
+        assertThat(output.out())
+                .as(output.err())
+                .startsWith("Nothing to complain about")
+                .contains("not measured: packets between the hosts: no agent runs here", "--add-port=9651/tcp", "ufw allow 9651/tcp");
         assertThat(output.exit()).isZero();
     }
 
@@ -60,14 +63,17 @@ class DoctorTest {
         Command.Output output = doctor(host, config);
         assertThat(findings(output)).as("%s%s", output.out(), output.err()).containsOnly(finding);
         assertThat(output.exit()).isEqualTo(1);
-        List<String> commands = new ArrayList<>();
+        runFixes(host, output);
+        healthy(host, config);
+    }
+
+    private static void runFixes(Host host, Command.Output output) {
         output.out()
                 .lines()
-                .filter(line -> line.startsWith(" "))
+                .takeWhile(line -> !line.startsWith("not measured"))
+                .filter(line -> line.startsWith(" ") && !line.contains("holdfast doctor"))
                 .map(line -> line.strip().replace(" && systemctl reload holdfast", ""))
-                .forEach(commands::add);
-        commands.forEach(command -> host.exec("sh", "-c", command));
-        healthy(host, config);
+                .forEach(command -> host.exec("sh", "-c", command));
     }
 
     @Test
@@ -80,14 +86,7 @@ class DoctorTest {
                 holdfast.vrrp.instances.VI_1.track.scripts = [up]
                 """.formatted(script);
         Path config = a.write("holdfast.conf", config(a, 100, more));
-        healthy(a, config);
-
-        Firewall.drop(a, Firewall.Way.INPUT);
-        findsAndMends(a, config, "firewall-drops");
-        Firewall.open(a);
-        a.exec("iptables", "-A", "OUTPUT", "-p", "112", "-d", "224.0.0.18", "-j", "DROP");
-        findsAndMends(a, config, "firewall-drops");
-        a.exec("iptables", "-F");
+        
 
         a.exec("chmod", "-x", script.toString());
         findsAndMends(a, config, "script-not-executable");
@@ -99,6 +98,113 @@ class DoctorTest {
         AgentProcess other = AgentProcess.start(b, stranger);
         other.awaitVrrpState(Router.INSTANCE, "MASTER", SOON);
         findsAndMends(a, config, "vrid-in-use");
+    }
+
+    /** Multicast and unicast in both families, and the Swarm's ports. */
+    private static AgentProcess withAllTraffic(Host host, int priority, Host other) {
+        Router.giveIpv6(host);
+        // As in a Swarm, the kernel owns the port.
+        host.exec("sh", "-c", "ip link add overlay up type vxlan id 4096 dstport 4789");
+        String common = "interface = eth0, advert-interval = 100ms, priority = " + priority + ", virtual-router-id";
+        return AgentProcess.launch(host, config(host, priority, """
+                holdfast.swarm { enabled = true, docker-host = "tcp://127.0.0.1:1" }
+                holdfast.vrrp.instances {
+                  M6 { %1$s = 52, addresses = ["fd00:77::102/64"] }
+                  U4 { %1$s = 53, addresses = ["10.77.0.103/24"], unicast.peers = ["%2$s"] }
+                  U6 { %1$s = 54, addresses = ["fd00:77::104/64"], unicast { source = "%3$s", peers = ["%4$s"] } }
+                }
+                """.formatted(common, other.address(), Router.ipv6(host), Router.ipv6(other))));
+    }
+
+    /** Asks again if a busy agent has answered too late. */
+    private static Command.Output measure(AgentProcess agent) {
+        List<Command.Output> outputs = new ArrayList<>();
+        Await.untilEqual("a whole measurement", SOON.multipliedBy(3), () -> {
+            outputs.add(agent.tryCommand("doctor"));
+            return outputs.getLast().out().lines().filter(line -> line.matches("not measured.*|.*\\[host-silent]")).toList();
+        }, List.of());
+        return outputs.getLast();
+    }
+
+    private static List<String> lost(Command.Output output) {
+        return output.out().lines().filter(line -> line.contains("do not reach"))
+                .map(line -> line.substring(line.indexOf('('), line.lastIndexOf(" [")))
+                .toList();
+    }
+
+    @Test
+    void agentsMeasureEachDirection(Lab lab) {
+        Host a = lab.host("a");
+        Host b = lab.host("b");
+        Host c = lab.host("c");
+        AgentProcess agentA = withAllTraffic(a, 200, b);
+        AgentProcess agentB = withAllTraffic(b, 100, a);
+        // It refuses nothing that the agents advertise, and it never speaks itself.
+        Keepalived bystander = Keepalived.start(c, new Router(Mode.V2_MULTICAST, 1, List.of(), 255_000)
+                .keepalived(c).replace("virtual_router_id 51", "virtual_router_id 99"));
+        agentA.awaitUp();
+        agentB.awaitUp();
+        agentA.awaitVrrpState("M6", "MASTER", SOON);
+        int logged = bystander.process().lines().size();
+
+        a.exec("nft", """
+                table inet wall {
+                  chain in {
+                    type filter hook input priority 0; policy drop
+                    ct state invalid drop
+                    meta l4proto tcp ct state established accept
+                    iif lo accept; meta l4proto ipv6-icmp accept
+                    ip daddr 224.0.0.18 accept; ip6 daddr fd00:77::/64 accept
+                    tcp dport 7946 accept; udp dport 7946 accept
+                    tcp dport 2377 reject with tcp reset
+                  }
+                }""");
+        a.exec("iptables", "-A", "OUTPUT", "-p", "udp", "--dport", "7946", "-j", "DROP");
+        b.exec("iptables", "-A", "OUTPUT", "-d", "224.0.0.18", "-j", "DROP");
+        b.exec("iptables", "-A", "INPUT", "-p", "tcp", "--dport", "7946", "-j", "REJECT");
+        b.exec("iptables", "-A", "INPUT", "-p", "udp", "-m", "conntrack", "--ctstate", "INVALID", "-j", "DROP");
+        Command.Output output = measure(agentA);
+        String intoA = " from b do not reach a: the firewall of a or the network drops them";
+        assertThat(lost(output)).containsExactlyInAnyOrder(
+                "(IP protocol 112, ff02::12)" + intoA,
+                "(IP protocol 112, unicast)" + intoA,
+                "(9651/tcp)" + intoA,
+                "(2377/tcp)" + intoA,
+                "(4789/udp)" + intoA,
+                "(7946/udp) from a do not reach b: the firewall of a drops them on the way out",
+                "(IP protocol 112, 224.0.0.18) from b do not reach a: the firewall of b drops them on the way out",
+                "(7946/tcp) from a do not reach b: the firewall of b or the network drops them");
+        assertThat(output.out()).contains("ssh " + b.address() + " sudo holdfast doctor");
+
+        // The printed commands open a's firewall, so only the new faults remain.
+        runFixes(a, output);
+        b.exec("iptables", "-F");
+        b.exec("ip6tables", "-A", "OUTPUT", "-p", "112", "-d", Router.ipv6(a), "-j", "DROP");
+        b.exec("ip", "link", "set", "eth0", "mtu", "1400");
+        assertThat(lost(measure(agentA))).containsExactlyInAnyOrder(
+                "(IP protocol 112, unicast) from b do not reach a: the firewall of b drops them on the way out",
+                "(4789/udp) from a do not reach b, but small ones do");
+
+        assertThat(bystander.process().linesFrom(logged)).noneMatch(line -> line.text().matches("(?i).*(packet|invalid|vrid|received).*"));
+        assertThat(agentB.metrics()).doesNotContainPattern("(?m)^holdfast_vrrp_\\w*rejected.*} [1-9]");
+
+        // A stranger gets no packet for another host or port, and only a few measurements.
+        assertThat(probe(c, b, "1 0 112/0/,112/0/224.0.0.1,17/53/")).contains("\"packets\":{}");
+        assertThat(probe(c, b, "2 1 6/2377/")).contains("too-late");
+        assertThat(probe(c, b, "")).contains("bad-request");
+        assertThat(probe(b, b, "1 0 6/2377/")).contains("unknown-host");
+        assertThat(IntStream.range(2, 200).anyMatch(token -> probe(c, b, token + " 0").contains("too-many-measurements"))).isTrue();
+    }
+
+    private static String probe(Host from, Host to, String request) {
+        return from.call(() -> {
+            try (Socket socket = new Socket(to.address(), 9651)) {
+                socket.setSoTimeout((int) SOON.toMillis());
+                String head = "GET /api/v1/probe HTTP/1.0\r\nHoldfast-Probe: " + request + "\r\n\r\n";
+                socket.getOutputStream().write(head.getBytes(StandardCharsets.UTF_8));
+                return new String(socket.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
+            }
+        });
     }
 
     /** The lab has no radio, so the commands get a /sys that says what the kernel says of a Wi-Fi card. */

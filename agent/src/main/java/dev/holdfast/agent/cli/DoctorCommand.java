@@ -54,12 +54,13 @@ record DoctorCommand(Output output) implements Subcommand {
 
     private Doctor.Result examine(ParseResult parsed, Optional<JsonNode> agents)
             throws ConfigException, InterruptedException {
+        ControlClient agent = new ControlClient(CommonOptions.runDir(parsed), LIMIT.multipliedBy(3));
         if (ConfigFiles.isNamed(parsed)) {
             return Doctor.of(
                     ConfigFiles.judged(parsed),
                     ConfigFiles.file(parsed),
                     ConfigFiles.isHocon(parsed),
-                    agents,
+ agents, agent,
                     this::progress);
         }
         // Check the file that the running agent uses.
@@ -74,7 +75,7 @@ record DoctorCommand(Output output) implements Subcommand {
             return Doctor.ofNothing(file);
         }
         Doctor.Result result =
-                Doctor.of(ConfigSource.judge(file), file, !ConfigSource.isKeepalived(file), agents, this::progress);
+                Doctor.of(ConfigSource.judge(file), file, !ConfigSource.isKeepalived(file), agents, agent, this::progress);
         if (agents.isPresent()) {
             return result;
         }
@@ -86,7 +87,7 @@ record DoctorCommand(Output output) implements Subcommand {
         return new Doctor.Result(
                 result.checks() + 1,
                 Stream.concat(Stream.of(stopped), result.findings().stream()).toList(),
-                result.unseen());
+                result.unseen(), result.unmeasured(), result.openPorts());
     }
 
     /** Shows progress, because the checks take some seconds. */
@@ -112,6 +113,11 @@ record DoctorCommand(Output output) implements Subcommand {
                     .append(result.checks())
                     .append(running ? " checks.\n" : " checks. But no agent is running here.\n");
         }
+        result.unmeasured().forEach(what -> text.append("not measured: ").append(what).append('\n'));
+        if (!result.openPorts().isEmpty()) {
+            text.append("If the hosts have a firewall, one of these lines opens it. Run it on each host:\n")
+                    .append(String.join("\n", result.openPorts()).indent(4));
+        }
         if (verbose) {
             result.unseen()
                     .forEach(what -> text.append("not checked: ").append(what).append('\n'));
@@ -124,6 +130,8 @@ record DoctorCommand(Output output) implements Subcommand {
         Problem.write(result.findings(), root.putArray("findings"));
         ArrayNode unseen = root.putArray("unseen");
         result.unseen().forEach(unseen::add);
+        result.unmeasured().forEach(root.putArray("unmeasured")::add);
+        result.openPorts().forEach(root.putArray("openPorts")::add);
         return root;
     }
 }

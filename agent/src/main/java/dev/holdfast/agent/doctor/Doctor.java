@@ -1,5 +1,10 @@
 package dev.holdfast.agent.doctor;
 
+import java.util.HashMap;
+import dev.holdfast.agent.control.ControlClient;
+import dev.holdfast.agent.control.ControlException;
+import com.fasterxml.jackson.databind.ObjectMapper;
+
 import com.fasterxml.jackson.databind.JsonNode;
 import dev.holdfast.agent.config.Command;
 import dev.holdfast.agent.config.HoldfastConfig;
@@ -67,12 +72,16 @@ public final class Doctor {
      * @param checks how many were made
      * @param findings what is wrong, the worst first
      * @param unseen what could not be checked, and why
+     * @param unmeasured which packets could not be tested, and why
+     * @param openPorts the commands that open all ports, if something could not be tested
      */
-    public record Result(int checks, List<Problem> findings, List<String> unseen) {
+    public record Result(int checks, List<Problem> findings, List<String> unseen, List<String> unmeasured, List<String> openPorts) {
         /** Copies the lists. */
         public Result {
             findings = List.copyOf(findings);
             unseen = List.copyOf(unseen);
+            unmeasured = List.copyOf(unmeasured);
+            openPorts = List.copyOf(openPorts);
         }
     }
 
@@ -89,7 +98,7 @@ public final class Doctor {
                         file.toString(),
                         "there is no " + file + ", and no other file was given with -c",
                         remedy)),
-                List.of());
+ List.of(), List.of(), List.of());
     }
 
     /**
@@ -99,10 +108,11 @@ public final class Doctor {
      * @param file where it was read
      * @param hocon whether the file is in Holdfast's own format
      * @param agents what {@code status --all} reports; empty if no agent runs
+     * @param agent the running agent, which exchanges test packets with the others
      * @param progress receives the name of each check
      */
     public static Result of(
-            LoadedConfig loaded, Path file, boolean hocon, Optional<JsonNode> agents, Consumer<String> progress)
+            LoadedConfig loaded, Path file, boolean hocon, Optional<JsonNode> agents, ControlClient agent, Consumer<String> progress)
             throws InterruptedException {
         HoldfastConfig config = loaded.config();
         Doctor examination = new Doctor(config, new Setting(file, hocon), progress);
@@ -120,6 +130,9 @@ public final class Doctor {
         }
         examination.docker(agents.isPresent());
         examination.network();
+        List<String> unmeasured = agents.isPresent()
+                ? examination.packets(agent)
+                : List.of("packets between the hosts: no agent runs here");
         if (agents.isPresent()) {
             progress.accept("the status of the agents");
             examination.add(ofAgents(agents.get()).stream()
@@ -137,12 +150,37 @@ public final class Doctor {
                         .distinct()
                         .sorted((a, b) -> a.kind().severity().compareTo(b.kind().severity()))
                         .toList(),
-                examination.unseen.stream().distinct().toList());
+                examination.unseen.stream().distinct().toList(),
+                unmeasured,
+                unmeasured.isEmpty() ? List.of() : FirewallAdvice.openAll(config));
+    }
+
+    /** Returns what could not be measured. */
+    private List<String> packets(ControlClient agent) {
+        progress.accept("packets to and from the other hosts");
+        try {
+            Measurement.Report report = new ObjectMapper().convertValue(agent.ask("probe"), Measurement.Report.class);
+            Map<String, String> outputs = new HashMap<>();
+            FirewallAdvice advice = new FirewallAdvice(command -> outputs.computeIfAbsent(command, this::output));
+            add(report.lost().stream().map(advice::problem).toList());
+            return report.unmeasured();
+        } catch (ControlException e) {
+            return List.of("packets between the hosts: " + e.getMessage());
+        }
+    }
+
+    private String output(String command) {
+        try {
+            return host.tool(command.split(" ", -1)).orElse("");
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+            return "";
+        }
     }
 
     /** Only the problems that the agents report, for a user who may not read the configuration. */
     public static Result ofAgentsAlone(JsonNode agents) {
-        return new Result(1, ofAgents(agents), List.of("everything else: this user may not read the configuration"));
+        return new Result(1, ofAgents(agents), List.of("everything else: this user may not read the configuration"), List.of("packets between the hosts: that needs sudo"), List.of());
     }
 
     private static List<Problem> ofAgents(JsonNode agents) {
@@ -285,8 +323,6 @@ public final class Doctor {
             return;
         }
         List<InstanceSpec> specs = config.vrrp().specs();
-        progress.accept("the firewall");
-        add(new Firewall(host, unseen).judge(RequiredTraffic.of(config, cards)));
         progress.accept("interfaces");
         Set<IpAddress> virtual = specs.stream()
                 .flatMap(spec -> Stream.concat(spec.addresses().stream(), spec.excludedAddresses().stream()))

@@ -1,71 +1,64 @@
 package dev.holdfast.agent.doctor;
 
-import dev.holdfast.vrrp.engine.spec.VipAddress;
-import dev.holdfast.vrrp.wire.IpFamily;
 import java.util.List;
+import dev.holdfast.vrrp.engine.spec.Transport;
+import java.net.InetAddress;
+import java.util.function.Predicate;
+import java.util.stream.Stream;
+import dev.holdfast.vrrp.engine.ffi.Linux;
+import dev.holdfast.vrrp.engine.spec.InstanceSpec;
+
+import dev.holdfast.agent.config.HoldfastConfig;
 
 /**
- * Packets that must pass in one direction, with the properties that rules can match.
+ * A kind of packet that must pass between the hosts.
  *
- * @param text the name in messages
- * @param family of the addresses
- * @param inbound whether they come in; or else they leave
+ * @param purpose what needs it
  * @param protocol the number of the IP protocol
- * @param port the destination port; 0 if the protocol has none
- * @param interfaceName where they come in or leave; empty if unknown
- * @param sources the networks they may come from; empty if unknown
- * @param destinations the networks or groups they may go to; empty if unknown
+ * @param port the destination port; 0 for VRRP
+ * @param group the multicast group; empty for unicast
  */
-record Traffic(
-        String text,
-        IpFamily family,
-        boolean inbound,
-        int protocol,
-        int port,
-        String interfaceName,
-        List<VipAddress> sources,
-        List<VipAddress> destinations) {
-    static final int TCP = 6;
-    static final int UDP = 17;
-    static final int VRRP = 112;
+record Traffic(String purpose, int protocol, int port, String group) {
+    static final int OVERLAY_PORT = 4789;
+    static final String LARGE = "large packets of overlay networks";
 
-    Traffic {
-        sources = List.copyOf(sources);
-        destinations = List.copyOf(destinations);
+    static Traffic adverts(InstanceSpec spec) {
+        String group = spec.transport() instanceof Transport.Multicast to ? to.group(spec.family()).toString() : "";
+        return new Traffic("VRRP packets", Linux.IPPROTO_VRRP, 0, group);
     }
 
-    /** Whether they go to a group. */
-    boolean multicast() {
-        return !destinations.isEmpty()
-                && destinations.stream().allMatch(each -> each.address().isMulticast());
+    /** The agent's own ports, if it listens at a matching address. */
+    static List<Traffic> ofAgents(HoldfastConfig config, Predicate<InetAddress> at) {
+        return Stream.concat(Stream.of(config.http().listen()), Stream.of(config.peers().listen()).filter(_ -> config.peers().isOn()))
+                .filter(listen -> at.test(listen.getAddress()))
+                .map(listen -> new Traffic("packets between agents", Linux.IPPROTO_TCP, listen.getPort(), ""))
+                .toList();
     }
 
-    /** The match in nft syntax. */
-    String nft() {
-        return port == 0 ? "meta l4proto " + protocol : protocolName() + " dport " + port;
+    static List<Traffic> ofSwarm(int overlayPort) {
+        return List.of(
+                new Traffic("packets for Swarm managers", Linux.IPPROTO_TCP, 2377, ""),
+                new Traffic("packets between Swarm nodes", Linux.IPPROTO_TCP, 7946, ""),
+                new Traffic("packets between Swarm nodes", Linux.IPPROTO_UDP, 7946, ""),
+                new Traffic("packets of overlay networks", Linux.IPPROTO_UDP, overlayPort, ""),
+                new Traffic(LARGE, Linux.IPPROTO_UDP, overlayPort, ""));
     }
 
-    /** The match in iptables syntax. */
-    String iptables() {
-        return port == 0 ? "-p " + protocol : "-p " + protocolName() + " --dport " + port;
+    boolean large() {
+        return purpose.equals(LARGE);
     }
 
-    /** The option for firewall-cmd. */
-    String firewalld() {
-        return port == 0 ? "--add-protocol=vrrp" : "--add-port=" + port + "/" + protocolName();
+    /** The name between agents. */
+    String id() {
+        return protocol + "/" + port + "/" + (large() ? "large" : group);
     }
 
-    private String protocolName() {
-        return protocol == TCP ? "tcp" : "udp";
+    String protocolName() {
+        return protocol == Linux.IPPROTO_TCP ? "tcp" : "udp";
     }
 
-    /** The number of a protocol by its number or name; -1 if it is another one. */
-    static int protocol(String name) {
-        return switch (name) {
-            case "tcp", "6" -> TCP;
-            case "udp", "17" -> UDP;
-            case "vrrp", "112" -> VRRP;
-            default -> -1;
-        };
+    String text() {
+        String vrrp = "IP protocol 112, " + (group.isEmpty() ? "unicast" : group);
+        return purpose + " (" + (port == 0 ? vrrp : port + "/" + protocolName()) + ")";
     }
 }

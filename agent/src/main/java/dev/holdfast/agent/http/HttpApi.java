@@ -152,6 +152,8 @@ public final class HttpApi implements AutoCloseable {
                 send(exchange, (exchange.asked("Prefer").equals("return=minimal") ? minimalStatus : status).get());
             case "/api/v1/cluster" -> send(exchange, cluster.get());
             case "/api/v1/hosts" -> send(exchange, pages.hosts(exchange.from(), exchange.asked("Holdfast-Node")));
+            case "/api/v1/probe" ->
+                send(exchange, pages.probe(exchange.local(), exchange.from(), exchange.asked("Holdfast-Probe")));
             case "/api/v1/events" -> send(exchange, new Pages.Page(200, "text/event-stream", ""));
             case "/" -> {
                 StatusPage page = StatusPage.get();

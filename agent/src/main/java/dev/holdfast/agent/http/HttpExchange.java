@@ -88,6 +88,11 @@ final class HttpExchange {
         return path;
     }
 
+    /** The address that the client connected to. */
+    InetAddress local() {
+        return client.getLocalAddress();
+    }
+
     /** The client's address. */
     InetAddress from() {
         return client.getInetAddress();

@@ -40,4 +40,11 @@ public interface Pages {
 
     /** {@code /api/v1/cluster}: JSON, the status of all agents. */
     Page cluster();
+
+    /**
+     * {@code /api/v1/probe}: JSON, one round of test packets for {@code doctor} on another host.
+     *
+     * @param local the address that the client connected to
+     */
+    Page probe(InetAddress local, InetAddress from, String request);
 }

@@ -53,10 +53,10 @@ public enum ProblemKind {
     CONFIGURATION_MISSING(Severity.ERROR),
     /** The configuration holds a password, and others may read it. */
     PASSWORD_READABLE(Severity.ERROR),
-    /** A packet filter drops what must pass. */
+    /** Test packets between two hosts do not arrive. */
     FIREWALL_DROPS(Severity.ERROR),
-    /** A packet filter may drop required traffic: a rule can't be evaluated, or matches only some packets. */
-    FIREWALL_MAY_DROP(Severity.WARNING),
+    /** Small packets arrive and large ones do not. */
+    LARGE_PACKETS_LOST(Severity.ERROR),
     /** An instance's interface does not exist. */
     INTERFACE_MISSING(Severity.ERROR),
     /** The interface is a port of a bridge or bond, which receives all its packets. */

@@ -58,6 +58,11 @@ class HttpApiTest {
         }
 
         @Override
+        public Page probe(InetAddress local, InetAddress from, String request) {
+            return status();
+        }
+
+        @Override
         public Page hosts(InetAddress from, String node) {
             return new Page(200, "application/json", "{\"from\": \"" + from.getHostAddress() + " " + node + "\"}");
         }

@@ -1,5 +1,7 @@
 package dev.holdfast.vrrp.engine.advert;
 
+import dev.holdfast.vrrp.engine.raw.ProbePacket;
+
 import dev.holdfast.vrrp.engine.ffi.SystemCallException;
 import dev.holdfast.vrrp.engine.loop.EngineLoop;
 import dev.holdfast.vrrp.engine.loop.FloodLimiter;
@@ -242,7 +244,11 @@ public final class InterfacePort {
         }
         AdvertReceiver instance = byVrid[vrid];
         if (instance == null) {
-            reject(now, RejectReason.UNKNOWN_VRID, vrid + " from " + source(from));
+            if (ProbePacket.isProbe(datagram)) {
+                strays.passed(now);
+            } else {
+                reject(now, RejectReason.UNKNOWN_VRID, vrid + " from " + source(from));
+            }
             return;
         }
         for (int i = 0; i < sharing.size(); i++) {

@@ -41,6 +41,7 @@ public final class Libc {
             FunctionDescriptor.of(JAVA_LONG, JAVA_LONG, JAVA_LONG, JAVA_LONG, JAVA_LONG);
 
     private static final MethodHandle BIND = link("bind", ON_BUFFERS);
+    private static final MethodHandle CONNECT = link("connect", ON_BUFFERS);
     private static final MethodHandle GETSOCKNAME = link("getsockname", ON_BUFFERS);
     private static final MethodHandle SENDTO = link("sendto", ON_BUFFERS);
     private static final MethodHandle SENDMSG = link("sendmsg", ON_BUFFERS);
@@ -116,6 +117,16 @@ public final class Libc {
         try {
             return orErrno((int) (long)
                     BIND.invokeExact(callState, (long) fd, address, address.byteSize(), 0L, MemorySegment.NULL, 0L));
+        } catch (Throwable t) {
+            throw unexpected(t);
+        }
+    }
+
+    /** connect(2) to the whole segment as the address: 0, or -errno. */
+    public int connect(int fd, MemorySegment address) {
+        try {
+            return orErrno((int) (long)
+                    CONNECT.invokeExact(callState, (long) fd, address, address.byteSize(), 0L, MemorySegment.NULL, 0L));
         } catch (Throwable t) {
             throw unexpected(t);
         }

@@ -1,0 +1,116 @@
+package dev.holdfast.agent.doctor;
+
+import dev.holdfast.agent.status.Problem;
+import dev.holdfast.agent.config.HoldfastConfig;
+import java.util.stream.Collectors;
+import java.util.function.Function;
+import java.util.Set;
+import java.util.List;
+import dev.holdfast.agent.status.ProblemKind;
+import java.util.ArrayList;
+import java.util.LinkedHashSet;
+import dev.holdfast.vrrp.wire.IpFamily;
+
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+
+/** Explains lost packets, with commands for this host's firewall. It finds out which firewall runs, not what its rules mean. */
+final class FirewallAdvice {
+    private static final Pattern TABLE_OR_CHAIN = Pattern.compile(
+            "(?m)^table (\\w+ \\S+)|chain ([\\w.-]+) \\{[^}]*?type filter hook (input|prerouting|output|postrouting)");
+
+    private final Function<String, String> output;
+
+    /** @param output what a command prints; empty if it fails */
+    FirewallAdvice(Function<String, String> output) {
+        this.output = output;
+    }
+
+    Problem problem(Measurement.Lost lost) {
+        String packets = lost.traffic().text() + " from " + lost.from();
+        if (lost.traffic().large() && !lost.atSender()) {
+            return new Problem(
+                    ProblemKind.LARGE_PACKETS_LOST,
+                    lost.address(),
+                    packets + " do not reach " + lost.to() + ", but small ones do",
+                    "ip link show   # on both: the MTU must be the same, and the network between them must carry it");
+        }
+        String host = lost.atSender() ? lost.from() : lost.to();
+        return new Problem(
+                ProblemKind.FIREWALL_DROPS,
+                lost.address(),
+                packets + " do not reach " + lost.to() + ": the firewall of " + host
+                        + (lost.atSender() ? " drops them on the way out" : " or the network drops them"),
+                lost.inbound() == lost.atSender()
+                        ? "ssh " + lost.address() + " sudo holdfast doctor   # prints the command for its firewall"
+                        : commands(lost.traffic(), lost.address(), lost.inbound()));
+    }
+
+    /** A packet must pass every chain, so each gets a command. */
+    private String commands(Traffic traffic, String other, boolean in) {
+        String ip = (traffic.group().isEmpty() ? other : traffic.group()).contains(":") ? "ip6" : "ip";
+        Set<String> commands = new LinkedHashSet<>();
+        String table = "";
+        for (Matcher found = TABLE_OR_CHAIN.matcher(output.apply("nft list chains")); found.find(); ) {
+            if (found.group(1) != null) {
+                table = found.group(1);
+            } else if (in && table.equals("inet firewalld")) {
+                commands.add(firewalld(List.of(traffic)));
+            } else if (table.matches("(inet|" + ip + ") (?!firewalld|docker)[\\w.-]+")
+                    && in == found.group(3).matches("input|prerouting")
+                    // These belong to iptables.
+                    && !(table + " " + found.group(2)).matches("ip6? (filter|raw|mangle|security) [A-Z]+")) {
+                commands.add("nft insert rule " + table + " " + found.group(2) + " " + nft(traffic));
+            }
+        }
+        String chain = in ? "INPUT" : "OUTPUT";
+        String rules = output.apply(ip + "tables -S " + chain).strip();
+        if (rules.contains("-j ufw") && output.apply("ufw status").contains(": active")) {
+            commands.add(ufw(traffic, other, in));
+        } else if (!rules.isEmpty() && !rules.equals("-P " + chain + " ACCEPT")) {
+            commands.add(ip + "tables -I " + chain + " " + iptables(traffic));
+        }
+        return commands.isEmpty()
+                ? "nft list ruleset; " + ip + "tables-save   # if no rule drops them, check the switch or the cloud's firewall"
+                : String.join("\n", commands);
+    }
+
+    /** The commands that open all ports of a configuration, one line for each kind of firewall. */
+    static List<String> openAll(HoldfastConfig config) {
+        List<Traffic> all = new ArrayList<>(config.vrrp().specs().stream().map(Traffic::adverts).toList());
+        all.addAll(Traffic.ofAgents(config, at -> !at.isLoopbackAddress()));
+        if (config.swarm().enabled()) {
+            all.addAll(Traffic.ofSwarm(Traffic.OVERLAY_PORT));
+        }
+        boolean ipv6 = config.vrrp().specs().stream().anyMatch(spec -> spec.family() == IpFamily.IPV6);
+        return List.of(
+                firewalld(all),
+                join(all, each -> ufw(each, "OTHER_HOST", true), " && "),
+                join(all, each -> "nft insert rule inet filter input " + nft(each), " && "),
+                join(all, each -> "iptables -I INPUT " + iptables(each), " && ") + (ipv6 ? "   # and with ip6tables" : ""));
+    }
+
+    private static String firewalld(List<Traffic> all) {
+        return "firewall-cmd --permanent "
+                + join(all, each -> each.port() == 0 ? "--add-protocol=vrrp" : "--add-port=" + each.port() + "/" + each.protocolName(), " ")
+                + " && firewall-cmd --reload";
+    }
+
+    /** Not every version of ufw knows VRRP. */
+    private static String ufw(Traffic traffic, String other, boolean in) {
+        String vrrp = traffic.group().isEmpty() ? (in ? "from " : "to ") + other : "to " + traffic.group();
+        return "ufw allow " + (in ? "" : "out ") + (traffic.port() == 0 ? vrrp : traffic.port() + "/" + traffic.protocolName());
+    }
+
+    private static String nft(Traffic traffic) {
+        return (traffic.port() == 0 ? "meta l4proto 112" : traffic.protocolName() + " dport " + traffic.port()) + " accept";
+    }
+
+    private static String iptables(Traffic traffic) {
+        return "-p " + (traffic.port() == 0 ? "112" : traffic.protocolName() + " --dport " + traffic.port()) + " -j ACCEPT";
+    }
+
+    private static String join(List<Traffic> all, Function<Traffic, String> text, String between) {
+        return all.stream().map(text).distinct().collect(Collectors.joining(between));
+    }
+}

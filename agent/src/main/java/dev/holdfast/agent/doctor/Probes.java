@@ -1,0 +1,110 @@
+package dev.holdfast.agent.doctor;
+
+import java.net.InetAddress;
+import dev.holdfast.vrrp.engine.status.EngineException;
+import java.util.function.Supplier;
+import java.io.IOException;
+import java.time.Duration;
+import com.fasterxml.jackson.databind.node.JsonNodeFactory;
+import dev.holdfast.swarm.SwarmSnapshot;
+import dev.holdfast.vrrp.engine.ffi.SystemCallException;
+import java.util.Objects;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import dev.holdfast.agent.config.HoldfastConfig;
+import dev.holdfast.vrrp.engine.advert.NetworkScan;
+import java.util.concurrent.TimeUnit;
+import java.util.HashMap;
+import java.util.Map;
+import com.fasterxml.jackson.databind.JsonNode;
+import dev.holdfast.vrrp.engine.raw.ProbePacket;
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import com.fasterxml.jackson.databind.ObjectMapper;
+
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+
+/**
+ * The agent's part of {@code doctor}: it exchanges test packets with other agents. The asking agent sends the HTTP
+ * header {@code Holdfast-Probe: TOKEN ROUND ID,ID}. The other one listens from round 0 on, sends the named packets, and
+ * answers with what it has received. No socket is open between measurements.
+ */
+public final class Probes {
+    /** How often a packet is sent before it counts as lost. */
+    static final int TRIES = 3;
+
+    static final int MOST_SESSIONS = 32;
+    private static final Duration LIFETIME = Duration.ofSeconds(10);
+    private static final Pattern REQUEST = Pattern.compile("(\\d{1,9}) (\\d) ?(.*)");
+
+    private final Supplier<HoldfastConfig> config;
+    private final Supplier<Optional<SwarmSnapshot>> swarm;
+
+    /** A session counts for its whole lifetime, so the limit is also a rate. */
+    private final Map<Key, ProbeSession> sessions = new HashMap<>();
+
+    private record Key(InetAddress client, int token) {}
+
+    /** Asks another agent over HTTP. */
+    public interface Client {
+        /** {@return the other agent's {@link Probes#answer}} */
+        JsonNode ask(InetAddress local, InetAddress remote, String request) throws IOException;
+    }
+
+    /** Opens nothing. */
+    public Probes(Supplier<HoldfastConfig> config, Supplier<Optional<SwarmSnapshot>> swarm) {
+        this.config = config;
+        this.swarm = swarm;
+    }
+
+    /** Measures both directions to each host in {@code status --all}. Blocks for some seconds. */
+    public ObjectNode measure(JsonNode all, Client client) {
+        return new ObjectMapper().valueToTree(new Measurement(plan(), client).run(all));
+    }
+
+    /** Answers a client, who may be anybody: with {@code packets}, or with the reason in {@code refused}. */
+    public synchronized ObjectNode answer(InetAddress local, InetAddress client, String request) {
+        ObjectNode answer = JsonNodeFactory.instance.objectNode().put("node", config.get().node());
+        Matcher words = REQUEST.matcher(request);
+        if (!words.matches()) {
+            return answer.put("refused", "bad-request");
+        }
+        Key key = new Key(client, Integer.parseInt(words.group(1)));
+        List<String> wanted = List.of(words.group(3).split(",", -1));
+        try {
+            ProbeSession session = sessions.get(key);
+            if (session == null) {
+                if (!words.group(2).equals("0")) {
+                    return answer.put("refused", "too-late");
+                }
+                long own = sessions.keySet().stream().filter(each -> each.client().equals(client)).count();
+                if (sessions.size() >= MOST_SESSIONS || own >= MOST_SESSIONS / 2) {
+                    return answer.put("refused", "too-many-measurements");
+                }
+                ProbePlan plan = plan();
+                if (!plan.allows(client)) {
+                    return answer.put("refused", "unknown-host");
+                }
+                Map<Traffic, ProbePacket> packets = plan.packets(local, client);
+                packets.keySet().removeIf(traffic -> !wanted.contains(traffic.id()));
+                session = new ProbeSession(key.token(), packets);
+                sessions.put(key, session);
+                CompletableFuture.delayedExecutor(LIFETIME.toMillis(), TimeUnit.MILLISECONDS, Thread::startVirtualThread)
+                        .execute(() -> end(key));
+            }
+            session.send(wanted::contains);
+            return answer.set("packets", session.report());
+        } catch (IOException | EngineException | SystemCallException e) {
+            return answer.put("refused", "no-socket");
+        }
+    }
+
+    private synchronized void end(Key key) {
+        Objects.requireNonNull(sessions.remove(key)).close();
+    }
+
+    private ProbePlan plan() {
+        return new ProbePlan(config.get(), swarm.get(), NetworkScan.networkCards());
+    }
+}

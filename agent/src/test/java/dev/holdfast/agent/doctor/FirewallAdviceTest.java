@@ -1,0 +1,38 @@
+package dev.holdfast.agent.doctor;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.util.Map;
+import org.junit.jupiter.api.Test;
+
+/** The firewalls that lab hosts do not have. */
+class FirewallAdviceTest {
+    private static String fix(Map<String, String> outputs) {
+        Traffic overlay = new Traffic("packets", 17, 4789, "");
+        return new FirewallAdvice(command -> outputs.getOrDefault(command, ""))
+                .problem(new Measurement.Lost(overlay, "b", "a", "10.0.0.61", true, false))
+                .remedy();
+    }
+
+    @Test
+    void firewalld() {
+        assertThat(fix(Map.of("iptables -S INPUT", "-P INPUT ACCEPT\n", "nft list chains", """
+                table inet firewalld {
+                  chain filter_INPUT {
+                    type filter hook input priority filter + 10; policy accept;
+                  }
+                }
+                """))).isEqualTo("firewall-cmd --permanent --add-port=4789/udp && firewall-cmd --reload");
+    }
+
+    @Test
+    void ufw() {
+        assertThat(fix(Map.of("iptables -S INPUT", "-P INPUT DROP\n-A INPUT -j ufw-before-input", "ufw status", "Status: active")))
+                .isEqualTo("ufw allow 4789/udp");
+    }
+
+    @Test
+    void none() {
+        assertThat(fix(Map.of())).contains("the switch or the cloud's firewall");
+    }
+}
