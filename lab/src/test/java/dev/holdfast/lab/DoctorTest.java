@@ -1,5 +1,7 @@
 package dev.holdfast.lab;
 
+import java.util.stream.Stream;
+
 import java.util.stream.IntStream;
 import java.nio.charset.StandardCharsets;
 import java.net.Socket;
@@ -7,7 +9,6 @@ import java.net.Socket;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.holdfast.lab.Router.Mode;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -117,18 +118,19 @@ class DoctorTest {
     }
 
     /** Asks again if a busy agent has answered too late. */
-    private static Command.Output measure(AgentProcess agent) {
+    private static Command.Output awaitLost(AgentProcess agent, String... expected) {
         List<Command.Output> outputs = new ArrayList<>();
-        Await.untilEqual("a whole measurement", SOON.multipliedBy(3), () -> {
+        Await.untilEqual("the lost packets", SOON.multipliedBy(3), () -> {
             outputs.add(agent.tryCommand("doctor"));
-            return outputs.getLast().out().lines().filter(line -> line.matches("not measured.*|.*\\[host-silent]")).toList();
-        }, List.of());
+            return lost(outputs.getLast());
+        }, Stream.of(expected).sorted().toList());
         return outputs.getLast();
     }
 
     private static List<String> lost(Command.Output output) {
-        return output.out().lines().filter(line -> line.contains("do not reach"))
-                .map(line -> line.substring(line.indexOf('('), line.lastIndexOf(" [")))
+        return output.out().lines().filter(line -> line.contains("do not reach") || line.startsWith("not measured") || line.endsWith("[host-silent]"))
+                .map(line -> line.replaceAll("^error: [^(]*(?=\\()| \\[.*]$", ""))
+                .sorted()
                 .toList();
     }
 
@@ -163,9 +165,8 @@ class DoctorTest {
         b.exec("iptables", "-A", "OUTPUT", "-d", "224.0.0.18", "-j", "DROP");
         b.exec("iptables", "-A", "INPUT", "-p", "tcp", "--dport", "7946", "-j", "REJECT");
         b.exec("iptables", "-A", "INPUT", "-p", "udp", "-m", "conntrack", "--ctstate", "INVALID", "-j", "DROP");
-        Command.Output output = measure(agentA);
         String intoA = " from b do not reach a: the firewall of a or the network drops them";
-        assertThat(lost(output)).containsExactlyInAnyOrder(
+        Command.Output output = awaitLost(agentA,
                 "(IP protocol 112, ff02::12)" + intoA,
                 "(IP protocol 112, unicast)" + intoA,
                 "(9651/tcp)" + intoA,
@@ -179,14 +180,16 @@ class DoctorTest {
         // The printed commands open a's firewall, so only the new faults remain.
         runFixes(a, output);
         b.exec("iptables", "-F");
-        b.exec("ip6tables", "-A", "OUTPUT", "-p", "112", "-d", Router.ipv6(a), "-j", "DROP");
+        b.exec("ip6tables", "-A", "INPUT", "-p", "112", "-s", Router.ipv6(a), "-j", "DROP");
         b.exec("ip", "link", "set", "eth0", "mtu", "1400");
-        assertThat(lost(measure(agentA))).containsExactlyInAnyOrder(
-                "(IP protocol 112, unicast) from b do not reach a: the firewall of b drops them on the way out",
+        agentB.awaitVrrpState("U6", "MASTER", SOON);
+        output = awaitLost(agentA,
+                "(IP protocol 112, unicast) from a do not reach b: the firewall of b or the network drops them",
                 "(4789/udp) from a do not reach b, but small ones do");
+        assertThat(findings(output)).contains("two-masters", "firewall-drops", "large-packets-lost");
 
         assertThat(bystander.process().linesFrom(logged)).noneMatch(line -> line.text().matches("(?i).*(packet|invalid|vrid|received).*"));
-        assertThat(agentB.metrics()).doesNotContainPattern("(?m)^holdfast_vrrp_\\w*rejected.*} [1-9]");
+        assertThat(agentB.metrics()).doesNotContainPattern("(?m)^holdfast_vrrp_\\w*rejected.*unknown_vrid.*} [1-9]");
 
         // A stranger gets no packet for another host or port, and only a few measurements.
         assertThat(probe(c, b, "1 0 112/0/,112/0/224.0.0.1,17/53/")).contains("\"packets\":{}");
@@ -236,17 +239,6 @@ class DoctorTest {
                         != agentB.vrrpState(Router.INSTANCE).equals("MASTER"));
         Await.untilEqual("the finding", SOON, () -> findings(doctor(b, config)), List.of("duplicate-priority"));
         agentB.reload(config(b, 90, ""));
-        lab.awaitSoleHolder(a, Router.VIP, SOON);
-        Await.until("nothing to complain about", SOON, () -> doctor(b, config).ok());
-
-        Await.until("b to know a for good", SOON, () -> Files.exists(b.folder().resolve("state/hosts.json")));
-        Firewall.drop(b, Firewall.Way.INPUT);
-        agentB.awaitVrrpState(Router.INSTANCE, "MASTER", SOON);
-        Await.until(
-                "both findings",
-                SOON,
-                () -> findings(doctor(b, config)).containsAll(List.of("two-masters", "firewall-drops")));
-        Firewall.open(b);
         lab.awaitSoleHolder(a, Router.VIP, SOON);
         Await.until("nothing to complain about", SOON, () -> doctor(b, config).ok());
 
