@@ -175,7 +175,7 @@ class DoctorTest {
                 "(7946/udp) from a do not reach b: the firewall of a drops them on the way out",
                 "(IP protocol 112, 224.0.0.18) from b do not reach a: the firewall of b drops them on the way out",
                 "(7946/tcp) from a do not reach b: the firewall of b or the network drops them");
-        assertThat(output.out()).contains("ssh " + b.address() + " sudo holdfast doctor");
+        assertThat(output.out()).contains("# on b: it prints the command");
 
         // The printed commands open a's firewall, so only the new faults remain.
         runFixes(a, output);

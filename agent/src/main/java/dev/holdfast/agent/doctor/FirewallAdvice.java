@@ -42,7 +42,7 @@ final class FirewallAdvice {
                 packets + " do not reach " + lost.to() + ": the firewall of " + host
                         + (lost.atSender() ? " drops them on the way out" : " or the network drops them"),
                 lost.inbound() == lost.atSender()
-                        ? "ssh " + lost.address() + " sudo holdfast doctor   # prints the command for its firewall"
+                        ? "sudo holdfast doctor   # on " + host + ": it prints the command for that firewall"
                         : commands(lost.traffic(), lost.address(), lost.inbound()));
     }
 

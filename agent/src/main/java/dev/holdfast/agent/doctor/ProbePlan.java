@@ -109,7 +109,7 @@ record ProbePlan(HoldfastConfig config, Optional<SwarmSnapshot> swarm, List<Netw
     }
 
     private static boolean isOn(NetworkCard card, InetAddress remote) {
-        return remote instanceof Inet6Address six && six.isLinkLocalAddress()
+        return (remote instanceof Inet6Address six && six.isLinkLocalAddress())
                 ? six.getScopeId() == card.index()
                 : card.addresses().stream().anyMatch(own -> own.networkContains(ip(remote)));
     }
