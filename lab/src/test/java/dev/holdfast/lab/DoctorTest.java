@@ -182,7 +182,7 @@ class DoctorTest {
         b.exec("iptables", "-F");
         b.exec("ip6tables", "-A", "INPUT", "-p", "112", "-s", Router.ipv6(a), "-j", "DROP");
         b.exec("ip", "link", "set", "eth0", "mtu", "1400");
-        agentB.awaitVrrpState("U6", "MASTER", SOON);
+        Await.until("two MASTERs", SOON, () -> agentA.cluster().path("problems").findValuesAsText("code").contains("two-masters"));
         output = awaitLost(agentA,
                 "(IP protocol 112, unicast) from a do not reach b: the firewall of b or the network drops them",
                 "(4789/udp) from a do not reach b, but small ones do");
