@@ -22,7 +22,12 @@ reads its configuration. It also heals a Docker Swarm that has lost its quorum.
 cp -a %{holdfast_root}/. %{buildroot}/
 
 %pre
-[ "$1" -eq 1 ] || /usr/lib/holdfast/lib/setup before-upgrade || :
+[ "$1" -gt 1 ] || exit 0
+/usr/lib/holdfast/lib/setup before-upgrade || :
+# rpm runs no script after a failed upgrade. So if rpm ends and the agent still waits for its start, systemd starts it.
+ran=/run/holdfast.ran
+[ ! -e $ran ] || systemd-run --quiet --collect --description='Start Holdfast again if its upgrade fails' /bin/sh -c \
+  "while [ -e $ran ] && [ -d /proc/$PPID ]; do sleep 0.1; done; if [ -e $ran ]; then rm $ran; systemctl start holdfast.service; fi" || :
 
 %post
 if [ "$1" -eq 1 ]; then

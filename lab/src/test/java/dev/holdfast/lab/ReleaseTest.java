@@ -145,6 +145,28 @@ class ReleaseTest {
     }
 
     @Test
+    void aFailedRpmUpgradeStartsTheOldAgentAgain(Lab lab) {
+        serve(lab);
+        Debian host = Debian.boot(lab.host("a"), lab, DebianRoot.of("bookworm", "dnf", "rpm"));
+        Host other = lab.host("b");
+        AgentProcess.start(other, Router.of(Mode.V2_MULTICAST, 100).holdfast(other));
+        String upgrade = "rpm --upgrade --nodeps --ignoresize " + URL + "/";
+        on(host, upgrade + shell("cd site && ls rpm/*.rpm"));
+        host.write(CONFIG, Router.of(Mode.V2_MULTICAST, 200).holdfast(host.host()));
+        on(host, "systemctl start holdfast");
+        lab.awaitSoleHolder(host.host(), Router.VIP, SOON);
+        offer(NEW);
+        on(host, "mount --bind --read-only /usr/lib/holdfast /usr/lib/holdfast");
+
+        assertThat(host.run("sh", "-c", upgrade + shell("cd site && ls rpm/*.rpm"))
+                        .err())
+                .contains("unpacking of archive failed");
+
+        lab.awaitSoleHolder(host.host(), Router.VIP, SOON);
+        assertThat(on(host, "journalctl --unit holdfast")).contains("Stopped holdfast.service");
+    }
+
+    @Test
     void withoutAPackageManager(Lab lab) {
         serve(lab);
         Debian host = Debian.boot(lab.host("a"), lab, DebianRoot.of("bookworm", "dnf", "rpm"));
