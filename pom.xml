@@ -39,21 +39,22 @@
     <bouncycastle.version>1.87</bouncycastle.version>
     <docker-java.version>3.7.1</docker-java.version>
     <errorprone.version>2.50.0</errorprone.version>
+    <!-- 5.7 lacks a constructor that docker-java 3.7.1 calls. -->
     <httpclient.version>5.6.5</httpclient.version>
-    <httpcore.version>5.4.4</httpcore.version>
+    <httpcore.version>5.5.1</httpcore.version>
     <immutables.version>2.12.0</immutables.version>
     <jackson.version>2.23.1</jackson.version>
     <jspecify.version>1.0.1</jspecify.version>
     <jazzer.version>0.30.0</jazzer.version>
     <junit.version>6.1.3</junit.version>
     <logback.version>1.6.10</logback.version>
-    <micrometer.version>1.17.2</micrometer.version>
+    <micrometer.version>1.18.1</micrometer.version>
     <netty.version>4.2.22.Final</netty.version>
     <nullaway.version>0.14.3</nullaway.version>
     <palantir-java-format.version>2.103.0</palantir-java-format.version>
     <picocli.version>4.7.7</picocli.version>
     <!-- The one that Micrometer asks for. -->
-    <prometheus.version>1.7.0</prometheus.version>
+    <prometheus.version>1.10.0</prometheus.version>
     <slf4j.version>2.0.20</slf4j.version>
     <typesafe-config.version>1.4.10</typesafe-config.version>
 
@@ -288,6 +289,7 @@
         </plugin>
         <plugin>
           <artifactId>maven-surefire-plugin</artifactId>
+          <!-- 3.7 needs Maven 3.9. Debian 12 and Ubuntu 24.04 have 3.8. -->
           <version>3.6.1</version>
           <configuration>
             <!-- Jazzer adds to the boot class path, with which the JVM warns unless it shares nothing. -->
@@ -340,7 +342,7 @@
         <plugin>
           <groupId>com.diffplug.spotless</groupId>
           <artifactId>spotless-maven-plugin</artifactId>
-          <version>3.11.0</version>
+          <version>3.12.0</version>
           <configuration>
             <java>
               <palantirJavaFormat>
@@ -366,7 +368,7 @@
         </plugin>
         <plugin>
           <artifactId>maven-enforcer-plugin</artifactId>
-          <version>3.6.3</version>
+          <version>3.7.0</version>
           <executions>
             <execution>
               <id>build-environment</id>
