@@ -121,7 +121,7 @@ record Partition(int first, int managers, Witness witness) implements SwarmTrial
                 .toList();
         if (isTruthful()) {
             trial.assertWholeAgain(mended);
-            assertThat(Swarm.services(trial.cluster().awaitWhole(SwarmTrial.RAFT)))
+            assertThat(trial.services())
                     .as("what was made meanwhile")
                     .containsAll(made);
         } else {

@@ -75,8 +75,7 @@ record PromisedPartition(int first, int managers, int workers) implements SwarmT
         trial.cluster().network().mend();
         trial.assertWholeAgain(mended);
         if (made) {
-            assertThat(Swarm.services(trial.cluster().awaitWhole(SwarmTrial.RAFT)))
-                    .contains(MADE);
+            assertThat(trial.services()).contains(MADE);
         }
         trial.giveForcesTheirTime();
         trial.assertForces(heals() ? 1 : 0);

@@ -90,10 +90,11 @@ final class FirewallAdvice {
                 join(all, each -> "iptables -I INPUT " + iptables(each), " && ") + (ipv6 ? "   # and with ip6tables" : ""));
     }
 
-    private static String firewalld(List<Traffic> all) {
-        return "firewall-cmd --permanent "
-                + join(all, each -> each.port() == 0 ? "--add-protocol=vrrp" : "--add-port=" + each.port() + "/" + each.protocolName(), " ")
-                + " && firewall-cmd --reload";
+    /** firewall-cmd refuses protocols and ports in one call. */
+private static String firewalld(List<Traffic> all) {
+List<Traffic> ports = all.stream().filter(each -> each.port() != 0).toList();
+String addPorts = join(ports, each -> "--add-port=" + each.port() + "/" + each.protocolName(), " ");
+return (ports.size() < all.size() ? "firewall-cmd --permanent --add-protocol=vrrp && " : "") + (ports.isEmpty() ? "" : "firewall-cmd --permanent " + addPorts + " && ") + "firewall-cmd --reload";
     }
 
     /** Not every version of ufw knows VRRP. */
