@@ -1,11 +1,15 @@
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.UncheckedIOException;
+import java.lang.classfile.Attributes;
 import java.lang.classfile.ClassFile;
 import java.lang.classfile.ClassFileVersion;
 import java.lang.classfile.ClassHierarchyResolver;
 import java.lang.classfile.ClassModel;
 import java.lang.classfile.ClassTransform;
+import java.lang.classfile.CodeModel;
+import java.lang.classfile.CodeTransform;
+import java.lang.classfile.attribute.StackMapTableAttribute;
 import java.lang.constant.ClassDesc;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
@@ -15,9 +19,9 @@ import java.util.ArrayDeque;
 import java.util.Collections;
 import java.util.Deque;
 import java.util.HashMap;
-import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import java.util.function.Predicate;
 import java.util.jar.JarEntry;
@@ -27,17 +31,30 @@ import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
 /**
- * Rewrites three libraries for the image.
+ * Makes the image's jars, and with them its AOT cache, smaller.
  *
  * <ul>
+ *   <li>Classes lose the names of their local variables. Line numbers stay.
+ *   <li>Of some large libraries only the classes stay that the other jars name, directly or through each other.
  *   <li>picocli is compiled for Java 5, and an AOT cache takes no classes that old. They get the stack maps of Java 8.
  *   <li>HttpClient would keep ten thousand domains in memory, for cookies that no Docker engine sends. The list is left out.
- *   <li>Of Bouncy Castle only the classes stay that our classes refer to, directly or through each other.
+ *   <li>logback stays as it is, because its licence sets conditions for changed copies.
  * </ul>
  */
 final class RewriteJars {
-    private static final Pattern BOUNCY_CASTLE = Pattern.compile("org/bouncycastle/[\\w/$]+");
+    /** Not Netty's epoll and Unix jars: its native library looks their classes up. */
+    private static final Pattern PARTLY_USED =
+            Pattern.compile("(bc|httpc|micrometer-|netty-(buffer|common|resolver|transport)-\\d).*");
+
+    /** With dots it is a name for reflection. Bouncy Castle has those for its security provider, which is not used. */
+    private static final Pattern CLASS_NAME =
+            Pattern.compile("(org/bouncycastle|org.apache.hc|io.micrometer|io.netty)[\\w/.$]+");
+
     private static final int FIRST_WITH_STACK_MAPS = ClassFile.JAVA_6_VERSION;
+    private static final ClassFile COMPACT = ClassFile.of(
+            ClassFile.DebugElementsOption.DROP_DEBUG,
+            ClassFile.ConstantPoolSharingOption.NEW_POOL,
+            ClassFile.StackMapsOption.DROP_STACK_MAPS);
 
     private RewriteJars() {}
 
@@ -47,43 +64,43 @@ final class RewriteJars {
         try (Stream<Path> files = Files.list(Path.of(arguments[0]))) {
             jars = files.filter(file -> file.toString().endsWith(".jar")).toList();
         }
-        Set<String> used = usedOfBouncyCastle(jars);
+        Set<String> unused = unusedClasses(jars);
         for (Path jar : jars) {
             String name = jar.getFileName().toString();
-            if (name.startsWith("picocli-")) {
-                rewrite(jar, _ -> true);
-            } else if (name.startsWith("httpclient5-")) {
-                rewrite(jar, entry -> !entry.startsWith("org/publicsuffix/"));
-            } else if (name.startsWith("bc")) {
-                rewrite(jar, used::contains);
+            if (name.startsWith("bc")) {
+                // Without the signature, which no longer fits.
+                rewrite(jar, entry -> entry.matches("org/.*\\.class") && !unused.contains(entry));
+            } else if (!name.startsWith("logback-")) {
+                rewrite(jar, entry -> !unused.contains(entry) && !entry.startsWith("org/publicsuffix/"));
             }
         }
     }
 
-    private static Set<String> usedOfBouncyCastle(List<Path> jars) throws IOException {
-        Map<String, byte[]> library = new HashMap<>();
+    private static Set<String> unusedClasses(List<Path> jars) throws IOException {
+        Map<String, byte[]> unused = new HashMap<>();
         Deque<byte[]> users = new ArrayDeque<>();
         for (Path path : jars) {
+            boolean partlyUsed = PARTLY_USED.matcher(path.getFileName().toString()).matches();
             try (JarFile jar = new JarFile(path.toFile(), false)) {
                 for (JarEntry entry : Collections.list(jar.entries())) {
-                    if (entry.getName().startsWith("org/bouncycastle/")) {
-                        library.put(entry.getName(), jar.getInputStream(entry).readAllBytes());
-                    } else if (entry.getName().startsWith("dev/holdfast/")) {
+                    String name = entry.getName();
+                    if (partlyUsed && name.endsWith(".class")) {
+                        unused.put(name, jar.getInputStream(entry).readAllBytes());
+                    } else if (name.endsWith(".class") || name.startsWith("META-INF/services/")) {
                         users.add(jar.getInputStream(entry).readAllBytes());
                     }
                 }
             }
         }
-        Set<String> used = new HashSet<>();
         while (!users.isEmpty()) {
-            BOUNCY_CASTLE
+            CLASS_NAME
                     .matcher(new String(users.remove(), StandardCharsets.ISO_8859_1))
                     .results()
-                    .map(name -> name.group() + ".class")
-                    .filter(name -> library.containsKey(name) && used.add(name))
-                    .forEach(name -> users.add(library.get(name)));
+                    .map(name -> unused.remove(name.group().replace('.', '/') + ".class"))
+                    .filter(Objects::nonNull)
+                    .forEach(users::add);
         }
-        return used;
+        return unused.keySet();
     }
 
     private static void rewrite(Path path, Predicate<String> stays) throws IOException {
@@ -103,10 +120,24 @@ final class RewriteJars {
                 JarEntry copy = new JarEntry(entry.getName());
                 copy.setTimeLocal(entry.getTimeLocal());
                 out.putNextEntry(copy);
-                out.write(entry.getName().endsWith(".class") ? modern(format, content) : content);
+                out.write(entry.getName().endsWith(".class") ? compact(modern(format, content)) : content);
             }
         }
         Files.move(rewritten, path, StandardCopyOption.REPLACE_EXISTING);
+    }
+
+    /** Copies the stack maps: to compute them takes the classes of optional libraries. */
+    private static byte[] compact(byte[] content) {
+        return COMPACT.transformClass(COMPACT.parse(content), ClassTransform.transformingMethods((method, element) -> {
+            if (element instanceof CodeModel body) {
+                method.transformCode(
+                        body,
+                        CodeTransform.endHandler(code -> body.findAttribute(Attributes.stackMapTable())
+                                .ifPresent(maps -> code.with(StackMapTableAttribute.of(maps.entries())))));
+            } else {
+                method.with(element);
+            }
+        }));
     }
 
     private static byte[] modern(ClassFile format, byte[] content) {

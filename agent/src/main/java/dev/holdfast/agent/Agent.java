@@ -127,12 +127,12 @@ public final class Agent {
     private final LatestSwarmSnapshot swarmLooks = new LatestSwarmSnapshot();
     private final OtherAgents others =
             new OtherAgents(LocalAddresses.ofThisHost()::current, swarmLooks::latest, this::configuredAgents);
-    private final KnownHosts hosts;
+    private final Lazy<KnownHosts> hosts;
     private final HostSetup setup = new HostSetup();
     private final Thread hostNews = Thread.ofVirtual().name("host-news").unstarted(this::askForHosts);
     private final ClusterView cluster = new ClusterView(new ClusterSource());
     private final EventStreams streams = new EventStreams(cluster);
-    private final AgentMetrics metrics;
+    private final Lazy<AgentMetrics> metrics;
     private final AtomicLong reloads = new AtomicLong();
     private final AtomicLong reloadsRefused = new AtomicLong();
     private volatile HoldfastConfig config;
@@ -155,7 +155,7 @@ public final class Agent {
         this.config = config;
         this.runDir = runDir;
         this.stateDir = stateDir;
-        this.hosts = new KnownHosts(StateFolder.in(stateDir), KnownHosts::isInOwnNetwork);
+        this.hosts = new Lazy<>(() -> new KnownHosts(StateFolder.in(stateDir), KnownHosts::isInOwnNetwork));
         Interfaces interfaces = new Interfaces();
         this.transitions = new Transitions(timeline, this::entered, this::groupEntered, interfaces::changed);
         this.priorityChanges = new PriorityChanges(transitions::state, events::publish);
@@ -163,16 +163,17 @@ public final class Agent {
         this.engine = engines.apply(transitions);
         // Created first, because the healer uses this channel.
         this.peers = new AgentPeers(mastership::isMaster, this::healer, this::managersAnswer, stateDir);
+        Lazy<HttpStatusProbe> probe = new Lazy<>(() -> new HttpStatusProbe(this::statusOf, StateFolder.in(stateDir)));
         this.swarm = new SwarmSupervisor(
                 stateDir,
                 mastership,
                 new SwarmTimeline(swarmLooks, timeline),
                 peers::peers,
-                new HttpStatusProbe(this::statusOf, StateFolder.in(stateDir)));
-        this.metrics = new AgentMetrics(
+                managers -> probe.get().ask(managers));
+        this.metrics = new Lazy<>(() -> new AgentMetrics(
                 this::statusIfWell,
                 new RecentProblems(this::statusOfAll),
-                () -> this.config.http().keepalivedMetrics());
+                () -> this.config.http().keepalivedMetrics()));
     }
 
     /**
@@ -239,7 +240,7 @@ public final class Agent {
                 "forget",
                 request -> JsonNodeFactory.instance
                         .objectNode()
-                        .put("known", hosts.forget(request.path("host").asText())));
+                        .put("known", hosts.get().forget(request.path("host").asText())));
         commands.put("whatif", request -> whatIf(request.path("lose").asText()));
         commands.put("handover", new HandOverCommand(engine::handOver, peers::announceHandOver)::handle);
         control = ControlServer.open(runDir, commands);
@@ -272,12 +273,12 @@ public final class Agent {
     private void askForHosts() {
         try {
             while (true) {
-                Thread.sleep(hosts.addresses().isEmpty() ? FIRST_HOST_NEWS : HOST_NEWS);
+                Thread.sleep(hosts.get().addresses().isEmpty() ? FIRST_HOST_NEWS : HOST_NEWS);
                 setup.refresh(config.swarm(), swarmLooks.latest().orElse(null));
-                others.swarmNodes().forEach(hosts::mention);
+                others.swarmNodes().forEach(hosts.get()::mention);
                 Optional<AgentStatus> status = statusIfWell();
                 if (status.isPresent()) {
-                    hosts.ask(
+                    hosts.get().ask(
                             others.addresses(status.get(), OtherAgents.refusedSenders(status.get())),
                             config.node(),
                             config.http().listen().getPort());
@@ -578,10 +579,10 @@ public final class Agent {
     /** For display: includes all hosts that were ever known. */
     private ObjectNode statusOfAll(AgentStatus status) throws InterruptedException {
         Set<InetAddress> known = new LinkedHashSet<>(others.addresses(status, List.of()));
-        known.addAll(hosts.addresses());
+        known.addAll(hosts.get().addresses());
         known.removeAll(others.local(status));
         ObjectNode all = gather(new ClusterStatus(PEER_LIMIT), status, List.copyOf(known));
-        hosts.describeSilent(all, config.vrrp().nodes());
+        hosts.get().describeSilent(all, config.vrrp().nodes());
         return ClusterProblems.addTo(all, Instant.now());
     }
 
@@ -709,7 +710,7 @@ public final class Agent {
 
         @Override
         public Page metrics() {
-            return new Page(200, "text/plain; version=0.0.4; charset=utf-8", metrics.scrape());
+            return new Page(200, "text/plain; version=0.0.4; charset=utf-8", metrics.get().scrape());
         }
 
         @Override
@@ -743,8 +744,8 @@ public final class Agent {
 
         @Override
         public Page hosts(InetAddress from, String node) {
-            hosts.heard(from, node);
-            return new Page(200, "application/json", hosts.tell(config.node()) + "\n");
+            hosts.get().heard(from, node);
+            return new Page(200, "application/json", hosts.get().tell(config.node()) + "\n");
         }
 
         @Override

@@ -1,5 +1,8 @@
 package dev.holdfast.agent;
 
+import dev.holdfast.vrrp.engine.ffi.BootClock;
+import dev.holdfast.vrrp.engine.ffi.Libc;
+
 import dev.holdfast.agent.cli.Cli;
 import dev.holdfast.agent.cli.ConfigSupplier;
 import dev.holdfast.agent.cli.ExitCode;
@@ -16,6 +19,13 @@ public final class Main {
 
     /** Runs the command and exits. */
     public static void main(String[] args) {
+        if (args.length > 0 && args[0].equals("run")) {
+            // Another processor links the system calls while this one reads the configuration.
+            Thread.ofPlatform().daemon().name("link").start(() -> {
+                Libc.load();
+                long _ = BootClock.nanos();
+            });
+        }
         PrintWriter out = new PrintWriter(new OutputStreamWriter(System.out, StandardCharsets.UTF_8));
         PrintWriter err = new PrintWriter(new OutputStreamWriter(System.err, StandardCharsets.UTF_8));
         ExitCode code = run(out, err, args);

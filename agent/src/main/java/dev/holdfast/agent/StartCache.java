@@ -34,7 +34,7 @@ final class StartCache {
             try {
                 Thread.sleep(SETTLED);
                 while (true) {
-                    long given = StartUpPages.giveBack("/holdfast.aot") + StartUpPages.giveBack("/libjvm.so");
+                    long given = StartUpPages.giveBack("/holdfast.aot", "/libjvm.so");
                     rehearsal.run();
                     LOG.debug("{} bytes of the start cache and of Java may leave memory", given);
                     Thread.sleep(AGAIN);

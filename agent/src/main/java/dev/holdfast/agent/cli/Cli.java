@@ -1,5 +1,7 @@
 package dev.holdfast.agent.cli;
 
+import java.util.function.Predicate;
+
 import dev.holdfast.agent.log.LogSetup;
 import dev.holdfast.agent.status.HoldfastVersion;
 import dev.holdfast.config.report.ConfigException;
@@ -92,7 +94,7 @@ public final class Cli {
                 "heal quorum",
                 new HealPolicyCommand(output, "quorum", "Heals only when a majority of the agents agrees."));
         commands.put("heal now", new HealNowCommand(output));
-        commands.put("completion bash", new CompletionCommand(output, this::root));
+        commands.put("completion bash", new CompletionCommand(output, () -> root(_ -> true)));
     }
 
     /** Creates the commands with this process's terminal, if it has one. */
@@ -119,7 +121,7 @@ public final class Cli {
     public ExitCode run(String... args) {
         try {
             List<String> words = meant(List.of(args));
-            CommandLine root = new CommandLine(root());
+            CommandLine root = new CommandLine(root(words.getFirst().equals("run") ? "run"::equals : _ -> true));
             requireCommand(root, words);
             return execute(root.parseArgs(words.toArray(String[]::new)));
         } catch (ParameterException e) {
@@ -205,13 +207,17 @@ public final class Cli {
         };
     }
 
-    private CommandSpec root() {
+    /** Each command takes time to build, so the agent starts without the others. */
+    private CommandSpec root(Predicate<String> wanted) {
         CommandSpec root = CommonOptions.command(
                         "holdfast",
                         "Keeps a virtual IP on exactly one healthy host, and heals a Docker Swarm that lost its quorum.")
                 .addOption(CommonOptions.flag(VERSION, "the same as version"));
         Map<String, CommandSpec> groups = new LinkedHashMap<>(Map.of("", root));
         commands.forEach((name, command) -> {
+            if (!wanted.test(name)) {
+                return;
+            }
             List<String> words = List.of(name.split(" ", -1));
             String group = words.size() == 1 ? "" : words.getFirst();
             CommandSpec parent = groups.get(group);

@@ -76,9 +76,12 @@ public final class ControlServer implements AutoCloseable {
     private final Duration clientLimit;
 
     /** By default, Jackson would cache thousands of field names that clients invent. */
-    private final ObjectMapper json = new ObjectMapper(JsonFactory.builder()
-            .disable(JsonFactory.Feature.CANONICALIZE_FIELD_NAMES)
-            .build());
+    private static final class Requests {
+        // In a class of its own, so that the first advert does not wait for Jackson.
+        static final ObjectMapper JSON = new ObjectMapper(JsonFactory.builder()
+                .disable(JsonFactory.Feature.CANONICALIZE_FIELD_NAMES)
+                .build());
+    }
 
     private final ScheduledThreadPoolExecutor deadlines = new ScheduledThreadPoolExecutor(
             1, Thread.ofPlatform().daemon().name("control-deadlines").factory());
@@ -244,7 +247,7 @@ public final class ControlServer implements AutoCloseable {
             if (!line.endsWith("\n")) {
                 throw new ControlException("a request is one line of at most " + MAX_REQUEST + " bytes");
             }
-            JsonNode request = json.readTree(line);
+            JsonNode request = Requests.JSON.readTree(line);
             String command = request.path("command").asText();
             Answerer answerer = endpoint.commands().get(command);
             if (answerer == null) {

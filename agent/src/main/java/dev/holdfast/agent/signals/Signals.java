@@ -1,15 +1,11 @@
 package dev.holdfast.agent.signals;
 
-import static java.lang.foreign.ValueLayout.ADDRESS;
-import static java.lang.foreign.ValueLayout.JAVA_INT;
-
-import java.lang.foreign.FunctionDescriptor;
-import java.lang.foreign.Linker;
-import java.lang.foreign.MemorySegment;
+import dev.holdfast.vrrp.engine.ffi.Libc;
 import java.lang.invoke.MethodHandle;
 import java.lang.invoke.MethodHandleProxies;
 import java.lang.invoke.MethodHandles;
 import java.lang.invoke.MethodType;
+import java.lang.reflect.Method;
 
 /**
  * Handles signals with {@code sun.misc.Signal}, the JDK's only API for that. It uses reflection, because javac warns
@@ -34,26 +30,15 @@ public final class Signals {
             Object proxy =
                     MethodHandleProxies.asInterfaceInstance(handler, MethodHandles.dropArguments(run, 0, signal));
             Object wanted = signal.getConstructor(String.class).newInstance(name);
-            stopIgnoring((int) signal.getMethod("getNumber").invoke(wanted));
-            Object _ = signal.getMethod("handle", signal, handler).invoke(null, wanted, proxy);
+            Method handle = signal.getMethod("handle", signal, handler);
+            Object ignored = handler.getField("SIG_IGN").get(null);
+            if (ignored.equals(handle.invoke(null, wanted, proxy))) {
+                // The JVM keeps ignoring what nohup or a shell's background job ignores, but the agent needs HUP and INT.
+                Libc.resetSignal((int) signal.getMethod("getNumber").invoke(wanted));
+                Object _ = handle.invoke(null, wanted, proxy);
+            }
         } catch (ReflectiveOperationException e) {
             throw new IllegalStateException("this Java runtime can't handle SIG" + name, e);
-        }
-    }
-
-    /**
-     * Resets the signal to its default action. The JVM keeps ignoring signals that nohup or a shell's background job
-     * set to ignored, but the agent must always handle HUP and INT.
-     */
-    private static void stopIgnoring(int number) {
-        Linker linker = Linker.nativeLinker();
-        MethodHandle disposition = linker.downcallHandle(
-                linker.defaultLookup().findOrThrow("signal"), FunctionDescriptor.of(ADDRESS, JAVA_INT, ADDRESS));
-        try {
-            // SIG_DFL is 0.
-            MemorySegment _ = (MemorySegment) disposition.invokeExact(number, MemorySegment.NULL);
-        } catch (Throwable e) {
-            throw new IllegalStateException("signal(2) can't be called", e);
         }
     }
 }

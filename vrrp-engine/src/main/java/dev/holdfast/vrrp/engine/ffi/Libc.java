@@ -59,6 +59,10 @@ public final class Libc {
     private static final MethodHandle RECEIVE_PACKET = linkForPackets("recvmsg");
     private static final MethodHandle TIMERFD_SETTIME = linkForPackets("timerfd_settime");
 
+    // Nobody asks why these fail, so they share the shape without errno.
+    private static final MethodHandle MADVISE = linkForPackets("madvise");
+    private static final MethodHandle SIGNAL = linkForPackets("signal");
+
     private final MemorySegment callState;
     private final MemorySegment intOption;
 
@@ -241,6 +245,29 @@ public final class Libc {
         } catch (Throwable t) {
             throw unexpected(t);
         }
+    }
+
+    /** madvise(2); whether the kernel took the advice. */
+    static boolean madvise(long start, long size, int advice) {
+        try {
+            return (int) (long) MADVISE.invokeExact(start, size, (long) advice, 0L) == 0;
+        } catch (Throwable t) {
+            throw unexpected(t);
+        }
+    }
+
+    /** signal(2) with SIG_DFL. */
+    public static void resetSignal(int number) {
+        try {
+            long _ = (long) SIGNAL.invokeExact((long) number, 0L, 0L, 0L);
+        } catch (Throwable t) {
+            throw unexpected(t);
+        }
+    }
+
+    /** Links the functions, or waits for the thread that does. */
+    public static void load() {
+        // The static fields do the work.
     }
 
     private int orErrno(int result) {

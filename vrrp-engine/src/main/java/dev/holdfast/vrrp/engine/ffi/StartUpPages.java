@@ -1,21 +1,13 @@
 package dev.holdfast.vrrp.engine.ffi;
 
-import static java.lang.foreign.ValueLayout.ADDRESS;
-import static java.lang.foreign.ValueLayout.JAVA_INT;
-import static java.lang.foreign.ValueLayout.JAVA_LONG;
-
 import java.io.IOException;
-import java.lang.foreign.FunctionDescriptor;
-import java.lang.foreign.Linker;
-import java.lang.foreign.MemorySegment;
-import java.lang.invoke.MethodHandle;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
-import java.util.regex.Matcher;
-import java.util.regex.Pattern;
+import java.util.stream.Stream;
 
 /**
  * Pages of files that are mapped for reading or running and were touched only during start-up. Once released, they are
@@ -24,8 +16,7 @@ import java.util.regex.Pattern;
  */
 public final class StartUpPages {
     private static final Path SMAPS = Path.of("/proc/self/smaps");
-    private static final Pattern MAPPING = Pattern.compile("([0-9a-f]+)-([0-9a-f]+) (\\S{4}) \\S+ \\S+ \\d+ +(/.*)");
-    private static final Pattern ANONYMOUS = Pattern.compile("Anonymous: +(\\d+) kB");
+    private static final String ANONYMOUS = "Anonymous:";
     private static final Set<String> READ_ONLY = Set.of("r--p", "r--s", "r-xp");
     private static final int MADV_DONTNEED = 4;
     private static final int MADV_NOHUGEPAGE = 15;
@@ -36,51 +27,38 @@ public final class StartUpPages {
     private StartUpPages() {}
 
     /**
-     * Gives back the resident pages of each read-only mapping of files with this ending. Blocks for some milliseconds.
+     * Gives back the resident pages of each read-only mapping of files with these endings. Blocks for some milliseconds.
      *
      * @return how many bytes of mappings were advised; 0 where the system refuses or has none
      * @throws IOException if the system does not tell what is mapped
      */
-    public static long giveBack(String ending) throws IOException {
-        MethodHandle madvise = Linker.nativeLinker()
-                .downcallHandle(
-                        Linker.nativeLinker().defaultLookup().findOrThrow("madvise"),
-                        FunctionDescriptor.of(JAVA_INT, ADDRESS, JAVA_LONG, JAVA_INT));
+    public static long giveBack(String... endings) throws IOException {
         long given = 0;
-        for (Mapping mapping : untouched(Files.readAllLines(SMAPS), ending)) {
-            MemorySegment start = MemorySegment.ofAddress(mapping.start());
+        // All reading comes first, because it brings pages back.
+        for (Mapping mapping : untouched(Files.readAllLines(SMAPS, StandardCharsets.ISO_8859_1), endings)) {
             long size = mapping.end() - mapping.start();
-            try {
-                // Or one use brings back two megabytes at once. Fails, without harm, where the kernel has no huge
-                // pages.
-                int _ = (int) madvise.invokeExact(start, size, MADV_NOHUGEPAGE);
-                if ((int) madvise.invokeExact(start, size, MADV_DONTNEED) == 0) {
-                    given += size;
-                }
-            } catch (Throwable t) {
-                throw new IllegalStateException(t);
+            // Or one use brings back two megabytes at once. Fails, without harm, where the kernel has no huge pages.
+            boolean _ = Libc.madvise(mapping.start(), size, MADV_NOHUGEPAGE);
+            if (Libc.madvise(mapping.start(), size, MADV_DONTNEED)) {
+                given += size;
             }
         }
         return given;
     }
 
     /** The mappings in these lines of smaps(5) that are of such a file, can't be written, and never were. */
-    static List<Mapping> untouched(List<String> smaps, String ending) {
+    static List<Mapping> untouched(List<String> smaps, String... endings) {
         List<Mapping> found = new ArrayList<>();
         Mapping candidate = null;
         for (String line : smaps) {
-            Matcher mapping = MAPPING.matcher(line);
-            Matcher anonymous = ANONYMOUS.matcher(line);
-            if (mapping.matches()) {
-                boolean wanted =
-                        READ_ONLY.contains(mapping.group(3)) && mapping.group(4).endsWith(ending);
-                candidate = wanted
-                        ? new Mapping(
-                                Long.parseUnsignedLong(mapping.group(1), 16),
-                                Long.parseUnsignedLong(mapping.group(2), 16))
+            if (line.contains("/") && Stream.of(endings).anyMatch(line::endsWith)) {
+                String[] fields = line.split(" ", 3);
+                String[] range = fields[0].split("-", 2);
+                candidate = READ_ONLY.contains(fields[1])
+                        ? new Mapping(Long.parseUnsignedLong(range[0], 16), Long.parseUnsignedLong(range[1], 16))
                         : null;
-            } else if (anonymous.matches() && candidate != null) {
-                if (anonymous.group(1).equals("0")) {
+            } else if (candidate != null && line.startsWith(ANONYMOUS)) {
+                if (line.endsWith(" 0 kB")) {
                     found.add(candidate);
                 }
                 candidate = null;

@@ -55,6 +55,8 @@ public final class EngineLoop implements Watches {
      * @throws EngineException if epoll can't be used here
      */
     public EngineLoop(ThreadFactory threads) {
+        // Netty also uses the JDK's linker, whose classes two threads should not initialise at once.
+        Libc.load();
         if (!Epoll.isAvailable()) {
             throw new EngineException("epoll is not available: Linux on x86-64 or aarch64 is needed", causeOf());
         }
