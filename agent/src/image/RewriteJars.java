@@ -34,7 +34,7 @@ import java.util.stream.Stream;
  * Makes the image's jars, and with them its AOT cache, smaller.
  *
  * <ul>
- *   <li>Classes lose the names of their local variables. Line numbers stay.
+ *   <li>Classes lose the names of their local variables. Only our own keep their line numbers.
  *   <li>Of some large libraries only the classes stay that the other jars name, directly or through each other.
  *   <li>picocli is compiled for Java 5, and an AOT cache takes no classes that old. They get the stack maps of Java 8.
  *   <li>HttpClient would keep ten thousand domains in memory, for cookies that no Docker engine sends. The list is left out.
@@ -120,15 +120,19 @@ final class RewriteJars {
                 JarEntry copy = new JarEntry(entry.getName());
                 copy.setTimeLocal(entry.getTimeLocal());
                 out.putNextEntry(copy);
-                out.write(entry.getName().endsWith(".class") ? compact(modern(format, content)) : content);
+                String name = entry.getName();
+                out.write(name.endsWith(".class") ? compact(name, modern(format, content)) : content);
             }
         }
         Files.move(rewritten, path, StandardCopyOption.REPLACE_EXISTING);
     }
 
     /** Copies the stack maps: to compute them takes the classes of optional libraries. */
-    private static byte[] compact(byte[] content) {
-        return COMPACT.transformClass(COMPACT.parse(content), ClassTransform.transformingMethods((method, element) -> {
+    private static byte[] compact(String name, byte[] content) {
+        ClassFile format = name.startsWith("dev/holdfast/")
+                ? COMPACT
+                : COMPACT.withOptions(ClassFile.LineNumbersOption.DROP_LINE_NUMBERS);
+        return format.transformClass(format.parse(content), ClassTransform.transformingMethods((method, element) -> {
             if (element instanceof CodeModel body) {
                 method.transformCode(
                         body,

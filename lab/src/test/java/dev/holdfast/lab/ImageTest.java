@@ -82,7 +82,7 @@ class ImageTest {
         assertThat(text).doesNotContain(ROOT.toString());
     }
 
-    /** It is 101 MB with Temurin. Debian's would bring 700 MB of symbols for debuggers. */
+    /** It is 90 MB with Temurin. Debian's would bring 700 MB of symbols for debuggers. */
     @Test
     void itIsNoLargerThanItsJavaAndItsJars() throws IOException {
         try (Stream<Path> files = Files.walk(IMAGE)) {
