@@ -147,7 +147,8 @@ class ImageTest {
                     Router.of(Router.Mode.V3_FAST, 200).holdfast(host),
                     new AgentProcess.Surroundings(
                             List.of(), List.of("HOLDFAST_JAVA_OPTS=-Xlog:class+load=info:file=" + loaded)));
-            agent.awaitVrrpState("VI_1", "MASTER", Duration.ofSeconds(20));
+            // Not by the metrics, which the list leaves out.
+            Await.until("MASTER", Duration.ofSeconds(20), () -> agent.stateFile().contains("VI_1 MASTER"));
             agent.close();
             // A hidden class of a lambda or a switch has a slash in its name and is made anew, as the virtual machine
             // sees fit.
