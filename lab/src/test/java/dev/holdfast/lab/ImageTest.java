@@ -82,7 +82,7 @@ class ImageTest {
         assertThat(text).doesNotContain(ROOT.toString());
     }
 
-    /** It is 101 MB with Temurin. Debian's would bring 700 MB of symbols for debuggers. */
+    /** It is 90 MB with Temurin. Debian's would bring 700 MB of symbols for debuggers. */
     @Test
     void itIsNoLargerThanItsJavaAndItsJars() throws IOException {
         try (Stream<Path> files = Files.walk(IMAGE)) {
@@ -147,7 +147,8 @@ class ImageTest {
                     Router.of(Router.Mode.V3_FAST, 200).holdfast(host),
                     new AgentProcess.Surroundings(
                             List.of(), List.of("HOLDFAST_JAVA_OPTS=-Xlog:class+load=info:file=" + loaded)));
-            agent.awaitVrrpState("VI_1", "MASTER", Duration.ofSeconds(20));
+            // Not by the metrics, which the list leaves out.
+            Await.until("MASTER", Duration.ofSeconds(20), () -> agent.stateFile().contains("VI_1 MASTER"));
             agent.close();
             // A hidden class of a lambda or a switch has a slash in its name and is made anew, as the virtual machine
             // sees fit.
