@@ -1,14 +1,12 @@
 package dev.holdfast.agent;
 
-import dev.holdfast.agent.doctor.Probes;
-
 import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.JsonNodeFactory;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import dev.holdfast.agent.cli.ConfigSupplier;
+import dev.holdfast.agent.config.ConfigHostChecks;
 import dev.holdfast.agent.config.HoldfastConfig;
 import dev.holdfast.agent.config.Host;
-import dev.holdfast.agent.config.HostChecks;
 import dev.holdfast.agent.config.InstanceConfig;
 import dev.holdfast.agent.config.LoadedConfig;
 import dev.holdfast.agent.config.NotifyConfig;
@@ -17,12 +15,13 @@ import dev.holdfast.agent.control.ControlServer;
 import dev.holdfast.agent.control.FolderLock;
 import dev.holdfast.agent.control.RunDir;
 import dev.holdfast.agent.control.StateFile;
-import dev.holdfast.agent.http.EventStreams;
+import dev.holdfast.agent.doctor.FirewallProbes;
 import dev.holdfast.agent.http.HttpApi;
 import dev.holdfast.agent.http.Pages;
-import dev.holdfast.agent.log.HandoffAppender;
+import dev.holdfast.agent.http.ServerSentEvents;
+import dev.holdfast.agent.log.AsyncLogAppender;
 import dev.holdfast.agent.metrics.AgentMetrics;
-import dev.holdfast.agent.notify.EventStream;
+import dev.holdfast.agent.notify.EventPublisher;
 import dev.holdfast.agent.notify.Notifier;
 import dev.holdfast.agent.notify.NotifyEvent;
 import dev.holdfast.agent.status.AgentStatus;
@@ -117,24 +116,24 @@ public final class Agent {
     private final RunDir runDir;
     private final Path stateDir;
     private final Notifier notifier = new Notifier();
-    private final EventStream events = new EventStream();
+    private final EventPublisher events = new EventPublisher();
     private final Timeline timeline = new Timeline();
     private final Mastership mastership = new Mastership(System::nanoTime);
-    private final Transitions transitions;
-    private final PriorityChanges priorityChanges;
+    private final TransitionLog transitions;
+    private final PriorityLog priorityChanges;
     private final Trackers trackers;
     private final VrrpHost engine;
     private final SwarmSupervisor swarm;
     private final AgentPeers peers;
     private final LatestSwarmSnapshot swarmPolls = new LatestSwarmSnapshot();
-    private final OtherAgents others =
-            new OtherAgents(LocalAddresses.ofThisHost()::current, swarmPolls::latest, this::configuredAgents);
+    private final AgentDiscovery others =
+            new AgentDiscovery(LocalAddresses.ofThisHost()::current, swarmPolls::latest, this::configuredAgents);
     private final Lazy<KnownHosts> hosts;
-    private final Probes probes;
-    private final HostSetup setup = new HostSetup();
+    private final FirewallProbes probes;
+    private final WhatIfFacts setup = new WhatIfFacts();
     private final Thread hostNews = Thread.ofVirtual().name("host-news").unstarted(this::askForHosts);
-    private final ClusterView cluster = new ClusterView(new ClusterSource());
-    private final EventStreams streams = new EventStreams(cluster);
+    private final StatusPageFeed cluster = new StatusPageFeed(new ClusterSource());
+    private final ServerSentEvents streams = new ServerSentEvents(cluster);
     private final Lazy<AgentMetrics> metrics;
     private final AtomicLong reloads = new AtomicLong();
     private final AtomicLong reloadsRefused = new AtomicLong();
@@ -158,11 +157,11 @@ public final class Agent {
         this.config = config;
         this.runDir = runDir;
         this.stateDir = stateDir;
-        this.probes = new Probes(() -> this.config, swarmPolls::latest);
+        this.probes = new FirewallProbes(() -> this.config, swarmPolls::latest);
         this.hosts = new Lazy<>(() -> new KnownHosts(StateFolder.in(stateDir), KnownHosts::isInOwnNetwork));
         Interfaces interfaces = new Interfaces();
-        this.transitions = new Transitions(timeline, this::entered, this::groupEntered, interfaces::changed);
-        this.priorityChanges = new PriorityChanges(transitions::state, events::publish);
+        this.transitions = new TransitionLog(timeline, this::entered, this::groupEntered, interfaces::changed);
+        this.priorityChanges = new PriorityLog(transitions::state, events::publish);
         this.trackers = new Trackers(this::tracked, interfaces, swarmPolls);
         this.engine = engines.apply(transitions);
         // Created first, because the healer uses this channel.
@@ -198,7 +197,7 @@ public final class Agent {
             throws ConfigException, AgentException {
         LoadedConfig loaded = source.load();
         for (ConfigWarning warning : loaded.warnings()) {
-            LOG.warn(HandoffAppender.ALWAYS, "{}", warning.message());
+            LOG.warn(AsyncLogAppender.ALWAYS, "{}", warning.message());
         }
         RunDir taken;
         try {
@@ -233,12 +232,12 @@ public final class Agent {
         events.writeTo(config.vrrp().fifo());
         events.serve(runDir.listen(RunDir.eventSocket(runDir.path())));
         Map<String, ControlServer.Handler> commands =
-                new HashMap<>(new HealControl(swarm::healer, swarm::managers).handlers());
+                new HashMap<>(new HealCommandHandler(swarm::healer, swarm::managers).handlers());
         commands.put("status", _ -> statusForClient());
         commands.put("status-all", _ -> statusOfAll());
         commands.put(
                 "test",
-                _ -> ServiceTest.run(
+                _ -> TestCommandHandler.run(
                         statusOf(List.of()), swarmPolls.latest(), config.swarm().dockerHost(), peers.peers()));
         commands.put(
                 "forget",
@@ -246,7 +245,7 @@ public final class Agent {
                         .objectNode()
                         .put("known", hosts.get().forget(request.path("host").asText())));
         commands.put("whatif", request -> whatIf(request.path("lose").asText()));
-        commands.put("handover", new HandOverCommand(engine::handOver, peers::announceHandOver)::handle);
+        commands.put("handover", new HandoverHandler(engine::handOver, peers::announceHandOver)::handle);
         control = ControlServer.open(runDir, commands);
         stateFile = new StateFile(runDir.path(), this::stateLines);
         schedule(config.vrrp().realTime());
@@ -282,10 +281,11 @@ public final class Agent {
                 others.swarmNodes().forEach(hosts.get()::mention);
                 Optional<AgentStatus> status = statusIfWell();
                 if (status.isPresent()) {
-                    hosts.get().ask(
-                            others.addresses(status.get(), OtherAgents.refusedSenders(status.get())),
-                            config.node(),
-                            config.http().listen().getPort());
+                    hosts.get()
+                            .ask(
+                                    others.addresses(status.get(), AgentDiscovery.refusedSenders(status.get())),
+                                    config.node(),
+                                    config.http().listen().getPort());
                 }
             }
         } catch (InterruptedException e) {
@@ -312,7 +312,7 @@ public final class Agent {
         String file = loaded.positions().file();
         configuration = new AgentStatus.Configuration(file, loaded.warnings(), Optional.empty());
         Thread.ofPlatform().daemon().name("host-checks").start(() -> {
-            List<ConfigWarning> ofHost = HostChecks.lasting(loaded, Host.ofThisHost());
+            List<ConfigWarning> ofHost = ConfigHostChecks.lasting(loaded, Host.ofThisHost());
             ofHost.forEach(warning -> LOG.warn("{}", warning.message()));
             configuration = new AgentStatus.Configuration(
                     file,
@@ -349,10 +349,10 @@ public final class Agent {
         } catch (ConfigException e) {
             refused(e.faults().getFirst().message());
             for (ConfigWarning warning : e.warnings()) {
-                LOG.warn(HandoffAppender.ALWAYS, "{}", warning.message());
+                LOG.warn(AsyncLogAppender.ALWAYS, "{}", warning.message());
             }
             for (Fault fault : e.faults()) {
-                LOG.error(HandoffAppender.ALWAYS, "{}", fault.message());
+                LOG.error(AsyncLogAppender.ALWAYS, "{}", fault.message());
             }
             LOG.error(
                     "The new configuration is wrong, faults: {}; everything stays as it was",
@@ -361,7 +361,7 @@ public final class Agent {
         }
         HoldfastConfig next = loaded.config();
         for (ConfigWarning warning : loaded.warnings()) {
-            LOG.warn(HandoffAppender.ALWAYS, "{}", warning.message());
+            LOG.warn(AsyncLogAppender.ALWAYS, "{}", warning.message());
         }
         try {
             lockState(next);
@@ -490,7 +490,7 @@ public final class Agent {
                     new AgentStatus.ProcessCounters(
                             reloads.get(),
                             reloadsRefused.get(),
-                            HandoffAppender.dropped(),
+                            AsyncLogAppender.dropped(),
                             events.fifoLost(),
                             events.socketLost(),
                             isHttpOpen(),
@@ -567,7 +567,7 @@ public final class Agent {
     }
 
     private ObjectNode askToProbe(InetAddress local, InetAddress remote, String request) throws IOException {
-        return new AgentClient(PEER_LIMIT, 16 << 10, 1)
+        return new AgentHttpClient(PEER_LIMIT, 16 << 10, 1)
                 .get(local, remote, config.http().listen().getPort(), "/api/v1/probe", "Holdfast-Probe: " + request)
                 .body();
     }
@@ -591,12 +591,12 @@ public final class Agent {
         Set<InetAddress> known = new LinkedHashSet<>(others.addresses(status, List.of()));
         known.addAll(hosts.get().addresses());
         known.removeAll(others.local(status));
-        ObjectNode all = gather(new ClusterStatus(PEER_LIMIT), status, List.copyOf(known));
+        ObjectNode all = gather(new ClusterStatusCollector(PEER_LIMIT), status, List.copyOf(known));
         hosts.get().describeSilent(all, config.vrrp().nodes());
         return ClusterProblems.addTo(all, Instant.now());
     }
 
-    private ObjectNode gather(ClusterStatus asker, AgentStatus status, List<InetAddress> agents)
+    private ObjectNode gather(ClusterStatusCollector asker, AgentStatus status, List<InetAddress> agents)
             throws InterruptedException {
         return asker.gather(json(status), agents, config.http().listen().getPort());
     }
@@ -606,7 +606,7 @@ public final class Agent {
         Optional<AgentStatus> own = statusIfWell();
         return own.isPresent()
                 ? gather(
-                        new ClusterStatus(PEER_LIMIT, ClusterStatus.BUDGET_TO_READ),
+                        new ClusterStatusCollector(PEER_LIMIT, ClusterStatusCollector.BUDGET_TO_READ),
                         own.get(),
                         others.addresses(own.get(), more))
                 : JsonNodeFactory.instance.objectNode();
@@ -702,7 +702,7 @@ public final class Agent {
         }
     }
 
-    private final class ClusterSource implements ClusterView.Source {
+    private final class ClusterSource implements StatusPageFeed.Source {
         @Override
         public Optional<ObjectNode> own() {
             return statusIfWell().map(Agent.this::json);
@@ -720,7 +720,10 @@ public final class Agent {
 
         @Override
         public Page metrics() {
-            return new Page(200, "text/plain; version=0.0.4; charset=utf-8", metrics.get().scrape());
+            return new Page(
+                    200,
+                    "text/plain; version=0.0.4; charset=utf-8",
+                    metrics.get().scrape());
         }
 
         @Override

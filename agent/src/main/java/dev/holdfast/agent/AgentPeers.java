@@ -2,10 +2,10 @@ package dev.holdfast.agent;
 
 import dev.holdfast.agent.config.HoldfastConfig;
 import dev.holdfast.agent.config.InstanceConfig;
-import dev.holdfast.agent.peers.AnswersByKind;
 import dev.holdfast.agent.peers.OwnAnswers;
 import dev.holdfast.agent.peers.OwnReport;
-import dev.holdfast.agent.peers.PeerLink;
+import dev.holdfast.agent.peers.PeerMessenger;
+import dev.holdfast.agent.peers.PeerRequestRouter;
 import dev.holdfast.agent.peers.SwarmAddresses;
 import dev.holdfast.agent.status.PeersStatus;
 import dev.holdfast.peer.AgentKeys;
@@ -23,7 +23,7 @@ import dev.holdfast.swarm.peer.StateVersion;
 import dev.holdfast.vrrp.engine.spec.InstanceSpec;
 import dev.holdfast.vrrp.engine.spec.Transport;
 import dev.holdfast.vrrp.engine.spec.VipAddress;
-import dev.holdfast.vrrp.wire.IpAddress;
+import dev.holdfast.vrrp.net.IpAddress;
 import java.net.InetAddress;
 import java.nio.file.Path;
 import java.util.List;
@@ -40,7 +40,7 @@ final class AgentPeers implements AutoCloseable {
     private final SwarmAddresses nodes = new SwarmAddresses();
     private final BooleanSupplier master;
     private final Supplier<Optional<SwarmHealer>> healer;
-    private final PeerLink link;
+    private final PeerMessenger link;
     private volatile String node = "";
 
     /**
@@ -59,7 +59,7 @@ final class AgentPeers implements AutoCloseable {
                 .map(SwarmHealer::answers)
                 .orElse((_, _) -> new PeerReply.Refused(Reason.DISABLED.label(), Reason.DISABLED.text()))
                 .answer(from, request);
-        AnswersByKind others = new AnswersByKind(Map.of(
+        PeerRequestRouter others = new PeerRequestRouter(Map.of(
                 PeerRequest.Promise.class,
                 healing,
                 PeerRequest.Release.class,
@@ -78,7 +78,7 @@ final class AgentPeers implements AutoCloseable {
                 managers,
                 PeerRequest.Bootstrap.class,
                 managers));
-        this.link = new PeerLink(
+        this.link = new PeerMessenger(
                 new OwnAnswers(
                         this::report, () -> SwarmAddresses.managers(status(), poll()), new TcpManagerProbe(), others),
                 this::report,
@@ -100,7 +100,7 @@ final class AgentPeers implements AutoCloseable {
         return link;
     }
 
-    /** Reports a requested hand-over; see {@link PeerLink#announceHandOver}. */
+    /** Reports a requested hand-over; see {@link PeerMessenger#announceHandOver}. */
     void announceHandOver() {
         link.announceHandOver();
     }

@@ -43,7 +43,7 @@ final class HttpStatusProbe implements OpenStatusProbe {
     /** How others are asked. */
     interface Source {
         /**
-         * {@link ClusterStatus#gather}: this agent's status first, then those of the others.
+         * {@link ClusterStatusCollector#gather}: this agent's status first, then those of the others.
          *
          * @param more where to ask besides the agents that are known anyway
          */

@@ -80,7 +80,7 @@ final class KnownHosts {
         this.isNear = isNear;
         Kept kept = folder.recall(FILE, Kept.class);
         if (kept != null) {
-            kept.hosts().forEach((address, name) -> hosts.put(address, AgentClient.hostName(name)));
+            kept.hosts().forEach((address, name) -> hosts.put(address, AgentHttpClient.hostName(name)));
             if (kept.forgotten() != null) {
                 forgotten.addAll(kept.forgotten());
             }
@@ -95,7 +95,7 @@ final class KnownHosts {
             keep();
         }
         if (hosts.containsKey(text)) {
-            String name = AgentClient.hostName(node);
+            String name = AgentHttpClient.hostName(node);
             if (!name.isEmpty()) {
                 renamed |= !name.equals(hosts.put(text, name));
             }
@@ -106,7 +106,7 @@ final class KnownHosts {
 
     private boolean add(InetAddress address, String node) {
         String text = address.getHostAddress();
-        String name = AgentClient.hostName(node);
+        String name = AgentHttpClient.hostName(node);
         // A scope names an interface, which may be gone tomorrow and means nothing to other hosts.
         boolean isLocal = address.isLoopbackAddress() || address.isLinkLocalAddress() || text.contains("%");
         if (name.isEmpty() || isLocal || hosts.containsKey(text) || hosts.size() >= MOST || !isNear.test(address)) {
@@ -280,7 +280,7 @@ final class KnownHosts {
     void ask(List<InetAddress> agents, String self, int port) {
         for (InetAddress agent : agents.stream().limit(MOST_ASKED).toList()) {
             try {
-                JsonNode told = new AgentClient(LIMIT, BUDGET, 1)
+                JsonNode told = new AgentHttpClient(LIMIT, BUDGET, 1)
                         .get(agent, port, PATH, NODE_HEADER + ": " + self)
                         .body();
                 heard(agent, told.path("node").asText());

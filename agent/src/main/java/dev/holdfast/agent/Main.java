@@ -1,13 +1,12 @@
 package dev.holdfast.agent;
 
-import dev.holdfast.vrrp.engine.ffi.BootClock;
-import dev.holdfast.vrrp.engine.ffi.Libc;
-
 import dev.holdfast.agent.cli.Cli;
 import dev.holdfast.agent.cli.ConfigSupplier;
 import dev.holdfast.agent.cli.ExitCode;
 import dev.holdfast.agent.log.LogSetup;
 import dev.holdfast.config.report.ConfigException;
+import dev.holdfast.vrrp.engine.ffi.BootClock;
+import dev.holdfast.vrrp.engine.ffi.Libc;
 import java.io.OutputStreamWriter;
 import java.io.PrintWriter;
 import java.nio.charset.StandardCharsets;
@@ -41,7 +40,7 @@ public final class Main {
     private static void runAgent(ConfigSupplier source, Path runDir, Path stateDir)
             throws ConfigException, Cli.RunFailure {
         try {
-            Foreground.run(source, runDir, stateDir);
+            AgentRunner.run(source, runDir, stateDir);
         } catch (AgentException e) {
             throw new Cli.RunFailure(String.valueOf(e.getMessage()));
         } finally {

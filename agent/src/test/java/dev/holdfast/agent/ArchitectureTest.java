@@ -44,7 +44,10 @@ class ArchitectureTest {
                 noClasses()
                         .that()
                         .resideInAnyPackage(
-                                "dev.holdfast.vrrp.wire..", "dev.holdfast.vrrp.fsm..", "dev.holdfast.vrrp.policy..")
+                                "dev.holdfast.vrrp.net..",
+                                "dev.holdfast.vrrp.wire..",
+                                "dev.holdfast.vrrp.fsm..",
+                                "dev.holdfast.vrrp.policy..")
                         .should()
                         .dependOnClassesThat()
                         .resideInAnyPackage("dev.holdfast.vrrp.engine..", "io.netty..", "org.slf4j.."),

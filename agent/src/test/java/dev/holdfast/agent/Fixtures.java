@@ -5,7 +5,7 @@ import dev.holdfast.agent.config.InstanceConfig;
 import dev.holdfast.agent.config.NotifyConfig;
 import dev.holdfast.agent.config.ScriptConfig;
 import dev.holdfast.agent.config.TrackConfig;
-import dev.holdfast.agent.config.Tracked;
+import dev.holdfast.agent.config.TrackerReference;
 import dev.holdfast.vrrp.engine.spec.InstanceSpec;
 import dev.holdfast.vrrp.engine.spec.VipAddress;
 import dev.holdfast.vrrp.wire.Authentication;
@@ -32,7 +32,7 @@ public final class Fixtures {
                 .build();
     }
 
-    public static InstanceConfig instance(InstanceSpec spec, Tracked... scripts) {
+    public static InstanceConfig instance(InstanceSpec spec, TrackerReference... scripts) {
         return new InstanceConfig(spec, new TrackConfig(List.of(scripts), List.of()), NotifyConfig.NONE);
     }
 

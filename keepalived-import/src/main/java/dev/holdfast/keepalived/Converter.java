@@ -5,7 +5,7 @@ import dev.holdfast.config.report.Position;
 import dev.holdfast.keepalived.HoconWriter.Item;
 import dev.holdfast.keepalived.Keywords.Block;
 import dev.holdfast.vrrp.engine.spec.VirtualRule;
-import dev.holdfast.vrrp.wire.IpFamily;
+import dev.holdfast.vrrp.net.IpFamily;
 import java.util.ArrayList;
 import java.util.EnumMap;
 import java.util.HashSet;

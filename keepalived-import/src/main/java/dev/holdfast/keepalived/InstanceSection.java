@@ -7,7 +7,7 @@ import dev.holdfast.config.report.WarningReason;
 import dev.holdfast.keepalived.HoconWriter.Item;
 import dev.holdfast.keepalived.Keywords.Block;
 import dev.holdfast.vrrp.engine.spec.VirtualRoute;
-import dev.holdfast.vrrp.wire.IpFamily;
+import dev.holdfast.vrrp.net.IpFamily;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.List;

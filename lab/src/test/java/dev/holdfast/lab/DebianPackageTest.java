@@ -253,7 +253,8 @@ class DebianPackageTest {
         // Too little memory to start: status 1, more often than systemd usually allows a unit, which is five times in
         // ten seconds.
         String dropIn = "/etc/systemd/system/holdfast.service.d/memory.conf";
-        debian.write(dropIn, "[Service]\nEnvironment=\"HOLDFAST_JAVA_OPTS=-Xms6m -Xmx6m -Xmn2500k -XX:SurvivorRatio=1\"\n");
+        debian.write(
+                dropIn, "[Service]\nEnvironment=\"HOLDFAST_JAVA_OPTS=-Xms6m -Xmx6m -Xmn2500k -XX:SurvivorRatio=1\"\n");
         debian.run("systemctl", "daemon-reload").orThrow();
         debian.run("systemctl", "restart", "--no-block", UNIT).orThrow();
         Await.until("it to fail six times", SOON, () -> Integer.parseInt(debian.property(UNIT, "NRestarts")) >= 6);

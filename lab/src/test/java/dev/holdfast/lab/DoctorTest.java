@@ -1,18 +1,16 @@
 package dev.holdfast.lab;
 
-import java.util.stream.Stream;
-
-import java.util.stream.IntStream;
-import java.nio.charset.StandardCharsets;
-import java.net.Socket;
-
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.holdfast.lab.Router.Mode;
+import java.net.Socket;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
 /** What {@code holdfast doctor} finds on real hosts, and that the commands it prints mend it. */
@@ -55,7 +53,10 @@ class DoctorTest {
         assertThat(output.out())
                 .as(output.err())
                 .startsWith("Nothing to complain about")
-                .contains("not measured: packets between the hosts: no agent runs here", "--add-port=9651/tcp", "ufw allow 9651/tcp");
+                .contains(
+                        "not measured: packets between the hosts: no agent runs here",
+                        "--add-port=9651/tcp",
+                        "ufw allow 9651/tcp");
         assertThat(output.exit()).isZero();
     }
 
@@ -87,7 +88,6 @@ class DoctorTest {
                 holdfast.vrrp.instances.VI_1.track.scripts = [up]
                 """.formatted(script);
         Path config = a.write("holdfast.conf", config(a, 100, more));
-        
 
         a.exec("chmod", "-x", script.toString());
         findsAndMends(a, config, "script-not-executable");
@@ -114,21 +114,30 @@ class DoctorTest {
                   U4 { %1$s = 53, addresses = ["10.77.0.103/24"], unicast.peers = ["%2$s"] }
                   U6 { %1$s = 54, addresses = ["fd00:77::104/64"], unicast { source = "%3$s", peers = ["%4$s"] } }
                 }
-                """.formatted(common, other.address(), Router.ipv6(host), Router.ipv6(other))));
+                """.formatted(
+                        common, other.address(), Router.ipv6(host), Router.ipv6(other))));
     }
 
     /** Asks again if a busy agent has answered too late. */
     private static Command.Output awaitLost(AgentProcess agent, String... expected) {
         List<Command.Output> outputs = new ArrayList<>();
-        Await.untilEqual("the lost packets", SOON.multipliedBy(3), () -> {
-            outputs.add(agent.tryCommand("doctor"));
-            return lost(outputs.getLast());
-        }, Stream.of(expected).sorted().toList());
+        Await.untilEqual(
+                "the lost packets",
+                SOON.multipliedBy(3),
+                () -> {
+                    outputs.add(agent.tryCommand("doctor"));
+                    return lost(outputs.getLast());
+                },
+                Stream.of(expected).sorted().toList());
         return outputs.getLast();
     }
 
     private static List<String> lost(Command.Output output) {
-        return output.out().lines().filter(line -> line.contains("do not reach") || line.startsWith("not measured") || line.endsWith("[host-silent]"))
+        return output.out()
+                .lines()
+                .filter(line -> line.contains("do not reach")
+                        || line.startsWith("not measured")
+                        || line.endsWith("[host-silent]"))
                 .map(line -> line.replaceAll("^error: [^(]*(?=\\()| \\[.*]$", ""))
                 .sorted()
                 .toList();
@@ -142,8 +151,11 @@ class DoctorTest {
         AgentProcess agentA = withAllTraffic(a, 200, b);
         AgentProcess agentB = withAllTraffic(b, 100, a);
         // It refuses nothing that the agents advertise, and it never speaks itself.
-        Keepalived bystander = Keepalived.start(c, new Router(Mode.V2_MULTICAST, 1, List.of(), 255_000)
-                .keepalived(c).replace("virtual_router_id 51", "virtual_router_id 99"));
+        Keepalived bystander = Keepalived.start(
+                c,
+                new Router(Mode.V2_MULTICAST, 1, List.of(), 255_000)
+                        .keepalived(c)
+                        .replace("virtual_router_id 51", "virtual_router_id 99"));
         agentA.awaitUp();
         agentB.awaitUp();
         agentA.awaitVrrpState("M6", "MASTER", SOON);
@@ -166,7 +178,8 @@ class DoctorTest {
         b.exec("iptables", "-A", "INPUT", "-p", "tcp", "--dport", "7946", "-j", "REJECT");
         b.exec("iptables", "-A", "INPUT", "-p", "udp", "-m", "conntrack", "--ctstate", "INVALID", "-j", "DROP");
         String intoA = " from b do not reach a: the firewall of a or the network drops them";
-        Command.Output output = awaitLost(agentA,
+        Command.Output output = awaitLost(
+                agentA,
                 "(IP protocol 112, ff02::12)" + intoA,
                 "(IP protocol 112, unicast)" + intoA,
                 "(9651/tcp)" + intoA,
@@ -182,13 +195,18 @@ class DoctorTest {
         b.exec("iptables", "-F");
         b.exec("ip6tables", "-A", "INPUT", "-p", "112", "-s", Router.ipv6(a), "-j", "DROP");
         b.exec("ip", "link", "set", "eth0", "mtu", "1400");
-        Await.until("two MASTERs", SOON, () -> agentA.cluster().path("problems").findValuesAsText("code").contains("two-masters"));
-        output = awaitLost(agentA,
+        Await.until(
+                "two MASTERs",
+                SOON,
+                () -> agentA.cluster().path("problems").findValuesAsText("code").contains("two-masters"));
+        output = awaitLost(
+                agentA,
                 "(IP protocol 112, unicast) from a do not reach b: the firewall of b or the network drops them",
                 "(4789/udp) from a do not reach b, but small ones do");
         assertThat(findings(output)).contains("two-masters", "firewall-drops", "large-packets-lost");
 
-        assertThat(bystander.process().linesFrom(logged)).noneMatch(line -> line.text().matches("(?i).*(packet|invalid|vrid|received).*"));
+        assertThat(bystander.process().linesFrom(logged))
+                .noneMatch(line -> line.text().matches("(?i).*(packet|invalid|vrid|received).*"));
         assertThat(agentB.metrics()).doesNotContainPattern("(?m)^holdfast_vrrp_\\w*rejected.*unknown_vrid.*} [1-9]");
 
         // A stranger gets no packet for another host or port, and only a few measurements.
@@ -196,7 +214,9 @@ class DoctorTest {
         assertThat(probe(c, b, "2 1 6/2377/")).contains("too-late");
         assertThat(probe(c, b, "")).contains("bad-request");
         assertThat(probe(b, b, "1 0 6/2377/")).contains("unknown-host");
-        assertThat(IntStream.range(2, 200).anyMatch(token -> probe(c, b, token + " 0").contains("too-many-measurements"))).isTrue();
+        assertThat(IntStream.range(2, 200)
+                        .anyMatch(token -> probe(c, b, token + " 0").contains("too-many-measurements")))
+                .isTrue();
     }
 
     private static String probe(Host from, Host to, String request) {

@@ -148,7 +148,8 @@ class ImageTest {
                     new AgentProcess.Surroundings(
                             List.of(), List.of("HOLDFAST_JAVA_OPTS=-Xlog:class+load=info:file=" + loaded)));
             // Not by the metrics, which the list leaves out.
-            Await.until("MASTER", Duration.ofSeconds(20), () -> agent.stateFile().contains("VI_1 MASTER"));
+            Await.until(
+                    "MASTER", Duration.ofSeconds(20), () -> agent.stateFile().contains("VI_1 MASTER"));
             agent.close();
             // A hidden class of a lambda or a switch has a slash in its name and is made anew, as the virtual machine
             // sees fit.

@@ -121,9 +121,7 @@ record Partition(int first, int managers, Witness witness) implements SwarmTrial
                 .toList();
         if (isTruthful()) {
             trial.assertWholeAgain(mended);
-            assertThat(trial.services())
-                    .as("what was made meanwhile")
-                    .containsAll(made);
+            assertThat(trial.services()).as("what was made meanwhile").containsAll(made);
         } else {
             observe(trial, made);
         }

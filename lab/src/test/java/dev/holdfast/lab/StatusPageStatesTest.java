@@ -9,10 +9,10 @@ import com.fasterxml.jackson.databind.node.ObjectNode;
 import com.typesafe.config.Config;
 import com.typesafe.config.ConfigFactory;
 import com.typesafe.config.ConfigRenderOptions;
-import dev.holdfast.agent.http.EventStreams;
 import dev.holdfast.agent.http.Feed;
 import dev.holdfast.agent.http.HttpApi;
 import dev.holdfast.agent.http.Pages;
+import dev.holdfast.agent.http.ServerSentEvents;
 import dev.holdfast.agent.status.ClusterProblems;
 import java.lang.reflect.Proxy;
 import java.net.InetAddress;
@@ -79,7 +79,9 @@ class StatusPageStatesTest {
                 .getConfig("states");
         States feed = new States();
         try (HttpApi api = new HttpApi(
-                        new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), none(), new EventStreams(feed));
+                        new InetSocketAddress(InetAddress.getLoopbackAddress(), 0),
+                        none(),
+                        new ServerSentEvents(feed));
                 Browser browser = Browser.start(folder)) {
             InetSocketAddress address = Await.value("the page to be served", SOON, api::address);
             for (String name : new TreeSet<>(states.root().keySet())) {

@@ -395,11 +395,11 @@ final class SwarmTrial {
         Await.untilEqual("what " + leader.host() + " has left", RAFT, () -> kept(Contents.of(leader)), "all");
     }
 
-/** The services of the whole Swarm. A returning manager may start an election, during which no engine lists any. */
-List<String> services() {
-return Await.value("a leader to list the services", RAFT, () -> {
-List<String> names = Swarm.services(cluster.awaitWhole(RAFT));
-return names.isEmpty() ? null : names;
-});
-}
+    /** The services of the whole Swarm. A returning manager may start an election, during which no engine lists any. */
+    List<String> services() {
+        return Await.value("a leader to list the services", RAFT, () -> {
+            List<String> names = Swarm.services(cluster.awaitWhole(RAFT));
+            return names.isEmpty() ? null : names;
+        });
+    }
 }

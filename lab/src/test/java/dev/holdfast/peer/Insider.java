@@ -14,12 +14,12 @@ import javax.net.ssl.SSLSocket;
  * certificates.
  */
 public final class Insider {
-    private final Identity identity;
+    private final TlsIdentity identity;
 
     /** One that has this secret, as a file would hold it. */
     public Insider(String name, String secret) {
         try {
-            identity = new Identity(name, List.of(ClusterSecret.parse(secret)), new AgentKeys(null));
+            identity = new TlsIdentity(name, List.of(ClusterSecret.parse(secret)), new AgentKeys(null));
         } catch (GeneralSecurityException e) {
             throw new IllegalStateException(e);
         }

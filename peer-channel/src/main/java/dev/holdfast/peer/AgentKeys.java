@@ -74,7 +74,7 @@ public final class AgentKeys {
             LOG.warn("Peers: the key of this agent is damaged, so it creates a new one: {}", e.toString());
         }
         KeyPairGenerator generator = KeyPairGenerator.getInstance("EC");
-        generator.initialize(Authority.parameters());
+        generator.initialize(CertificateAuthority.parameters());
         KeyPair fresh = generator.generateKeyPair();
         return new Own(
                 fresh,
@@ -101,7 +101,7 @@ public final class AgentKeys {
     }
 
     /** {@return whether that name belongs to another key} */
-    synchronized boolean isAnothers(Trust.Proven peer) {
+    synchronized boolean isAnothers(PeerTrustManager.Proven peer) {
         String key = text(peer.key().getEncoded());
         String owner = known.get(peer.name());
         if (owner == null || !owner.equals(key)) {
@@ -144,7 +144,7 @@ public final class AgentKeys {
     }
 
     /** Pins the key of an agent that answered at an expected address. */
-    synchronized void learn(Trust.Proven peer) {
+    synchronized void learn(PeerTrustManager.Proven peer) {
         if (peer.keepsKey() && !known.containsKey(peer.name()) && known.size() < MOST && count() < MOST) {
             String key = text(peer.key().getEncoded());
             if (write(file(peer.name()), key)) {

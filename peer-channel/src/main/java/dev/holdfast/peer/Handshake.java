@@ -26,12 +26,12 @@ final class Handshake {
     private static final int GREETING = 0;
     private static final Duration FAREWELL = Duration.ofMillis(300);
 
-    private final Identity identity;
+    private final TlsIdentity identity;
     private final AgentKeys keys;
-    private final Deadlines deadlines;
+    private final SocketDeadlines deadlines;
     private final PeerLimits limits;
 
-    Handshake(Identity identity, AgentKeys keys, Deadlines deadlines, PeerLimits limits) {
+    Handshake(TlsIdentity identity, AgentKeys keys, SocketDeadlines deadlines, PeerLimits limits) {
         this.identity = identity;
         this.keys = keys;
         this.deadlines = deadlines;
@@ -49,7 +49,7 @@ final class Handshake {
     }
 
     /** As the server. Closes the socket on failure. */
-    Link accept(Socket raw, Gate gate) throws RefusedException {
+    PeerConnection accept(Socket raw, Gate gate) throws RefusedException {
         return guarded(raw, null, () -> {
             raw.setTcpNoDelay(true);
             // Read before TLS starts, to detect plain HTTP and to delay clients without the knock.
@@ -58,7 +58,7 @@ final class Handshake {
             SSLSocket tls = (SSLSocket)
                     identity.context().getSocketFactory().createSocket(raw, new ByteArrayInputStream(hello), true);
             SSLParameters parameters = tls.getSSLParameters();
-            Link link = shakeHands(raw, tls, parameters);
+            PeerConnection link = shakeHands(raw, tls, parameters);
             boolean anothers = keys.isAnothers(link.peer());
             // Tell the client why it is refused.
             link.write(new Frames.Frame(GREETING, anothers ? PeerRefusal.KEY_CHANGED.label() : ""), limits.handshake());
@@ -85,7 +85,7 @@ final class Handshake {
     }
 
     /** As the client. */
-    Link connect(InetSocketAddress address) throws RefusedException {
+    PeerConnection connect(InetSocketAddress address) throws RefusedException {
         Socket raw = new Socket();
         return guarded(raw, address, () -> {
             raw.setTcpNoDelay(true);
@@ -94,7 +94,7 @@ final class Handshake {
                     .createSocket(raw, address.getAddress().getHostAddress(), address.getPort(), true);
             SSLParameters parameters = tls.getSSLParameters();
             parameters.setServerNames(List.of(identity.knock(address.getAddress())));
-            Link link = shakeHands(raw, tls, parameters);
+            PeerConnection link = shakeHands(raw, tls, parameters);
             Frames.Frame greeting = link.read();
             if (greeting.number() != GREETING) {
                 throw new RefusedException(PeerRefusal.MALFORMED, "no greeting");
@@ -108,33 +108,34 @@ final class Handshake {
         });
     }
 
-    private Link shakeHands(Socket raw, SSLSocket tls, SSLParameters parameters)
-            throws IOException, Trust.DistrustException {
+    private PeerConnection shakeHands(Socket raw, SSLSocket tls, SSLParameters parameters)
+            throws IOException, PeerTrustManager.DistrustException {
         parameters.setProtocols(new String[] {PROTOCOL});
         parameters.setNeedClientAuth(true);
         tls.setSSLParameters(parameters);
         tls.startHandshake();
-        Trust.Proven peer = identity.trust().prove(tls.getSession().getPeerCertificates());
+        PeerTrustManager.Proven peer = identity.trust().prove(tls.getSession().getPeerCertificates());
         if (identity.isSelf(peer)) {
             throw new RefusedException(PeerRefusal.SELF, "");
         }
         if (peer.name().equals(identity.name())) {
             throw new RefusedException(PeerRefusal.NAME_TAKEN, "its name is " + peer.name() + ", as is ours");
         }
-        return new Link(raw, tls, peer, deadlines, limits);
+        return new PeerConnection(raw, tls, peer, deadlines, limits);
     }
 
-    RefusedException keyChanged(Trust.Proven peer) {
+    RefusedException keyChanged(PeerTrustManager.Proven peer) {
         return new RefusedException(
                 PeerRefusal.KEY_CHANGED, "it claims to be " + peer.name() + "; " + keys.remedy(peer.name()));
     }
 
     private interface Steps {
-        Link take() throws IOException, Trust.DistrustException, InterruptedException;
+        PeerConnection take() throws IOException, PeerTrustManager.DistrustException, InterruptedException;
     }
 
-    private Link guarded(Socket raw, @Nullable InetSocketAddress address, Steps steps) throws RefusedException {
-        @Nullable Link link = null;
+    private PeerConnection guarded(Socket raw, @Nullable InetSocketAddress address, Steps steps)
+            throws RefusedException {
+        @Nullable PeerConnection link = null;
         try (var deadline = deadlines.start(raw, limits.handshake())) {
             try {
                 if (address != null) {
@@ -142,7 +143,7 @@ final class Handshake {
                 }
                 link = steps.take();
                 return link;
-            } catch (IOException | Trust.DistrustException e) {
+            } catch (IOException | PeerTrustManager.DistrustException e) {
                 RefusedException refused = deadline.expired()
                         ? new RefusedException(
                                 PeerRefusal.TOO_SLOW,
@@ -156,7 +157,7 @@ final class Handshake {
             }
         } finally {
             if (link == null) {
-                Deadlines.close(raw);
+                SocketDeadlines.close(raw);
             }
         }
     }
@@ -188,7 +189,7 @@ final class Handshake {
             if (cause instanceof RefusedException ours) {
                 return ours;
             }
-            if (cause instanceof Trust.DistrustException distrust) {
+            if (cause instanceof PeerTrustManager.DistrustException distrust) {
                 return new RefusedException(distrust.refusal(), "");
             }
         }

@@ -19,8 +19,8 @@ import java.util.stream.Collectors;
  * called from any thread.
  */
 public final class PeerChannel implements AutoCloseable {
-    private final Deadlines deadlines = new Deadlines();
-    private final Names names = new Names();
+    private final SocketDeadlines deadlines = new SocketDeadlines();
+    private final ConnectionsByName names = new ConnectionsByName();
     private final Map<InetSocketAddress, PeerClient> clients = new HashMap<>();
     private final PeerLimits limits;
     private final RefusalLog log;
@@ -53,7 +53,7 @@ public final class PeerChannel implements AutoCloseable {
         this.limits = limits;
         this.keys = keys;
         this.log = new RefusalLog(counters);
-        this.handshake = new Handshake(new Identity(name, secrets, keys), keys, deadlines, limits);
+        this.handshake = new Handshake(new TlsIdentity(name, secrets, keys), keys, deadlines, limits);
         this.server = new PeerServer(listen, handshake, keys, limits, handler, log, this::isExpected, this::arrived);
     }
 

@@ -28,7 +28,7 @@ final class PeerClient implements AutoCloseable {
     private final Handshake handshake;
     private final AgentKeys keys;
     private final PeerLimits limits;
-    private final Names names;
+    private final ConnectionsByName names;
     private final RefusalLog log;
     private final Consumer<PeerClient> onRelease;
     private final Semaphore wake = new Semaphore(0);
@@ -40,7 +40,7 @@ final class PeerClient implements AutoCloseable {
     private long pauseNanos;
 
     /** A connection and its pending requests. */
-    private record Session(Link link, Map<Integer, CompletableFuture<String>> pending) {}
+    private record Session(PeerConnection link, Map<Integer, CompletableFuture<String>> pending) {}
 
     /** @param onRelease called when the peer's connection has ended, so that another of its addresses may try */
     PeerClient(
@@ -48,7 +48,7 @@ final class PeerClient implements AutoCloseable {
             Handshake handshake,
             AgentKeys keys,
             PeerLimits limits,
-            Names names,
+            ConnectionsByName names,
             RefusalLog log,
             Consumer<PeerClient> onRelease) {
         this.address = address;
@@ -107,11 +107,11 @@ final class PeerClient implements AutoCloseable {
     }
 
     private void attempt() throws RefusedException {
-        try (Link link = handshake.connect(address)) {
+        try (PeerConnection link = handshake.connect(address)) {
             if (closed) {
                 return;
             }
-            Trust.Proven peer = link.peer();
+            PeerTrustManager.Proven peer = link.peer();
             switch (names.claim(peer, this)) {
                 case TAKEN ->
                     throw new RefusedException(
@@ -134,7 +134,7 @@ final class PeerClient implements AutoCloseable {
         }
     }
 
-    private void converse(Link link) {
+    private void converse(PeerConnection link) {
         Session mine = new Session(link, new ConcurrentHashMap<>());
         name = link.peer().name();
         failure = null;

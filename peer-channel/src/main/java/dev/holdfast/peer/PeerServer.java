@@ -140,14 +140,14 @@ final class PeerServer implements AutoCloseable {
         sockets.add(raw);
         Thread.ofVirtual().name("peer-" + text(raw)).start(() -> serve(raw, place));
         if (closed) {
-            Deadlines.close(raw);
+            SocketDeadlines.close(raw);
         }
     }
 
     private void serve(Socket raw, ConnectionLimiter.Place place) {
         try (place;
                 raw) {
-            Link link = handshake.accept(raw, knocked -> {
+            PeerConnection link = handshake.accept(raw, knocked -> {
                 if (knocked) {
                     place.knock();
                 }
@@ -172,7 +172,7 @@ final class PeerServer implements AutoCloseable {
         }
     }
 
-    private void answer(Link link) throws IOException, InterruptedException {
+    private void answer(PeerConnection link) throws IOException, InterruptedException {
         Semaphore open = new Semaphore(limits.requestsPerConnection());
         while (true) {
             Frames.Frame request;
@@ -196,7 +196,7 @@ final class PeerServer implements AutoCloseable {
         }
     }
 
-    private void answer(Link link, Frames.Frame request) {
+    private void answer(PeerConnection link, Frames.Frame request) {
         try (var _ = link.within(limits.request())) {
             String body = handler.answer(link.peer().name(), request.body());
             link.write(new Frames.Frame(request.number(), body), limits.request());
@@ -219,13 +219,13 @@ final class PeerServer implements AutoCloseable {
         } catch (IOException e) {
             // Already disconnected.
         }
-        Deadlines.close(raw);
+        SocketDeadlines.close(raw);
     }
 
     private void closeServer() {
         ServerSocket open = server;
         if (open != null) {
-            Deadlines.close(open);
+            SocketDeadlines.close(open);
         }
     }
 
@@ -234,7 +234,7 @@ final class PeerServer implements AutoCloseable {
         closed = true;
         closing.release();
         closeServer();
-        sockets.forEach(Deadlines::close);
+        sockets.forEach(SocketDeadlines::close);
     }
 
     private static String text(Socket socket) {

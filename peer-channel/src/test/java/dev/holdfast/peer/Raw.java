@@ -9,11 +9,11 @@ import javax.net.ssl.SSLSocket;
 
 /** A client with the secret that does as a test likes. */
 final class Raw {
-    private final Identity identity;
+    private final TlsIdentity identity;
 
     Raw(ClusterSecret secret) {
         try {
-            identity = new Identity("raw", List.of(secret), new AgentKeys(null));
+            identity = new TlsIdentity("raw", List.of(secret), new AgentKeys(null));
         } catch (GeneralSecurityException e) {
             throw new IllegalStateException(e);
         }

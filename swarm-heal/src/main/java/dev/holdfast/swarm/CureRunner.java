@@ -2,7 +2,7 @@ package dev.holdfast.swarm;
 
 import static dev.holdfast.swarm.SwarmHealer.LOG;
 
-import dev.holdfast.swarm.services.Cures;
+import dev.holdfast.swarm.services.CurePolicy;
 import dev.holdfast.swarm.services.ServiceHealth;
 import dev.holdfast.swarm.services.ServiceWatcher;
 import java.io.IOException;
@@ -10,7 +10,7 @@ import java.time.Duration;
 import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
-/** Executes what {@link Cures} decides. Healer thread only. */
+/** Executes what {@link CurePolicy} decides. Healer thread only. */
 final class CureRunner {
 
     private final HealPorts ports;
@@ -35,7 +35,7 @@ final class CureRunner {
         }
         handled = health;
         Plan before = plan;
-        plan = Cures.decide(
+        plan = CurePolicy.decide(
                 health,
                 seen,
                 heal.mode(),

@@ -50,7 +50,7 @@ final class DiagnosisWatcher {
      * @param vips addresses that move between hosts
      * @param attempts forces so far
      */
-    void polled(SwarmSnapshot seen, Set<InetAddress> vips, Attempts attempts) {
+    void polled(SwarmSnapshot seen, Set<InetAddress> vips, ForceAttempts attempts) {
         Diagnosis before = latest;
         Diagnosis now = Diagnosis.of(seen, known(seen, vips, attempts));
         latest = now;
@@ -70,13 +70,13 @@ final class DiagnosisWatcher {
         }
     }
 
-    private Diagnosis.Known known(SwarmSnapshot seen, Set<InetAddress> vips, Attempts attempts) {
+    private Diagnosis.Known known(SwarmSnapshot seen, Set<InetAddress> vips, ForceAttempts attempts) {
         List<Manager> managers = engine.managers();
         String id = engine.nodeId();
         Manager self =
                 managers.stream().filter(m -> m.id().equals(id)).findFirst().orElse(null);
         List<Manager> others = managers.stream().filter(m -> !m.id().equals(id)).toList();
-        Attempts.Call last = attempts.last();
+        ForceAttempts.Call last = attempts.last();
         return new Diagnosis.Known(
                 self,
                 others,

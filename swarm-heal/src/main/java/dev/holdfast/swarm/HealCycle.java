@@ -70,7 +70,7 @@ final class HealCycle {
     private final Proposer proposer;
     private final ServiceWatcher services;
     private final DiagnosisWatcher diagnoses;
-    private final NetworkRevival revival;
+    private final OverlayNetworkRecovery revival;
     private final Journal journal;
     private final CureRunner cures;
     private Outage outage;
@@ -103,7 +103,7 @@ final class HealCycle {
         this.proposer = new Proposer(ports.peers(), promises, clock, ports.random(), executor);
         this.services = new ServiceWatcher(ports.services(), ports.peers(), ports.managers(), folder, clock, executor);
         this.diagnoses = new DiagnosisWatcher(ports, engine, executor);
-        this.revival = new NetworkRevival(ports, engine, journal);
+        this.revival = new OverlayNetworkRecovery(ports, engine, journal);
         this.journal = journal;
         this.cures = new CureRunner(ports, services, journal);
         this.outage = Outage.unknown(clock.nanos(), 0);
@@ -206,13 +206,14 @@ final class HealCycle {
                 seen == null ? null : AdvertiseAddress.literal(seen.nodeAddress()),
                 peers.present());
         peers.consult(heal, asking, open.join());
-        }
+    }
 
-/** Probes, and finds out which services still run. */
-private void gather(Authority mine, boolean asking) {
-probe(mine, asking);
-SwarmSnapshot seen = engine.snapshot();
-long lost = engine.leaderlessSince(); long hold = mine.config().heal().hold().toNanos();
+    /** Probes, and finds out which services still run. */
+    private void gather(Authority mine, boolean asking) {
+        probe(mine, asking);
+        SwarmSnapshot seen = engine.snapshot();
+        long lost = engine.leaderlessSince();
+        long hold = mine.config().heal().hold().toNanos();
         outage = seen == null
                 ? Outage.unknown(lost, 0)
                 : services.outage(seen, peers.latest().nodes(), expectedBack(lost), lost, hold);
@@ -310,16 +311,16 @@ long lost = engine.leaderlessSince(); long hold = mine.config().heal().hold().to
             Authority mine, String nodeId, Function<Situation, Plan> decide, boolean promised) {
         for (int i = 0; i < FINAL_POLL_TRIES; i++) {
             // A slow engine alone can use up the time, so later tries poll it first.
-// A leader that appears after that needs other managers, which the probes find.
-SwarmSnapshot seen = i == 0 ? null : poll(mine);
-long started = seen == null ? clock.nanos() : seen.observedNanos();
-Instant startedAt = clock.wall(started);
-if (seen == null) {
-gather(mine, false);
-seen = poll(mine);
-} else {
-probe(mine, false);
-}
+            // A leader that appears after that needs other managers, which the probes find.
+            SwarmSnapshot seen = i == 0 ? null : poll(mine);
+            long started = seen == null ? clock.nanos() : seen.observedNanos();
+            Instant startedAt = clock.wall(started);
+            if (seen == null) {
+                gather(mine, false);
+                seen = poll(mine);
+            } else {
+                probe(mine, false);
+            }
             Plan again = decide.apply(situation(mine));
             if (!(again instanceof Plan.Act)) {
                 return again;

@@ -20,7 +20,7 @@ final class HealRecorder {
     private final HealListener listener;
     private final EnumMap<ForceResult, Long> forces = new EnumMap<>(ForceResult.class);
     private final EnumMap<Reason, Long> refusals = new EnumMap<>(Reason.class);
-    private Attempts attempts = Attempts.NONE;
+    private ForceAttempts attempts = ForceAttempts.NONE;
     private boolean loaded;
     private boolean loadFailed;
     private Plan plan = new Plan.Nothing(Reason.NOT_MASTER, "");
@@ -67,9 +67,9 @@ final class HealRecorder {
     /** Counts a force as successful if the agent died during it and this node now leads. */
     void finish(SwarmSnapshot seen) {
         if (seen.selfIsLeader() && unfinished != null && attempts.last() != null) {
-            List<Attempts.Call> before = attempts.calls();
-            attempts = new Attempts(before.subList(0, before.size() - 1))
-                    .with(new Attempts.Call(clock.nanos(), ForceResult.SUCCESS, 0));
+            List<ForceAttempts.Call> before = attempts.calls();
+            attempts = new ForceAttempts(before.subList(0, before.size() - 1))
+                    .with(new ForceAttempts.Call(clock.nanos(), ForceResult.SUCCESS, 0));
             String detail = "the agent stopped meanwhile; now this node leads";
             journal.after(unfinished.id(), Action.FORCE, ForceResult.SUCCESS, Duration.ZERO, detail);
             unfinished = null;
@@ -77,7 +77,7 @@ final class HealRecorder {
         }
     }
 
-    Attempts attempts() {
+    ForceAttempts attempts() {
         return attempts;
     }
 
@@ -89,7 +89,7 @@ final class HealRecorder {
 
     /** Records the result of a force. */
     void forced(String id, ForceResult result, long pauseNanos, String detail) {
-        attempts = attempts.with(new Attempts.Call(clock.nanos(), result, pauseNanos));
+        attempts = attempts.with(new ForceAttempts.Call(clock.nanos(), result, pauseNanos));
         forces.merge(result, 1L, Long::sum);
         lastAnswer = detail;
         unfinished = null;

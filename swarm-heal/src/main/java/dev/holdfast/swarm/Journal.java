@@ -168,12 +168,12 @@ public final class Journal {
      * @param unknownPause the pause after a call whose end is not on record
      * @throws IOException if a file exists but cannot be read
      */
-    public synchronized Attempts forces(Duration unknownPause) throws IOException {
-        Map<String, Attempts.Call> calls = new LinkedHashMap<>();
+    public synchronized ForceAttempts forces(Duration unknownPause) throws IOException {
+        Map<String, ForceAttempts.Call> calls = new LinkedHashMap<>();
         for (JsonNode line : lines()) {
             read(line, calls, unknownPause);
         }
-        return new Attempts(List.copyOf(calls.values()));
+        return new ForceAttempts(List.copyOf(calls.values()));
     }
 
     /** {@return the last call of that kind, if it has no end on record: the agent died meanwhile} */
@@ -225,7 +225,7 @@ public final class Journal {
         return List.copyOf(all.subList(Math.max(0, all.size() - count), all.size()));
     }
 
-    private void read(JsonNode line, Map<String, Attempts.Call> calls, Duration unknownPause) {
+    private void read(JsonNode line, Map<String, ForceAttempts.Call> calls, Duration unknownPause) {
         String id = line.path("id").asText("");
         String event = line.path("event").asText("");
         Duration age = age(line);
@@ -235,15 +235,15 @@ public final class Journal {
         // Capped at about 30 years: enough for every cooldown, and no overflow.
         long at = clock.nanos() - Math.clamp(age.toSeconds(), 0, 1_000_000_000L) * 1_000_000_000L;
         if (event.equals("attempt")) {
-            calls.put(id, new Attempts.Call(at, null, unknownPause.toNanos()));
+            calls.put(id, new ForceAttempts.Call(at, null, unknownPause.toNanos()));
         } else if (event.equals("result")) {
             switch (line.path("result").asText("")) {
                 case "cancelled" -> calls.remove(id);
-                case "success" -> calls.put(id, new Attempts.Call(at, ForceResult.SUCCESS, 0));
-                case "network-dead" -> calls.put(id, new Attempts.Call(at, ForceResult.NETWORK_DEAD, 0));
+                case "success" -> calls.put(id, new ForceAttempts.Call(at, ForceResult.SUCCESS, 0));
+                case "network-dead" -> calls.put(id, new ForceAttempts.Call(at, ForceResult.NETWORK_DEAD, 0));
                 case "failure" -> {
                     long pause = line.path("pauseMillis").asLong(unknownPause.toMillis());
-                    calls.put(id, new Attempts.Call(at, ForceResult.FAILURE, pause * 1_000_000));
+                    calls.put(id, new ForceAttempts.Call(at, ForceResult.FAILURE, pause * 1_000_000));
                 }
                 default -> {}
             }

@@ -53,7 +53,9 @@ public record NetworkWitnessProbe(LocalAddresses addresses, BiPredicate<InetAddr
     public static @Nullable InetAddress addressOf(Witness witness) {
         return switch (witness) {
             case Witness.Gateway _ ->
-                RouteTable.defaultRoute().map(RouteTable.DefaultRoute::gateway).orElse(null);
+                DefaultGateway.defaultRoute()
+                        .map(DefaultGateway.DefaultRoute::gateway)
+                        .orElse(null);
             case Witness.Host host -> host.address();
             case Witness.Tcp tcp -> tcp.endpoint().address();
         };

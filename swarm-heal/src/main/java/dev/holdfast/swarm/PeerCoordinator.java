@@ -6,7 +6,7 @@ import dev.holdfast.swarm.peer.PeerRequest;
 import dev.holdfast.swarm.peer.Peers;
 import dev.holdfast.swarm.peer.StateVersion;
 import dev.holdfast.swarm.promise.PromiseStore;
-import dev.holdfast.swarm.promise.View;
+import dev.holdfast.swarm.promise.PromiserView;
 import java.time.Duration;
 import java.util.Comparator;
 import java.util.List;
@@ -177,10 +177,10 @@ final class PeerCoordinator {
     }
 
     /** {@return what this agent sees, as the rules for promises need it; may be called from any thread} */
-    View view(String nodeId) {
+    PromiserView view(String nodeId) {
         SwarmHealer.Poll poll = engine.latest();
         SwarmSnapshot seen = poll == null ? null : poll.snapshot();
         SwarmState state = seen == null || seen.isStale(ports.clock().nanos()) ? null : seen.state();
-        return new View(state, nodeId, versions.clusterId(), versions.stateVersion());
+        return new PromiserView(state, nodeId, versions.clusterId(), versions.stateVersion());
     }
 }

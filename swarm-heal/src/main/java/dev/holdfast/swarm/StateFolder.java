@@ -141,6 +141,6 @@ public interface StateFolder {
 
     /** {@return the files of a directory, which is made when something is written} */
     static StateFolder in(Path directory) {
-        return new DirectoryFolder(directory);
+        return new DiskStateFolder(directory);
     }
 }

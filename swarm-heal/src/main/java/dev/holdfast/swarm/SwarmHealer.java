@@ -146,10 +146,16 @@ public final class SwarmHealer implements AutoCloseable {
     /** Starts a thread for a {@link RaftReconnector}, which ends with the healer. Call once. */
     public void startReconnecting(RaftReconnector.Connections connections) {
         RaftReconnector reconnector = new RaftReconnector(
-                connections, ports.managers(), ports.statuses(), journal, clock, () -> closed ? HealMode.OBSERVE : settings.mode());
+                connections,
+                ports.managers(),
+                ports.statuses(),
+                journal,
+                clock,
+                () -> closed ? HealMode.OBSERVE : settings.mode());
         Thread.ofPlatform().daemon().name("raft-reconnector").start(() -> {
             while (!closed) {
-                HealRecorder.runSafely(() -> reconnector.run(status.managers(), status.state() == SwarmState.HAS_LEADER));
+                HealRecorder.runSafely(
+                        () -> reconnector.run(status.managers(), status.state() == SwarmState.HAS_LEADER));
                 LockSupport.parkNanos(RaftReconnector.EVERY.toNanos());
             }
         });
@@ -403,7 +409,7 @@ public final class SwarmHealer implements AutoCloseable {
             Plan stopped = plan instanceof Plan.Act act ? cycle.force(operator, act, Conditions::order, true) : plan;
             if (stopped == null) {
                 status = describe();
-                Attempts.Call last = recorder.attempts().last();
+                ForceAttempts.Call last = recorder.attempts().last();
                 return new HealOutcome(plan, last == null ? null : last.result(), recorder.lastAnswer());
             }
             recorder.operator(
@@ -469,8 +475,8 @@ public final class SwarmHealer implements AutoCloseable {
         SwarmSnapshot seen = engine.snapshot();
         ClusterFacts cluster = engine.cluster();
         Plan plan = recorder.plan();
-        Attempts attempts = recorder.attempts();
-        Attempts.Call last = attempts.last();
+        ForceAttempts attempts = recorder.attempts();
+        ForceAttempts.Call last = attempts.last();
         boolean leaderless = term != null && engine.state() == SwarmState.NO_LEADER;
         return new HealStatus(
                 engine.state(),

@@ -69,7 +69,7 @@ class ConditionsTest {
 
         Outage outage = new Outage(now - 40 * SECOND, true, List.of("web"), 2, 3, List.of());
         String nodeAddress = "10.0.0.1";
-        Attempts attempts = Attempts.NONE;
+        ForceAttempts attempts = ForceAttempts.NONE;
 
         Case() {
             managers(2);
@@ -98,7 +98,8 @@ class ConditionsTest {
 
         void forcedBefore(int count, long agoSeconds, ForceResult result, long pauseSeconds) {
             for (int i = 0; i < count; i++) {
-                attempts = attempts.with(new Attempts.Call(now - agoSeconds * SECOND, result, pauseSeconds * SECOND));
+                attempts =
+                        attempts.with(new ForceAttempts.Call(now - agoSeconds * SECOND, result, pauseSeconds * SECOND));
             }
         }
 
@@ -537,7 +538,7 @@ class ConditionsTest {
                     PeerEvidence.NONE,
                     new Outage(0, true, List.of("web"), 0, 0, List.of()),
                     new AdvertiseAddress.Usable(Swarms.ip("10.0.0.1")),
-                    Attempts.NONE,
+                    ForceAttempts.NONE,
                     100 * SECOND));
             assertThat(plan.reasonLabel()).isEqualTo("witness-silent");
         }

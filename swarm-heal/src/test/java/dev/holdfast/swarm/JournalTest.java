@@ -69,9 +69,9 @@ class JournalTest {
         long now = clock.nanos();
         assertThat(journal().forces(UNKNOWN).calls())
                 .containsExactly(
-                        new Attempts.Call(now - 15_000_000_000L, ForceResult.FAILURE, 3_000_000_000L),
-                        new Attempts.Call(now - 5_000_000_000L, ForceResult.SUCCESS, 0),
-                        new Attempts.Call(now - 5_000_000_000L, null, UNKNOWN.toNanos()));
+                        new ForceAttempts.Call(now - 15_000_000_000L, ForceResult.FAILURE, 3_000_000_000L),
+                        new ForceAttempts.Call(now - 5_000_000_000L, ForceResult.SUCCESS, 0),
+                        new ForceAttempts.Call(now - 5_000_000_000L, null, UNKNOWN.toNanos()));
     }
 
     @Test
@@ -132,7 +132,7 @@ class JournalTest {
         attempt("a");
         clock.setWall(clock.now().minus(Duration.ofDays(1)));
         assertThat(journal().forces(UNKNOWN).calls())
-                .containsExactly(new Attempts.Call(clock.nanos(), null, UNKNOWN.toNanos()));
+                .containsExactly(new ForceAttempts.Call(clock.nanos(), null, UNKNOWN.toNanos()));
     }
 
     @Test

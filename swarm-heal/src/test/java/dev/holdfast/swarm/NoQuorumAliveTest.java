@@ -34,7 +34,7 @@ class NoQuorumAliveTest {
                 PeerEvidence.NONE,
                 Outage.unknown(0, 0),
                 new AdvertiseAddress.Usable(Swarms.ip("10.0.0.1")),
-                Attempts.NONE,
+                ForceAttempts.NONE,
                 0);
         Plan objection = Conditions.all(situation).stream()
                 .filter(checked -> checked.sentence().startsWith("Too few managers answer"))

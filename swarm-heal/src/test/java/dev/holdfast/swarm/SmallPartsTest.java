@@ -106,7 +106,8 @@ class SmallPartsTest {
 
     @Test
     void theGatewayWithTheLowestMetricIsTheDefault() {
-        assertThat(RouteTable.ipv4Default(ROUTES)).contains(new RouteTable.DefaultRoute("eth0", Swarms.ip("10.0.0.1")));
+        assertThat(DefaultGateway.ipv4Default(ROUTES))
+                .contains(new DefaultGateway.DefaultRoute("eth0", Swarms.ip("10.0.0.1")));
     }
 
     @ParameterizedTest
@@ -119,17 +120,17 @@ class SmallPartsTest {
                 "eth0 00000000 0100000A zz 0 0 0 00000000"
             })
     void withoutADefaultRouteThereIsNoGateway(String table) {
-        assertThat(RouteTable.ipv4Default(table)).isEmpty();
-        assertThat(RouteTable.ipv6Default(table)).isEmpty();
+        assertThat(DefaultGateway.ipv4Default(table)).isEmpty();
+        assertThat(DefaultGateway.ipv6Default(table)).isEmpty();
     }
 
     @Test
     void anIpv6GatewayIsFoundUnlessItIsLinkLocal() {
         String zeros = "0".repeat(32);
         String rest = " 00 " + zeros + " 00 %s 00000400 00000001 00000000 00000003 eth0\n";
-        assertThat(RouteTable.ipv6Default(zeros + rest.formatted("fd000000000000000000000000000001")))
-                .contains(new RouteTable.DefaultRoute("eth0", Swarms.ip("fd00::1")));
-        assertThat(RouteTable.ipv6Default(zeros + rest.formatted("fe800000000000000000000000000001")))
+        assertThat(DefaultGateway.ipv6Default(zeros + rest.formatted("fd000000000000000000000000000001")))
+                .contains(new DefaultGateway.DefaultRoute("eth0", Swarms.ip("fd00::1")));
+        assertThat(DefaultGateway.ipv6Default(zeros + rest.formatted("fe800000000000000000000000000001")))
                 .isEmpty();
     }
 
@@ -200,16 +201,16 @@ class SmallPartsTest {
 
     @Test
     void attemptsInARowEndWhereTheCooldownFits() {
-        Attempts attempts = Attempts.NONE;
+        ForceAttempts attempts = ForceAttempts.NONE;
         for (long at : new long[] {0, 700, 900, 1000}) {
-            attempts = attempts.with(new Attempts.Call(at, ForceResult.FAILURE, 0));
+            attempts = attempts.with(new ForceAttempts.Call(at, ForceResult.FAILURE, 0));
         }
         assertThat(attempts.inARow(1100, 600)).isEqualTo(3);
         assertThat(attempts.inARow(1599, 600)).isEqualTo(3);
         assertThat(attempts.inARow(1600, 600)).isZero();
         assertThat(attempts.inARow(1100, 800)).isEqualTo(4);
         assertThat(attempts.failuresInARow()).isEqualTo(4);
-        assertThat(attempts.with(new Attempts.Call(1050, ForceResult.SUCCESS, 0))
+        assertThat(attempts.with(new ForceAttempts.Call(1050, ForceResult.SUCCESS, 0))
                         .failuresInARow())
                 .isZero();
     }

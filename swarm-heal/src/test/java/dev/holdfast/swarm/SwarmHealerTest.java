@@ -506,20 +506,20 @@ class SwarmHealerTest {
     }
 
     /** On a small host, an engine without a quorum can take seconds for each answer. */
-@Test
-void aSlowEngineIsHealedToo() {
-Rig rig = new Rig(stateDir.resolve("slow"));
-rig.newHealer(HealMode.GUARDED);
-rig.engine = () -> {
-rig.clock.advance(Duration.ofSeconds(7));
-return Swarms.noLeader(2);
-};
-rig.master();
-rig.runSeconds(300);
-assertThat(rig.forced).hasSize(1);
-}
+    @Test
+    void aSlowEngineIsHealedToo() {
+        Rig rig = new Rig(stateDir.resolve("slow"));
+        rig.newHealer(HealMode.GUARDED);
+        rig.engine = () -> {
+            rig.clock.advance(Duration.ofSeconds(7));
+            return Swarms.noLeader(2);
+        };
+        rig.master();
+        rig.runSeconds(300);
+        assertThat(rig.forced).hasSize(1);
+    }
 
-private record SlowDisk(StateFolder files, Runnable writes) implements StateFolder {
+    private record SlowDisk(StateFolder files, Runnable writes) implements StateFolder {
         @Override
         public byte @Nullable [] read(String name) throws IOException {
             return files.read(name);

@@ -1,9 +1,9 @@
 package dev.holdfast.agent.cli;
 
 import com.fasterxml.jackson.databind.JsonNode;
+import dev.holdfast.agent.config.ConfigHostChecks;
 import dev.holdfast.agent.config.ConfigSource;
 import dev.holdfast.agent.config.Host;
-import dev.holdfast.agent.config.HostChecks;
 import dev.holdfast.agent.config.LoadedConfig;
 import dev.holdfast.agent.control.ControlClient;
 import dev.holdfast.agent.control.ControlException;
@@ -51,7 +51,7 @@ record CheckCommand(Output output) implements Subcommand {
             LoadedConfig loaded =
                     parsed.hasMatchedPositional(0) ? ConfigSource.judge(file) : ConfigFiles.judged(parsed);
             List<ConfigWarning> warnings = Stream.concat(
-                            loaded.warnings().stream(), HostChecks.of(loaded, Host.ofThisHost()).stream())
+                            loaded.warnings().stream(), ConfigHostChecks.of(loaded, Host.ofThisHost()).stream())
                     .toList();
             warnings.forEach(warning -> output.err().println("warning: " + warning.message()));
             List<Problem> risks = risks(CommonOptions.runDir(parsed), file);

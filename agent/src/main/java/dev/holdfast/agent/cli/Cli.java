@@ -1,7 +1,5 @@
 package dev.holdfast.agent.cli;
 
-import java.util.function.Predicate;
-
 import dev.holdfast.agent.log.LogSetup;
 import dev.holdfast.agent.status.HoldfastVersion;
 import dev.holdfast.config.report.ConfigException;
@@ -12,6 +10,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.function.Predicate;
 import java.util.stream.Stream;
 import picocli.CommandLine;
 import picocli.CommandLine.Model.CommandSpec;

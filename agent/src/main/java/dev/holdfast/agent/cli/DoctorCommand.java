@@ -60,7 +60,8 @@ record DoctorCommand(Output output) implements Subcommand {
                     ConfigFiles.judged(parsed),
                     ConfigFiles.file(parsed),
                     ConfigFiles.isHocon(parsed),
- agents, agent,
+                    agents,
+                    agent,
                     this::progress);
         }
         // Check the file that the running agent uses.
@@ -74,8 +75,8 @@ record DoctorCommand(Output output) implements Subcommand {
         if (!Files.exists(file)) {
             return Doctor.ofNothing(file);
         }
-        Doctor.Result result =
-                Doctor.of(ConfigSource.judge(file), file, !ConfigSource.isKeepalived(file), agents, agent, this::progress);
+        Doctor.Result result = Doctor.of(
+                ConfigSource.judge(file), file, !ConfigSource.isKeepalived(file), agents, agent, this::progress);
         if (agents.isPresent()) {
             return result;
         }
@@ -87,7 +88,9 @@ record DoctorCommand(Output output) implements Subcommand {
         return new Doctor.Result(
                 result.checks() + 1,
                 Stream.concat(Stream.of(stopped), result.findings().stream()).toList(),
-                result.unseen(), result.unmeasured(), result.openPorts());
+                result.unseen(),
+                result.unmeasured(),
+                result.openPorts());
     }
 
     /** Shows progress, because the checks take some seconds. */
@@ -113,7 +116,8 @@ record DoctorCommand(Output output) implements Subcommand {
                     .append(result.checks())
                     .append(running ? " checks.\n" : " checks. But no agent is running here.\n");
         }
-        result.unmeasured().forEach(what -> text.append("not measured: ").append(what).append('\n'));
+        result.unmeasured()
+                .forEach(what -> text.append("not measured: ").append(what).append('\n'));
         if (!result.openPorts().isEmpty()) {
             text.append("If the hosts have a firewall, one of these lines opens it. Run it on each host:\n")
                     .append(String.join("\n", result.openPorts()).indent(4));

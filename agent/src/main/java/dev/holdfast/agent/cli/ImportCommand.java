@@ -1,6 +1,6 @@
 package dev.holdfast.agent.cli;
 
-import dev.holdfast.agent.config.Importer;
+import dev.holdfast.agent.config.KeepalivedImporter;
 import dev.holdfast.config.report.ConfigException;
 import java.nio.file.Path;
 import picocli.CommandLine.Model.CommandSpec;
@@ -29,8 +29,9 @@ record ImportCommand(Output output) implements Subcommand {
         Path file = parsed.matchedPositionalValue(0, Path.of(""));
         try {
             String configId = ConfigFiles.configId(parsed);
-            Importer.Imported imported =
-                    configId.isEmpty() ? Importer.importFile(file) : Importer.importFile(file, configId);
+            KeepalivedImporter.Imported imported = configId.isEmpty()
+                    ? KeepalivedImporter.importFile(file)
+                    : KeepalivedImporter.importFile(file, configId);
             imported.warnings().forEach(warning -> output.err().println("warning: " + warning.message()));
             output.out().print(imported.hocon());
             return ExitCode.DONE;

@@ -1,28 +1,28 @@
 package dev.holdfast.agent.cli;
 
+import dev.holdfast.agent.config.ConfigHostChecks;
 import dev.holdfast.agent.config.ConfigSource;
 import dev.holdfast.agent.config.Host;
-import dev.holdfast.agent.config.HostChecks;
-import dev.holdfast.agent.config.Importer;
+import dev.holdfast.agent.config.KeepalivedImporter;
 import dev.holdfast.agent.config.LoadedConfig;
 import dev.holdfast.agent.init.AddressSurvey;
+import dev.holdfast.agent.init.DefaultAnswers;
 import dev.holdfast.agent.init.FirstConfiguration;
 import dev.holdfast.agent.init.HostSurvey;
+import dev.holdfast.agent.init.InitRefusal;
+import dev.holdfast.agent.init.InitRefusedException;
+import dev.holdfast.agent.init.LocalHostSurvey;
 import dev.holdfast.agent.init.OtherHost;
-import dev.holdfast.agent.init.Proposals;
-import dev.holdfast.agent.init.Refusal;
-import dev.holdfast.agent.init.RefusedException;
-import dev.holdfast.agent.init.ThisHost;
 import dev.holdfast.config.report.ConfigException;
 import dev.holdfast.config.report.ConfigWarning;
-import dev.holdfast.swarm.RouteTable;
+import dev.holdfast.swarm.DefaultGateway;
 import dev.holdfast.swarm.SwarmConfig;
 import dev.holdfast.vrrp.engine.advert.ObservedAdvert;
 import dev.holdfast.vrrp.engine.host.NetworkCard;
 import dev.holdfast.vrrp.engine.spec.VipAddress;
 import dev.holdfast.vrrp.engine.status.EngineException;
-import dev.holdfast.vrrp.wire.IpAddress;
-import dev.holdfast.vrrp.wire.IpFamily;
+import dev.holdfast.vrrp.net.IpAddress;
+import dev.holdfast.vrrp.net.IpFamily;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -108,12 +108,12 @@ record InitCommand(Output output, Path keepalivedConf) implements Subcommand {
             if (asks(parsed) && !parsed.hasMatchedOption("--vip") && Files.isReadable(keepalivedConf) && takesOver()) {
                 return takeOver(file);
             }
-            HostSurvey host = ThisHost.look(SwarmConfig.dockerHost(null, System.getenv()));
+            HostSurvey host = LocalHostSurvey.look(SwarmConfig.dockerHost(null, System.getenv()));
             // --force overrides only one refusal. Replacing a file must not also allow two holders of the address.
             return write(parsed, host, place(parsed, host, force && !replaces), file);
         } catch (IllegalArgumentException e) {
             throw new ParameterException(parsed.commandSpec().commandLine(), String.valueOf(e.getMessage()), e);
-        } catch (RefusedException | EngineException e) {
+        } catch (InitRefusedException | EngineException e) {
             return output.failed(String.valueOf(e.getMessage()));
         } catch (IOException e) {
             return output.failed(file + " can't be written: " + e);
@@ -142,9 +142,9 @@ record InitCommand(Output output, Path keepalivedConf) implements Subcommand {
 
     /** Imports the keepalived.conf and writes the result. */
     private ExitCode takeOver(Path file) throws IOException {
-        Importer.Imported imported;
+        KeepalivedImporter.Imported imported;
         try {
-            imported = Importer.importForThisHost(keepalivedConf);
+            imported = KeepalivedImporter.importForThisHost(keepalivedConf);
         } catch (ConfigException e) {
             return output.refused(e);
         }
@@ -174,7 +174,7 @@ record InitCommand(Output output, Path keepalivedConf) implements Subcommand {
 
     /** Asks for the address until it is one that this host can have. */
     private Place place(ParseResult parsed, HostSurvey host, boolean force)
-            throws InterruptedException, RefusedException {
+            throws InterruptedException, InitRefusedException {
         Optional<Integer> id = Optional.ofNullable(parsed.<String>matchedOptionValue("--virtual-router-id", null))
                 .map(InitCommand::virtualRouterId);
         while (true) {
@@ -183,12 +183,14 @@ record InitCommand(Output output, Path keepalivedConf) implements Subcommand {
                     "--vip",
                     "The virtual address, in this host's network: a free one, or the one that other hosts have already",
                     "",
-                    text -> Proposals.vip(text, host));
+                    text -> DefaultAnswers.vip(text, host));
             NetworkCard card = answer(
                     parsed,
                     "--interface",
                     "The network interface",
-                    Proposals.card(vip.address(), host).map(NetworkCard::name).orElse(""),
+                    DefaultAnswers.card(vip.address(), host)
+                            .map(NetworkCard::name)
+                            .orElse(""),
                     name -> card(name, host));
             if (asks(parsed)) {
                 output.err().println("Listening on " + card.name() + " for other virtual routers, 3 s ...");
@@ -196,7 +198,7 @@ record InitCommand(Output output, Path keepalivedConf) implements Subcommand {
             }
             Set<ObservedAdvert> heard = Set.of();
             try {
-                AddressSurvey found = ThisHost.find(vip.address(), card, host);
+                AddressSurvey found = LocalHostSurvey.find(vip.address(), card, host);
                 heard = found.heard();
                 Optional<ObservedAdvert> master = found.toJoin(vip.address(), id, parsed.hasMatchedOption("--peers"));
                 if (master.isPresent()) {
@@ -211,7 +213,7 @@ record InitCommand(Output output, Path keepalivedConf) implements Subcommand {
                         known.stream()
                                 .filter(other -> !host.has(other.addresses()))
                                 .toList());
-            } catch (RefusedException e) {
+            } catch (InitRefusedException e) {
                 if (force) {
                     output.err().println("warning: " + e.getMessage());
                     return new Place(vip, card, heard, Optional.empty(), List.of());
@@ -226,13 +228,13 @@ record InitCommand(Output output, Path keepalivedConf) implements Subcommand {
 
     /** Asks for the rest, and writes. */
     private ExitCode write(ParseResult parsed, HostSurvey host, Place place, Path file)
-            throws IOException, RefusedException {
+            throws IOException, InitRefusedException {
         Optional<ObservedAdvert> master = place.master();
         String address = place.vip().address().toString();
         master.ifPresent(router -> output.err()
                 .println(router.source() + " has " + address + " now, with the virtual router id "
                         + router.virtualRouterId() + ". This host joins it."));
-        Proposals.addresses(place.vip(), master, host).stream()
+        DefaultAnswers.addresses(place.vip(), master, host).stream()
                 .skip(1)
                 .forEach(more -> output.err()
                         .println("It also advertises " + more.address() + ", which this host will take over too."));
@@ -246,7 +248,7 @@ record InitCommand(Output output, Path keepalivedConf) implements Subcommand {
         int id = master.isPresent() ? master.get().virtualRouterId() : virtualRouterId(parsed, place);
         Map<String, Integer> priorities = priorities(parsed, host, place);
         FirstConfiguration first = new FirstConfiguration(
-                Proposals.addresses(place.vip(), master, host),
+                DefaultAnswers.addresses(place.vip(), master, host),
                 place.card().name(),
                 Host.isWireless(place.card().name()),
                 id,
@@ -254,7 +256,7 @@ record InitCommand(Output output, Path keepalivedConf) implements Subcommand {
                 priorities,
                 peers,
                 parsed.hasMatchedOption("--peers") || isUnicast(master),
-                host.route().map(RouteTable.DefaultRoute::gateway),
+                host.route().map(DefaultGateway.DefaultRoute::gateway),
                 host.docker(),
                 host.inSwarm());
         return write(
@@ -278,7 +280,7 @@ record InitCommand(Output output, Path keepalivedConf) implements Subcommand {
     private Map<String, Integer> priorities(ParseResult parsed, HostSurvey host, Place place) {
         if (place.master().isPresent() && !parsed.hasMatchedOption("--nodes")) {
             return Map.of(
-                    host.hostName(), Proposals.priorityBelow(place.master().get(), place.known(), place.card()));
+                    host.hostName(), DefaultAnswers.priorityBelow(place.master().get(), place.known(), place.card()));
         }
         List<String> nodes = host.nodes().isEmpty() ? List.of(host.hostName()) : host.nodes();
         return answer(
@@ -286,10 +288,10 @@ record InitCommand(Output output, Path keepalivedConf) implements Subcommand {
                 "--nodes",
                 "The names of all nodes, highest priority first, as in cube01,cube02,cube03",
                 String.join(",", nodes),
-                text -> Proposals.priorities(list(text)));
+                text -> DefaultAnswers.priorities(list(text)));
     }
 
-    private List<IpAddress> peers(ParseResult parsed, HostSurvey host, Place place) throws RefusedException {
+    private List<IpAddress> peers(ParseResult parsed, HostSurvey host, Place place) throws InitRefusedException {
         IpFamily family = place.vip().address().family();
         if (!isUnicast(place.master())) {
             return peers(
@@ -299,10 +301,10 @@ record InitCommand(Output output, Path keepalivedConf) implements Subcommand {
                     host);
         }
         ObservedAdvert master = place.master().orElseThrow();
-        List<IpAddress> known = Proposals.peers(master, place.known(), place.card());
+        List<IpAddress> known = DefaultAnswers.peers(master, place.known(), place.card());
         if (known.isEmpty() && !parsed.hasMatchedOption("--peers") && !asks(parsed)) {
-            throw new RefusedException(
-                    Refusal.PEERS_UNKNOWN,
+            throw new InitRefusedException(
+                    InitRefusal.PEERS_UNKNOWN,
                     master.source() + " advertises " + place.vip().address()
                             + " by unicast, and its peers are not known here; name all hosts: --peers ADDRESS,...");
         }
@@ -349,7 +351,7 @@ record InitCommand(Output output, Path keepalivedConf) implements Subcommand {
                 parsed,
                 "--virtual-router-id",
                 "The virtual router id",
-                String.valueOf(Proposals.virtualRouterId(place.heard())),
+                String.valueOf(DefaultAnswers.virtualRouterId(place.heard())),
                 InitCommand::virtualRouterId);
         place.heard().stream()
                 .filter(router -> router.virtualRouterId() == id)
@@ -427,7 +429,7 @@ record InitCommand(Output output, Path keepalivedConf) implements Subcommand {
             // Warnings show the final file name.
             String name = print ? "the configuration" : file.toString();
             Set<String> known = told.stream().map(ConfigWarning::text).collect(Collectors.toSet());
-            Stream.concat(loaded.warnings().stream(), HostChecks.of(loaded, Host.ofThisHost()).stream())
+            Stream.concat(loaded.warnings().stream(), ConfigHostChecks.of(loaded, Host.ofThisHost()).stream())
                     .filter(warning -> !known.contains(warning.text()))
                     .forEach(warning ->
                             output.err().println("warning: " + warning.message().replace(draft.toString(), name)));

@@ -1,11 +1,11 @@
 package dev.holdfast.agent.config;
 
-import dev.holdfast.agent.config.Section.Placed;
+import dev.holdfast.agent.config.HoconSection.Placed;
 import dev.holdfast.config.report.FaultReason;
 import dev.holdfast.vrrp.engine.spec.AddressOptions;
 import dev.holdfast.vrrp.engine.spec.VipAddress;
-import dev.holdfast.vrrp.wire.IpAddress;
-import dev.holdfast.vrrp.wire.IpFamily;
+import dev.holdfast.vrrp.net.IpAddress;
+import dev.holdfast.vrrp.net.IpFamily;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
@@ -28,15 +28,15 @@ final class AddressReader {
     /** The longest prefix of a subnet that has a broadcast address. */
     private static final int LONGEST_SUBNET = 30;
 
-    private final Report report;
+    private final ConfigReport report;
     private final String interfaceName;
 
-    AddressReader(Report report, String interfaceName) {
+    AddressReader(ConfigReport report, String interfaceName) {
         this.report = report;
         this.interfaceName = interfaceName;
     }
 
-    List<Placed<VipAddress>> addresses(Section instance, String key) {
+    List<Placed<VipAddress>> addresses(HoconSection instance, String key) {
         return instance.list(key, FORM, AddressReader::vip, this::withOptions);
     }
 
@@ -44,16 +44,16 @@ final class AddressReader {
         VipAddress vip = VipAddress.parse(text);
         // People use an address like 127.0.0.2 as a placeholder where a hook moves the real one.
         boolean placeholder = vip.address().toString().matches("127\\.(?!0\\.0\\.1$).*");
-        if (!placeholder && !Names.isHostAddress(vip.address())) {
-            throw new Section.OutOfRangeException(
+        if (!placeholder && !NameRules.isHostAddress(vip.address())) {
+            throw new HoconSection.OutOfRangeException(
                     "the address of a host: not multicast, broadcast, localhost or 0.0.0.0");
         }
         return vip;
     }
 
-    private Optional<VipAddress> withOptions(Section section) {
+    private Optional<VipAddress> withOptions(HoconSection section) {
         Optional<VipAddress> address = section.required("address", ADDRESS_FORM, AddressReader::vip);
-        Optional<String> device = section.scalar("device", Names.INTERFACE_FORM, Names::networkInterface);
+        Optional<String> device = section.scalar("device", NameRules.INTERFACE_FORM, NameRules::networkInterface);
         boolean track = section.bool("track", true);
         Optional<String> label = section.scalar("label", LABEL_FORM, AddressReader::label);
         Optional<Integer> scope = section.scalar("scope", SCOPE_FORM, AddressReader::scope);

@@ -1,6 +1,6 @@
 package dev.holdfast.agent.config;
 
-import dev.holdfast.vrrp.engine.neighbours.FrameBudget;
+import dev.holdfast.vrrp.engine.neighbours.TokenBucket;
 import dev.holdfast.vrrp.engine.spec.Announcements;
 import java.time.Duration;
 
@@ -12,20 +12,20 @@ final class AnnounceReader {
     private AnnounceReader() {}
 
     /** Reads the defaults for all instances. */
-    static General general(Section section) {
+    static General general(HoconSection section) {
         Announcements usual = Announcements.DEFAULT;
         // By default, announcements after a lower-priority advert use the same values as those after a take-over.
         int repeat = repeat(section, "repeat", 1, usual.repeat());
         Duration delay = delay(section, "delay", usual.delay());
         Announcements announcements = read(section, usual, repeat, delay, repeat, delay);
         int perSecond = section.integer(
-                "per-second", FrameBudget.MIN_PER_SECOND, FrameBudget.MAX_PER_SECOND, FrameBudget.DEFAULT_PER_SECOND);
+                "per-second", TokenBucket.MIN_PER_SECOND, TokenBucket.MAX_PER_SECOND, TokenBucket.DEFAULT_PER_SECOND);
         section.finish();
         return new General(announcements, perSecond);
     }
 
     /** Reads the settings of one instance. */
-    static Announcements ofInstance(Section section, Announcements general) {
+    static Announcements ofInstance(HoconSection section, Announcements general) {
         int repeat = repeat(section, "repeat", 1, general.repeat());
         Duration delay = delay(section, "delay", general.delay());
         Announcements announcements =
@@ -35,7 +35,7 @@ final class AnnounceReader {
     }
 
     private static Announcements read(
-            Section section,
+            HoconSection section,
             Announcements fallback,
             int repeat,
             Duration delay,
@@ -53,15 +53,15 @@ final class AnnounceReader {
                 interval(section, "na-interval", fallback.naInterval()));
     }
 
-    private static int repeat(Section section, String key, int least, int fallback) {
+    private static int repeat(HoconSection section, String key, int least, int fallback) {
         return section.integer(key, least, Announcements.MAX_REPEAT, fallback);
     }
 
-    private static Duration delay(Section section, String key, Duration fallback) {
+    private static Duration delay(HoconSection section, String key, Duration fallback) {
         return section.duration(key, Duration.ZERO, Announcements.MAX_DELAY, fallback);
     }
 
-    private static Duration interval(Section section, String key, Duration fallback) {
+    private static Duration interval(HoconSection section, String key, Duration fallback) {
         return section.duration(key, Duration.ZERO, Announcements.MAX_INTERVAL, fallback);
     }
 }

@@ -22,15 +22,15 @@ final class AuthenticationReader {
     private static final String KEYS_FORM = "keys { 1 { file = PATH } }, at least one";
     private static final String SOURCE_FORM = "one of file, credential and secret";
 
-    private final Report report;
+    private final ConfigReport report;
     /** Replaces an unreadable key while a configuration is only checked. No agent runs with it. */
     private static final String STAND_IN = "hex:" + "00".repeat(32);
 
-    private final KeyStore store;
+    private final SecretFileReader store;
     private final boolean keysElsewhere;
 
     /** @param keysElsewhere whether an unreadable secret is only a warning, because the agent may be able to read it */
-    AuthenticationReader(Report report, KeyStore store, boolean keysElsewhere) {
+    AuthenticationReader(ConfigReport report, SecretFileReader store, boolean keysElsewhere) {
         this.report = report;
         this.store = store;
         this.keysElsewhere = keysElsewhere;
@@ -57,7 +57,7 @@ final class AuthenticationReader {
         MONOTONIC
     }
 
-    Proof read(Section section, VrrpVersion version, Duration advertInterval) {
+    Proof read(HoconSection section, VrrpVersion version, Duration advertInterval) {
         Type fallback = section.has("password") ? Type.PASS : section.has("keys") ? Type.HMAC : Type.NONE;
         Type type = section.choice("type", List.of(Type.values()), fallback);
         Optional<String> password = section.scalar("password", PASSWORD_FORM, AuthenticationReader::password);
@@ -91,7 +91,7 @@ final class AuthenticationReader {
         return text;
     }
 
-    private Authentication pass(Section section, VrrpVersion version, Optional<String> password) {
+    private Authentication pass(HoconSection section, VrrpVersion version, Optional<String> password) {
         if (version == VrrpVersion.V3) {
             report.fault(
                     FaultReason.CONFLICT,
@@ -110,7 +110,7 @@ final class AuthenticationReader {
     }
 
     private Optional<HmacSettings> hmac(
-            Section section, List<HmacKey> keys, int active, HmacMode mode, int windowSeconds) {
+            HoconSection section, List<HmacKey> keys, int active, HmacMode mode, int windowSeconds) {
         if (section.has("password")) {
             report.fault(
                     FaultReason.CONFLICT,
@@ -136,9 +136,9 @@ final class AuthenticationReader {
         return Optional.of(new HmacSettings(keys, active, mode, windowSeconds));
     }
 
-    private List<HmacKey> keys(Section section) {
+    private List<HmacKey> keys(HoconSection section) {
         List<HmacKey> keys = new ArrayList<>();
-        for (Section.Named named : section.named("keys")) {
+        for (HoconSection.Named named : section.named("keys")) {
             String id = named.name();
             if (!id.matches("[1-9]\\d{0,2}") || Integer.parseInt(id) > 255) {
                 // Hide the ID: the user may have written the key there by mistake.
@@ -154,9 +154,9 @@ final class AuthenticationReader {
         return keys;
     }
 
-    private @Nullable HmacKey key(int id, Section section) {
-        Optional<String> file = section.scalar("file", KeyStore.FILE_FORM, text -> text);
-        Optional<String> credential = section.scalar("credential", KeyStore.CREDENTIAL_FORM, text -> text);
+    private @Nullable HmacKey key(int id, HoconSection section) {
+        Optional<String> file = section.scalar("file", SecretFileReader.FILE_FORM, text -> text);
+        Optional<String> credential = section.scalar("credential", SecretFileReader.CREDENTIAL_FORM, text -> text);
         Optional<String> secret = section.scalar("secret", HmacKey.ACCEPTED, text -> text);
         section.finish();
         if (List.of(file, credential, secret).stream()
@@ -172,7 +172,7 @@ final class AuthenticationReader {
                     ? store.file(file.get())
                     : credential.isPresent() ? store.credential(credential.get()) : secret.orElseThrow();
             return HmacKey.parse(id, text);
-        } catch (KeyStore.UnreadableException e) {
+        } catch (SecretFileReader.UnreadableException e) {
             if (e.elsewhere() && keysElsewhere) {
                 report.warn(
                         WarningReason.KEY_MISSING,

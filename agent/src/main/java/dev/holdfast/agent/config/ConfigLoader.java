@@ -15,7 +15,7 @@ import dev.holdfast.swarm.HealMode;
 import dev.holdfast.swarm.SwarmConfig;
 import dev.holdfast.swarm.Witness;
 import dev.holdfast.swarm.managers.ManagersConfig;
-import dev.holdfast.vrrp.wire.IpAddress;
+import dev.holdfast.vrrp.net.IpAddress;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.URI;
@@ -31,7 +31,7 @@ import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 
 /**
- * Turns HOCON into records, or into a list of all errors. {@link HostChecks} checks separately whether this host has
+ * Turns HOCON into records, or into a list of all errors. {@link ConfigHostChecks} checks separately whether this host has
  * the interfaces and scripts.
  */
 public final class ConfigLoader {
@@ -105,26 +105,26 @@ public final class ConfigLoader {
     }
 
     private LoadedConfig load(String name, String text, Optional<Path> folder) throws ConfigException {
-        ConfigObject root = parse(name, text, Includes.of(name, folder));
-        Report report = new Report(name);
-        Section top = Section.root(report, root);
+        ConfigObject root = parse(name, text, HoconIncludes.of(name, folder));
+        ConfigReport report = new ConfigReport(name);
+        HoconSection top = HoconSection.root(report, root);
         top.requirePresent("holdfast", "all keys inside holdfast { ... }; holdfast init writes a first configuration");
-        Section holdfast = top.section("holdfast");
+        HoconSection holdfast = top.section("holdfast");
         HoldfastConfig config = holdfast(holdfast, report);
         top.finish();
         report.throwIfFaulty();
         return new LoadedConfig(config, report.warnings(), report.positions());
     }
 
-    private static ConfigObject parse(String name, String text, Includes includes) throws ConfigException {
+    private static ConfigObject parse(String name, String text, HoconIncludes includes) throws ConfigException {
         String accepted;
         Position position;
         try {
             return includes.parse(text, ConfigSyntax.CONF).toConfig().resolve().root();
-        } catch (Includes.RefusedException e) {
+        } catch (HoconIncludes.RefusedException e) {
             throw e.why();
         } catch (com.typesafe.config.ConfigException e) {
-            position = Origins.position(name, e.origin());
+            position = HoconOrigins.position(name, e.origin());
             String culprit = includes.text(position.file()).orElse(text);
             accepted = "HOCON" + (mayShow(culprit, position.line(), e) ? " (" + plain(name, e) + ")" : "");
         } catch (StackOverflowError e) {
@@ -154,18 +154,18 @@ public final class ConfigLoader {
         return ownWords.length() <= 200 ? ownWords : ownWords.substring(0, 200) + "...";
     }
 
-    private HoldfastConfig holdfast(Section holdfast, Report report) {
+    private HoldfastConfig holdfast(HoconSection holdfast, ConfigReport report) {
         String node = holdfast.scalar("node", NODE, ConfigLoader::node).orElseGet(hostName);
 
-        Section http = holdfast.section("http");
+        HoconSection http = holdfast.section("http");
         HttpConfig httpConfig = new HttpConfig(
                 http.scalar("listen", SocketAddresses.LISTEN_FORM, SocketAddresses::listen)
                         .orElseGet(() -> SocketAddresses.listen("0.0.0.0:9651")),
                 http.bool("keepalived-metrics", false));
         http.finish();
 
-        KeyStore keys = new KeyStore(environment);
-        Section vrrp = holdfast.section("vrrp");
+        SecretFileReader keys = new SecretFileReader(environment);
+        HoconSection vrrp = holdfast.section("vrrp");
         ScriptWriters writers = vrrp.choice("script-writers", List.of(ScriptWriters.values()), ScriptWriters.GROUP);
         InstanceReader reader = new InstanceReader(
                 report,
@@ -176,8 +176,8 @@ public final class ConfigLoader {
         VrrpConfig vrrpConfig = reader.instances(vrrp);
         vrrp.finish();
 
-        Section watched = holdfast.section("swarm");
-        Section healing = watched.section("heal");
+        HoconSection watched = holdfast.section("swarm");
+        HoconSection healing = watched.section("heal");
         ManagersConfig managers = new ManagersReader(report, keys, keysElsewhere).read(watched, healing);
         SwarmConfig swarm = swarm(watched, healing, report, reader.virtualAddresses());
         PeersConfig peers =
@@ -203,7 +203,8 @@ public final class ConfigLoader {
         return text;
     }
 
-    private SwarmConfig swarm(Section swarm, Section healing, Report report, Set<IpAddress> virtualAddresses) {
+    private SwarmConfig swarm(
+            HoconSection swarm, HoconSection healing, ConfigReport report, Set<IpAddress> virtualAddresses) {
         Set<InetAddress> vips =
                 virtualAddresses.stream().map(IpAddress::toInetAddress).collect(Collectors.toSet());
         boolean enabled = swarm.bool("enabled", true);
@@ -225,13 +226,13 @@ public final class ConfigLoader {
         return new SwarmConfig(enabled, dockerHost, advertise.orElse(null), heal, vips);
     }
 
-    private static HealConfig heal(Section heal, Report report, Set<InetAddress> vips, boolean usualEngine) {
+    private static HealConfig heal(HoconSection heal, ConfigReport report, Set<InetAddress> vips, boolean usualEngine) {
         HealConfig defaults = HealConfig.defaults();
         HealMode policy = heal.choice("policy", List.of(HealMode.values()), defaults.mode());
         Duration least = Duration.ofMillis(100);
         Duration hold = heal.duration("hold", least, HOUR, defaults.hold());
         String witnessForm = "a list, each item " + Witness.ACCEPTED + ", and none a virtual address";
-        List<Section.Placed<Witness>> witnesses = heal.list("witnesses", witnessForm, text -> {
+        List<HoconSection.Placed<Witness>> witnesses = heal.list("witnesses", witnessForm, text -> {
             Witness witness = Witness.parse(text);
             if (witness == null) {
                 throw new IllegalArgumentException(witnessForm);
@@ -244,11 +245,11 @@ public final class ConfigLoader {
                     vips.stream().anyMatch(vip -> vip.getHostAddress().equals(endpoint.host()));
             };
             if (virtual) {
-                throw new Section.OutOfRangeException(witnessForm);
+                throw new HoconSection.OutOfRangeException(witnessForm);
             }
             return witness;
         });
-        Section backoff = heal.section("backoff");
+        HoconSection backoff = heal.section("backoff");
         Duration min = backoff.duration("min", least, HOUR, defaults.backoffMin());
         Duration longest = min.compareTo(defaults.backoffMax()) > 0 ? min : defaults.backoffMax();
         Duration max = backoff.duration("max", least, HOUR, longest);
@@ -272,10 +273,19 @@ public final class ConfigLoader {
                 : heal.command("restart-engine").map(Command::argv).orElse(usual);
         heal.finish();
         return new HealConfig(
-                policy, hold, Section.Placed.values(witnesses), min, max, attempts, cooldown, grace, patience, restart);
+                policy,
+                hold,
+                HoconSection.Placed.values(witnesses),
+                min,
+                max,
+                attempts,
+                cooldown,
+                grace,
+                patience,
+                restart);
     }
 
-    private URI dockerHostOfEnvironment(Section swarm, Report report, String form) {
+    private URI dockerHostOfEnvironment(HoconSection swarm, ConfigReport report, String form) {
         String host = Optional.ofNullable(environment.get("DOCKER_HOST"))
                 .filter(text -> !text.isBlank())
                 .orElse(SwarmConfig.DEFAULT_DOCKER_HOST.toString());
@@ -312,8 +322,8 @@ public final class ConfigLoader {
 
     private static IpAddress hostAddress(String text, String accepted) {
         IpAddress address = IpAddress.parse(text);
-        if (!Names.isHostAddress(address)) {
-            throw new Section.OutOfRangeException(accepted);
+        if (!NameRules.isHostAddress(address)) {
+            throw new HoconSection.OutOfRangeException(accepted);
         }
         return address;
     }

@@ -19,15 +19,15 @@ public final class ConfigSource {
     private static LoadedConfig load(Path file, ConfigLoader loader) throws ConfigException {
         // A pipe can be read only once.
         String text = ConfigText.read(file);
-        return Importer.isKeepalived(text)
-                ? Importer.load(Importer.convertText(file, text), loader)
+        return KeepalivedImporter.isKeepalived(text)
+                ? KeepalivedImporter.load(KeepalivedImporter.convertText(file, text), loader)
                 : loader.load(file, text);
     }
 
     /** Whether {@link #load(Path)} treats the file as a keepalived.conf; false if it can't be read. */
     public static boolean isKeepalived(Path file) {
         try {
-            return Importer.isKeepalived(ConfigText.read(file));
+            return KeepalivedImporter.isKeepalived(ConfigText.read(file));
         } catch (ConfigException e) {
             return false;
         }
@@ -44,7 +44,7 @@ public final class ConfigSource {
 
     /** Like {@link #judge(Path)}, for a keepalived.conf. */
     public static LoadedConfig judgeKeepalived(Path keepalivedConf) throws ConfigException {
-        return judgeKeepalived(keepalivedConf, Importer.defaultConfigId());
+        return judgeKeepalived(keepalivedConf, KeepalivedImporter.defaultConfigId());
     }
 
     /**
@@ -53,8 +53,8 @@ public final class ConfigSource {
      * @param configId the name that {@code @id} lines are compared with
      */
     public static LoadedConfig judgeKeepalived(Path keepalivedConf, String configId) throws ConfigException {
-        return Importer.load(
-                Importer.convert(keepalivedConf, configId),
+        return KeepalivedImporter.load(
+                KeepalivedImporter.convert(keepalivedConf, configId),
                 ConfigLoader.ofThisHost().toJudge());
     }
 
@@ -64,7 +64,7 @@ public final class ConfigSource {
      * @throws ConfigException with all faults
      */
     public static LoadedConfig loadKeepalived(Path keepalivedConf) throws ConfigException {
-        return loadKeepalived(keepalivedConf, Importer.defaultConfigId());
+        return loadKeepalived(keepalivedConf, KeepalivedImporter.defaultConfigId());
     }
 
     /**
@@ -73,6 +73,6 @@ public final class ConfigSource {
      * @param configId the name that {@code @id} lines are compared with
      */
     public static LoadedConfig loadKeepalived(Path keepalivedConf, String configId) throws ConfigException {
-        return Importer.load(Importer.convert(keepalivedConf, configId), ConfigLoader.ofThisHost());
+        return KeepalivedImporter.load(KeepalivedImporter.convert(keepalivedConf, configId), ConfigLoader.ofThisHost());
     }
 }

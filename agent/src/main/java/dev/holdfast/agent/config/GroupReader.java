@@ -1,6 +1,6 @@
 package dev.holdfast.agent.config;
 
-import dev.holdfast.agent.config.Section.Placed;
+import dev.holdfast.agent.config.HoconSection.Placed;
 import dev.holdfast.config.report.FaultReason;
 import dev.holdfast.config.report.Suggestions;
 import dev.holdfast.config.report.WarningReason;
@@ -14,11 +14,11 @@ import java.util.function.Function;
 final class GroupReader {
     private static final String MEMBERS_FORM = "a list of the names of instances, at least one";
 
-    private final Report report;
+    private final ConfigReport report;
     private final Map<String, InstanceConfig> instances = new LinkedHashMap<>();
     private final Map<String, String> groupOf = new LinkedHashMap<>();
 
-    GroupReader(Report report, List<InstanceConfig> instances) {
+    GroupReader(ConfigReport report, List<InstanceConfig> instances) {
         this.report = report;
         instances.forEach(instance -> this.instances.put(instance.name(), instance));
     }
@@ -30,11 +30,11 @@ final class GroupReader {
      * @param hooks reads the programs it starts
      */
     List<GroupConfig> groups(
-            Section vrrp, Function<Section, TrackConfig> tracks, Function<Section, NotifyConfig> hooks) {
+            HoconSection vrrp, Function<HoconSection, TrackConfig> tracks, Function<HoconSection, NotifyConfig> hooks) {
         List<GroupConfig> groups = new ArrayList<>();
-        for (Section.Named named : vrrp.named("groups")) {
-            Section section = named.section();
-            Names.check(report, section.path(), named.name());
+        for (HoconSection.Named named : vrrp.named("groups")) {
+            HoconSection section = named.section();
+            NameRules.check(report, section.path(), named.name());
             List<String> members = members(named.name(), section);
             TrackConfig track = tracks.apply(section.section("track"));
             NotifyConfig notify = hooks.apply(section.section("notify"))
@@ -45,7 +45,7 @@ final class GroupReader {
         return groups;
     }
 
-    private List<String> members(String group, Section section) {
+    private List<String> members(String group, HoconSection section) {
         section.requirePresent("members", MEMBERS_FORM);
         if (section.isEmptyList("members")) {
             report.fault(FaultReason.OUT_OF_RANGE, section.path("members"), "[]", MEMBERS_FORM);
@@ -77,7 +77,7 @@ final class GroupReader {
         return members;
     }
 
-    private void comparePriorities(Section section, List<String> members) {
+    private void comparePriorities(HoconSection section, List<String> members) {
         long priorities = members.stream()
                 .map(instances::get)
                 .map(member -> member == null ? 0 : member.spec().priority())

@@ -18,8 +18,8 @@ final class HookReader {
     }
 
     /** Reads {@code notify}. Its user and timeout are the defaults for each hook. */
-    NotifyConfig read(Section section) {
-        Optional<String> user = section.scalar("user", Names.USER_FORM, Names::user);
+    NotifyConfig read(HoconSection section) {
+        Optional<String> user = section.scalar("user", NameRules.USER_FORM, NameRules::user);
         Optional<Duration> timeout = timeout(section, Optional.empty());
         NotifyConfig hooks = new NotifyConfig(
                 hooks(section, "any", user, timeout),
@@ -33,25 +33,25 @@ final class HookReader {
         return hooks;
     }
 
-    private List<Hook> hooks(Section section, String key, Optional<String> user, Optional<Duration> timeout) {
+    private List<Hook> hooks(HoconSection section, String key, Optional<String> user, Optional<Duration> timeout) {
         return section.commands(
-                key, Commands.ACCEPTED_HOOKS, command -> new Hook(command, user, timeout, writers), item -> {
-                    item.requirePresent("command", Commands.ACCEPTED);
+                key, CommandReader.ACCEPTED_HOOKS, command -> new Hook(command, user, timeout, writers), item -> {
+                    item.requirePresent("command", CommandReader.ACCEPTED);
                     Optional<Command> command = item.command("command");
-                    Optional<String> own = item.scalar("user", Names.USER_FORM, Names::user);
+                    Optional<String> own = item.scalar("user", NameRules.USER_FORM, NameRules::user);
                     Optional<Duration> limit = timeout(item, timeout);
                     item.finish();
                     return command.map(found -> new Hook(found, own.or(() -> user), limit, writers));
                 });
     }
 
-    private static Optional<Duration> timeout(Section section, Optional<Duration> fallback) {
+    private static Optional<Duration> timeout(HoconSection section, Optional<Duration> fallback) {
         return section.scalar("timeout", TIMEOUT_FORM, text -> switch (text.toLowerCase(Locale.ROOT)) {
                     case "off", "false", "no" -> Duration.ZERO;
                     default -> {
                         Duration time = Durations.parse(text);
                         if (time.compareTo(Duration.ofSeconds(1)) < 0 || time.compareTo(Duration.ofDays(1)) > 0) {
-                            throw new Section.OutOfRangeException(TIMEOUT_FORM);
+                            throw new HoconSection.OutOfRangeException(TIMEOUT_FORM);
                         }
                         yield time;
                     }

@@ -10,7 +10,7 @@ import java.nio.file.Path;
 import java.util.Optional;
 import java.util.stream.Stream;
 
-/** The facts about a host that {@link HostChecks} needs. */
+/** The facts about a host that {@link ConfigHostChecks} needs. */
 public interface Host {
     /** Whether there is a network interface of this name. */
     boolean hasInterface(String name);
@@ -40,7 +40,7 @@ public interface Host {
     boolean canExecute(Path path);
 
     /** A path through which a non-root user can change what the command runs; empty if there is none. */
-    Optional<WritableByOthers> writable(Command command);
+    Optional<UnsafeScriptPath> writable(Command command);
 
     /** The beginning of the file; empty if it can't be read or is not there. */
     Optional<String> beginningOf(Path path);
@@ -123,8 +123,8 @@ public interface Host {
         }
 
         @Override
-        public Optional<WritableByOthers> writable(Command command) {
-            return WritableByOthers.of(command);
+        public Optional<UnsafeScriptPath> writable(Command command) {
+            return UnsafeScriptPath.of(command);
         }
 
         @Override

@@ -1,6 +1,6 @@
 package dev.holdfast.agent.config;
 
-import dev.holdfast.agent.config.Section.Placed;
+import dev.holdfast.agent.config.HoconSection.Placed;
 import dev.holdfast.config.report.FaultReason;
 import dev.holdfast.config.report.Suggestions;
 import dev.holdfast.config.report.WarningReason;
@@ -13,8 +13,8 @@ import dev.holdfast.vrrp.engine.spec.Transport;
 import dev.holdfast.vrrp.engine.spec.VipAddress;
 import dev.holdfast.vrrp.engine.spec.VirtualMac;
 import dev.holdfast.vrrp.fsm.VrrpState;
-import dev.holdfast.vrrp.wire.IpAddress;
-import dev.holdfast.vrrp.wire.IpFamily;
+import dev.holdfast.vrrp.net.IpAddress;
+import dev.holdfast.vrrp.net.IpFamily;
 import dev.holdfast.vrrp.wire.VrrpVersion;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -37,7 +37,7 @@ final class InstanceReader {
     private static final Duration LONGEST_LIFETIME = Duration.ofHours(1);
     private static final String LIFETIME_FORM = "auto, off, or whole seconds 1s..1h";
 
-    private final Report report;
+    private final ConfigReport report;
     private final PriorityReader priorities;
     private final AuthenticationReader authentication;
     private final HookReader hookReader;
@@ -60,7 +60,7 @@ final class InstanceReader {
 
     /** @param node this node's name, for {@code priorities} */
     InstanceReader(
-            Report report,
+            ConfigReport report,
             String node,
             List<TrackerConfig> trackers,
             AuthenticationReader authentication,
@@ -76,7 +76,7 @@ final class InstanceReader {
     }
 
     /** Reads everything in {@code vrrp} except the trackers. */
-    VrrpConfig instances(Section vrrp) {
+    VrrpConfig instances(HoconSection vrrp) {
         int general = vrrp.integer("version", 2, 3, 2);
         boolean realTime = vrrp.bool("real-time", true);
         notifyPriorityChanges = vrrp.bool("notify-priority-changes", false);
@@ -85,8 +85,8 @@ final class InstanceReader {
         AnnounceReader.General announce = AnnounceReader.general(vrrp.section("announce"));
         announcements = announce.announcements();
         List<InstanceConfig> instances = new ArrayList<>();
-        for (Section.Named named : vrrp.named("instances")) {
-            Names.check(report, named.section().path(), named.name());
+        for (HoconSection.Named named : vrrp.named("instances")) {
+            NameRules.check(report, named.section().path(), named.name());
             instances.add(instance(named.name(), named.section(), general));
         }
         List<GroupConfig> groups = new GroupReader(report, instances).groups(vrrp, this::track, hookReader::read);
@@ -98,12 +98,12 @@ final class InstanceReader {
                         tracker.kind() == TrackerKind.SCRIPT
                                 ? WarningReason.UNUSED_SCRIPT
                                 : WarningReason.UNUSED_TRACKER,
-                        vrrp.path(tracker.kind().key()) + "." + Section.keyOf(tracker.name()),
+                        vrrp.path(tracker.kind().key()) + "." + HoconSection.keyOf(tracker.name()),
                         "no instance tracks this " + kind + ", so it is never "
                                 + (tracker.kind() == TrackerKind.SCRIPT ? "run" : "checked"));
             }
         }
-        Section notify = vrrp.section("notify");
+        HoconSection notify = vrrp.section("notify");
         Optional<Path> fifo = notify.scalar("fifo", "the absolute path of a FIFO", TrackerReader::path);
         notify.finish();
         return new VrrpConfig(
@@ -115,8 +115,8 @@ final class InstanceReader {
         return virtualAddresses;
     }
 
-    private InstanceConfig instance(String name, Section section, int generalVersion) {
-        String interfaceName = section.required("interface", Names.INTERFACE_FORM, Names::networkInterface)
+    private InstanceConfig instance(String name, HoconSection section, int generalVersion) {
+        String interfaceName = section.required("interface", NameRules.INTERFACE_FORM, NameRules::networkInterface)
                 .orElse("");
         section.requirePresent("virtual-router-id", "a whole number 1..255");
         int virtualRouterId = section.integer("virtual-router-id", 1, 255, 0);
@@ -222,7 +222,7 @@ final class InstanceReader {
         return new InstanceConfig(spec.build(), track, hooks);
     }
 
-    private VrrpVersion version(Section section, int general, IpFamily family) {
+    private VrrpVersion version(HoconSection section, int general, IpFamily family) {
         int fallback = family == IpFamily.IPV6 ? 3 : general;
         int version = section.integer("version", 2, 3, fallback);
         if (version == 2 && family == IpFamily.IPV6) {
@@ -240,7 +240,7 @@ final class InstanceReader {
     }
 
     private void checkAddresses(
-            Section section, List<Placed<VipAddress>> addresses, IpFamily family, VrrpVersion version) {
+            HoconSection section, List<Placed<VipAddress>> addresses, IpFamily family, VrrpVersion version) {
         String key = section.path("addresses");
         for (Placed<VipAddress> vip : addresses) {
             if (vip.value().address().family() != family) {
@@ -266,7 +266,7 @@ final class InstanceReader {
         }
     }
 
-    private void claim(Placed<VipAddress> vip, String interfaceName, Section section) {
+    private void claim(Placed<VipAddress> vip, String interfaceName, HoconSection section) {
         IpAddress address = vip.value().address();
         virtualAddresses.add(address);
         String device = vip.value().options().device().orElse(interfaceName);
@@ -281,7 +281,7 @@ final class InstanceReader {
         }
     }
 
-    private static Duration advertInterval(Section section, VrrpVersion version) {
+    private static Duration advertInterval(HoconSection section, VrrpVersion version) {
         Duration second = Duration.ofSeconds(1);
         Duration centisecond = Duration.ofMillis(10);
         return switch (version) {
@@ -299,7 +299,7 @@ final class InstanceReader {
         };
     }
 
-    private static Duration vipLifetime(Section section, Duration automatic) {
+    private static Duration vipLifetime(HoconSection section, Duration automatic) {
         return section.scalar("vip-lifetime", LIFETIME_FORM, text -> switch (text.toLowerCase(Locale.ROOT)) {
                     case "auto" -> automatic;
                     case "off", "false", "no" -> Duration.ZERO;
@@ -308,7 +308,7 @@ final class InstanceReader {
                         if (lifetime.isZero()
                                 || lifetime.toNanosPart() != 0
                                 || lifetime.compareTo(LONGEST_LIFETIME) > 0) {
-                            throw new Section.OutOfRangeException(LIFETIME_FORM);
+                            throw new HoconSection.OutOfRangeException(LIFETIME_FORM);
                         }
                         yield lifetime;
                     }
@@ -316,24 +316,24 @@ final class InstanceReader {
                 .orElse(automatic);
     }
 
-    private TrackConfig track(Section section) {
-        List<Tracked> scripts = references(section, TrackerKind.SCRIPT);
-        List<Tracked> checks = references(section, TrackerKind.CHECK);
-        List<Tracked> files = references(section, TrackerKind.FILE);
-        List<Tracked> processes = references(section, TrackerKind.PROCESS);
-        List<Tracked> interfaces = interfaces(section);
+    private TrackConfig track(HoconSection section) {
+        List<TrackerReference> scripts = references(section, TrackerKind.SCRIPT);
+        List<TrackerReference> checks = references(section, TrackerKind.CHECK);
+        List<TrackerReference> files = references(section, TrackerKind.FILE);
+        List<TrackerReference> processes = references(section, TrackerKind.PROCESS);
+        List<TrackerReference> interfaces = interfaces(section);
         Optional<SwarmTracking> swarm = SwarmTrackingReader.read(section, report);
         section.finish();
         return new TrackConfig(scripts, interfaces, checks, files, processes, swarm);
     }
 
-    private List<Tracked> references(Section section, TrackerKind kind) {
+    private List<TrackerReference> references(HoconSection section, TrackerKind kind) {
         List<TrackerConfig> candidates =
                 trackers.stream().filter(tracker -> tracker.kind() == kind).toList();
         List<String> names = candidates.stream().map(TrackerConfig::name).toList();
-        List<Tracked> tracked = new ArrayList<>();
+        List<TrackerReference> tracked = new ArrayList<>();
         Set<String> seen = new HashSet<>();
-        for (Section.Reference reference : section.references(kind.key(), TrackerReader.maxWeight(kind))) {
+        for (HoconSection.Reference reference : section.references(kind.key(), TrackerReader.maxWeight(kind))) {
             Optional<TrackerConfig> found = candidates.stream()
                     .filter(candidate -> candidate.name().equals(reference.name()))
                     .findFirst();
@@ -350,7 +350,7 @@ final class InstanceReader {
                         FaultReason.DUPLICATE, reference.path(), reference.name(), "each " + kind.label() + " once");
             } else {
                 used.add(found.get());
-                tracked.add(new Tracked(
+                tracked.add(new TrackerReference(
                         reference.name(),
                         reference.weight().orElse(found.get().weight()),
                         reference.reverse().orElse(found.get().reverse())));
@@ -359,22 +359,22 @@ final class InstanceReader {
         return tracked;
     }
 
-    private List<Tracked> interfaces(Section section) {
-        List<Tracked> interfaces = new ArrayList<>();
+    private List<TrackerReference> interfaces(HoconSection section) {
+        List<TrackerReference> interfaces = new ArrayList<>();
         Set<String> seen = new HashSet<>();
-        for (Section.Reference reference :
+        for (HoconSection.Reference reference :
                 section.references(TrackerKind.INTERFACE.key(), TrackerReader.maxWeight(TrackerKind.INTERFACE))) {
             try {
-                Names.networkInterface(reference.name());
+                NameRules.networkInterface(reference.name());
             } catch (IllegalArgumentException e) {
-                report.fault(FaultReason.MALFORMED, reference.path(), reference.name(), Names.INTERFACE_FORM);
+                report.fault(FaultReason.MALFORMED, reference.path(), reference.name(), NameRules.INTERFACE_FORM);
                 continue;
             }
             if (!seen.add(reference.name())) {
                 report.fault(FaultReason.DUPLICATE, reference.path(), reference.name(), "each interface once");
                 continue;
             }
-            interfaces.add(new Tracked(
+            interfaces.add(new TrackerReference(
                     reference.name(),
                     reference.weight().orElse(0),
                     reference.reverse().orElse(false)));

@@ -20,21 +20,21 @@ final class ManagersReader {
     private static final Pattern KEY = Pattern.compile("SWMKEY-1-[A-Za-z0-9+/=]{20,200}");
     private static final Duration DAY = Duration.ofDays(1);
 
-    private final Report report;
-    private final KeyStore store;
+    private final ConfigReport report;
+    private final SecretFileReader store;
     private final boolean keysElsewhere;
 
     /** @param keysElsewhere whether an unreadable secret is only a warning, because the agent may be able to read it */
-    ManagersReader(Report report, KeyStore store, boolean keysElsewhere) {
+    ManagersReader(ConfigReport report, SecretFileReader store, boolean keysElsewhere) {
         this.report = report;
         this.store = store;
         this.keysElsewhere = keysElsewhere;
     }
 
     /** @param heal the section {@code swarm.heal}, of which {@code rejoin} is read here */
-    ManagersConfig read(Section swarm, Section heal) {
+    ManagersConfig read(HoconSection swarm, HoconSection heal) {
         ManagersConfig defaults = ManagersConfig.defaults();
-        Section managers = swarm.section("managers");
+        HoconSection managers = swarm.section("managers");
         int target = managers.integer("target", 1, 7, defaults.target());
         if (target % 2 == 0) {
             report.fault(FaultReason.OUT_OF_RANGE, managers.path("target"), Integer.toString(target), TARGET);
@@ -46,17 +46,17 @@ final class ManagersReader {
         managers.finish();
         RejoinMode rejoin = heal.choice("rejoin", List.of(RejoinMode.values()), defaults.rejoin());
         boolean bootstrap = swarm.bool("bootstrap", defaults.bootstrap());
-        Section services = swarm.section("services");
+        HoconSection services = swarm.section("services");
         boolean rebalance = services.bool("rebalance", defaults.rebalance());
         services.finish();
         return new ManagersConfig(target, mode, deadAfter, rejoin, unlockKey(swarm), bootstrap, rebalance);
     }
 
-    private @Nullable Secret unlockKey(Section swarm) {
+    private @Nullable Secret unlockKey(HoconSection swarm) {
         boolean wanted = swarm.has("unlock-key");
-        Section section = swarm.secretSection("unlock-key");
-        Optional<String> file = section.scalar("file", KeyStore.FILE_FORM, text -> text);
-        Optional<String> credential = section.scalar("credential", KeyStore.CREDENTIAL_FORM, text -> text);
+        HoconSection section = swarm.secretSection("unlock-key");
+        Optional<String> file = section.scalar("file", SecretFileReader.FILE_FORM, text -> text);
+        Optional<String> credential = section.scalar("credential", SecretFileReader.CREDENTIAL_FORM, text -> text);
         section.finish();
         if (!wanted) {
             return null;
@@ -72,7 +72,7 @@ final class ManagersReader {
                 return new Secret(text);
             }
             report.fault(FaultReason.MALFORMED, key, "", KEY_FORM);
-        } catch (KeyStore.UnreadableException e) {
+        } catch (SecretFileReader.UnreadableException e) {
             if (e.elsewhere() && keysElsewhere) {
                 report.warn(
                         WarningReason.KEY_MISSING,

@@ -4,7 +4,7 @@ import dev.holdfast.config.report.Fault;
 import dev.holdfast.config.report.FaultReason;
 import dev.holdfast.config.report.WarningReason;
 import dev.holdfast.peer.ClusterSecret;
-import dev.holdfast.vrrp.wire.IpAddress;
+import dev.holdfast.vrrp.net.IpAddress;
 import java.net.InetSocketAddress;
 import java.util.ArrayList;
 import java.util.HashSet;
@@ -22,27 +22,27 @@ final class PeersReader {
     private static final String OTHERS_FORM = "a list of { file = PATH } or { credential = NAME }, 3 at most";
     private static final int MOST_OTHERS = 3;
 
-    private final Report report;
-    private final KeyStore store;
+    private final ConfigReport report;
+    private final SecretFileReader store;
     private final boolean keysElsewhere;
 
     /** @param keysElsewhere whether an unreadable secret is only a warning, because the agent may be able to read it */
-    PeersReader(Report report, KeyStore store, boolean keysElsewhere) {
+    PeersReader(ConfigReport report, SecretFileReader store, boolean keysElsewhere) {
         this.report = report;
         this.store = store;
         this.keysElsewhere = keysElsewhere;
     }
 
-    PeersConfig read(Section peers, Set<IpAddress> virtual) {
+    PeersConfig read(HoconSection peers, Set<IpAddress> virtual) {
         InetSocketAddress listen = peers.scalar("listen", SocketAddresses.LISTEN_FORM, SocketAddresses::listen)
                 .orElseGet(() -> SocketAddresses.listen("0.0.0.0:" + PeersConfig.PORT));
         List<ClusterSecret> secrets = new ArrayList<>();
         boolean shown = peers.has("secret");
-        Section first = peers.secretSection("secret");
+        HoconSection first = peers.secretSection("secret");
         if (shown) {
             secret(first).ifPresent(secrets::add);
         }
-        List<Section.Placed<ClusterSecret>> others = peers.secretList("other-secrets", OTHERS_FORM, this::secret);
+        List<HoconSection.Placed<ClusterSecret>> others = peers.secretList("other-secrets", OTHERS_FORM, this::secret);
         if (!shown && peers.has("other-secrets")) {
             report.fault(
                     FaultReason.MISSING,
@@ -54,7 +54,7 @@ final class PeersReader {
             report.fault(
                     FaultReason.OUT_OF_RANGE, peers.path("other-secrets"), others.size() + " secrets", OTHERS_FORM);
         }
-        for (Section.Placed<ClusterSecret> other : others) {
+        for (HoconSection.Placed<ClusterSecret> other : others) {
             if (!secrets.contains(other.value())) {
                 secrets.add(other.value());
             }
@@ -64,10 +64,11 @@ final class PeersReader {
         return new PeersConfig(listen, secrets, agents);
     }
 
-    private List<InetSocketAddress> agents(Section peers, int port, Set<IpAddress> virtual) {
+    private List<InetSocketAddress> agents(HoconSection peers, int port, Set<IpAddress> virtual) {
         List<InetSocketAddress> agents = new ArrayList<>();
         Set<InetSocketAddress> seen = new HashSet<>();
-        for (Section.Placed<InetSocketAddress> placed : peers.list("agents", AGENT_FORM, text -> agent(text, port))) {
+        for (HoconSection.Placed<InetSocketAddress> placed :
+                peers.list("agents", AGENT_FORM, text -> agent(text, port))) {
             InetSocketAddress agent = placed.value();
             if (virtual.contains(IpAddress.of(agent.getAddress().getAddress()))) {
                 report.fault(
@@ -84,15 +85,15 @@ final class PeersReader {
 
     private static InetSocketAddress agent(String text, int port) {
         InetSocketAddress agent = SocketAddresses.peer(text, port);
-        if (!Names.isHostAddress(IpAddress.of(agent.getAddress().getAddress()))) {
-            throw new Section.OutOfRangeException(AGENT_FORM);
+        if (!NameRules.isHostAddress(IpAddress.of(agent.getAddress().getAddress()))) {
+            throw new HoconSection.OutOfRangeException(AGENT_FORM);
         }
         return agent;
     }
 
-    private Optional<ClusterSecret> secret(Section section) {
-        Optional<String> file = section.scalar("file", KeyStore.FILE_FORM, text -> text);
-        Optional<String> credential = section.scalar("credential", KeyStore.CREDENTIAL_FORM, text -> text);
+    private Optional<ClusterSecret> secret(HoconSection section) {
+        Optional<String> file = section.scalar("file", SecretFileReader.FILE_FORM, text -> text);
+        Optional<String> credential = section.scalar("credential", SecretFileReader.CREDENTIAL_FORM, text -> text);
         section.finish();
         if (file.isPresent() == credential.isPresent()) {
             report.fault(FaultReason.CONFLICT, section.path(), "", SOURCE_FORM);
@@ -101,7 +102,7 @@ final class PeersReader {
         String key = section.path(file.isPresent() ? "file" : "credential");
         if (file.isPresent() && !file.get().startsWith("/")) {
             // Hide the value: it may be the secret itself.
-            report.fault(FaultReason.UNREADABLE, key, Fault.HIDDEN, KeyStore.FILE_FORM);
+            report.fault(FaultReason.UNREADABLE, key, Fault.HIDDEN, SecretFileReader.FILE_FORM);
             return Optional.empty();
         }
         return Optional.ofNullable(secret(key, file, credential));
@@ -111,7 +112,7 @@ final class PeersReader {
         try {
             return ClusterSecret.parse(
                     file.isPresent() ? store.file(file.get()) : store.credential(credential.orElseThrow()));
-        } catch (KeyStore.UnreadableException e) {
+        } catch (SecretFileReader.UnreadableException e) {
             if (e.elsewhere() && keysElsewhere) {
                 report.warn(
                         WarningReason.KEY_MISSING,

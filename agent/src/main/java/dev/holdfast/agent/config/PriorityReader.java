@@ -16,21 +16,21 @@ final class PriorityReader {
     private static final int GREATEST = 255;
     private static final int DEFAULT = 100;
 
-    private final Report report;
+    private final ConfigReport report;
     private final String node;
 
     private final Map<String, Map<String, Integer>> byInstance = new HashMap<>();
 
     /** @param node this node's name */
-    PriorityReader(Report report, String node) {
+    PriorityReader(ConfigReport report, String node) {
         this.report = report;
         this.node = node;
     }
 
     /** {@return this node's priority, 1..255} */
-    int read(Section instance) {
+    int read(HoconSection instance) {
         int general = instance.integer("priority", LEAST, GREATEST, DEFAULT);
-        Section all = instance.section("priorities");
+        HoconSection all = instance.section("priorities");
         Map<String, Integer> byNode = new TreeMap<>();
         for (String name : all.keys()) {
             byNode.put(name, all.integer(name, LEAST, GREATEST, general));
@@ -56,7 +56,7 @@ final class PriorityReader {
     }
 
     /** Warns if no other node could ever take the addresses. Call it after {@link #read}. */
-    void checkFailover(Section instance, TrackConfig track, boolean preempt) {
+    void checkFailover(HoconSection instance, TrackConfig track, boolean preempt) {
         List<Map.Entry<String, Integer>> ranked = byInstance.getOrDefault(instance.path(), Map.of()).entrySet().stream()
                 .sorted(Map.Entry.<String, Integer>comparingByValue().reversed())
                 .toList();
@@ -67,7 +67,7 @@ final class PriorityReader {
         List<Integer> weights = Stream.of(TrackerKind.values())
                 .filter(kind -> kind != TrackerKind.FILE)
                 .flatMap(kind -> track.of(kind).stream())
-                .map(Tracked::weight)
+                .map(TrackerReference::weight)
                 .toList();
         new PriorityRange(ranked.get(0).getValue(), weights)
                 .neverFallsBelow(

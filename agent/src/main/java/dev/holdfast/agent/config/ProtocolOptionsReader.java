@@ -16,7 +16,7 @@ final class ProtocolOptionsReader {
 
     private static final String V3_CHECKSUM_AS_V2 = "v3-checksum-as-v2";
 
-    private final Report report;
+    private final ConfigReport report;
     private boolean strict;
     private boolean skipCheckAdvAddr;
     private boolean lowerPrioNoAdvert = RivalPolicy.USUAL.lowerPriorityNoAdvert();
@@ -35,12 +35,12 @@ final class ProtocolOptionsReader {
      */
     record ProtocolOptions(RivalPolicy rivals, ReceiveChecks checks, int downTimerAdverts, boolean v3ChecksumAsV2) {}
 
-    ProtocolOptionsReader(Report report) {
+    ProtocolOptionsReader(ConfigReport report) {
         this.report = report;
     }
 
     /** Reads the defaults for all instances. */
-    void general(Section vrrp) {
+    void general(HoconSection vrrp) {
         strict = vrrp.bool("strict", false);
         skipCheckAdvAddr = vrrp.bool("skip-check-adv-addr", false);
         lowerPrioNoAdvert = vrrp.bool("lower-prio-no-advert", lowerPrioNoAdvert);
@@ -50,12 +50,12 @@ final class ProtocolOptionsReader {
         v3ChecksumAsV2 = vrrp.bool(V3_CHECKSUM_AS_V2, false);
     }
 
-    private int downTimerAdverts(Section section) {
+    private int downTimerAdverts(HoconSection section) {
         return section.integer("down-timer-adverts", 1, RouterSettings.MAX_DOWN_TIMER_ADVERTS, downTimerAdverts);
     }
 
     /** Reads the options of one instance. */
-    ProtocolOptions read(Section section) {
+    ProtocolOptions read(HoconSection section) {
         boolean ownStrict = section.bool("strict", strict);
         boolean skip = section.bool("skip-check-adv-addr", skipCheckAdvAddr);
         boolean silent = section.bool("lower-prio-no-advert", lowerPrioNoAdvert);
@@ -74,7 +74,7 @@ final class ProtocolOptionsReader {
 
     /** Reports the settings of an instance that strict mode forbids, like keepalived's {@code vrrp_strict}. */
     void checkStrict(
-            Section section,
+            HoconSection section,
             List<VipAddress> addresses,
             int priority,
             VrrpState initialState,
@@ -94,7 +94,7 @@ final class ProtocolOptionsReader {
         }
     }
 
-    private void fault(Section section, String key, String value, String accepted) {
+    private void fault(HoconSection section, String key, String value, String accepted) {
         report.fault(FaultReason.CONFLICT, section.path(key), value, accepted + STRICT);
     }
 }

@@ -1,6 +1,6 @@
 package dev.holdfast.agent.config;
 
-import dev.holdfast.agent.config.Section.Placed;
+import dev.holdfast.agent.config.HoconSection.Placed;
 import dev.holdfast.vrrp.engine.spec.Routing;
 import dev.holdfast.vrrp.engine.spec.VirtualRoute;
 import dev.holdfast.vrrp.engine.spec.VirtualRule;
@@ -14,7 +14,7 @@ final class RoutingReader {
 
     private RoutingReader() {}
 
-    static Routing read(Section instance) {
+    static Routing read(HoconSection instance) {
         List<Placed<VirtualRoute>> routes = instance.list("routes", ROUTES, saying("a route", VirtualRoute::parse));
         List<Placed<VirtualRule>> rules = instance.list("rules", RULES, saying("a rule", VirtualRule::parse));
         return new Routing(Placed.values(routes), Placed.values(rules));
@@ -26,7 +26,7 @@ final class RoutingReader {
             try {
                 return parse.apply(text);
             } catch (IllegalArgumentException e) {
-                throw new Section.OutOfRangeException(
+                throw new HoconSection.OutOfRangeException(
                         what + " as described in docs/configuration.md: " + e.getMessage());
             }
         };

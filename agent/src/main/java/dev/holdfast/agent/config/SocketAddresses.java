@@ -1,6 +1,6 @@
 package dev.holdfast.agent.config;
 
-import dev.holdfast.vrrp.wire.IpAddress;
+import dev.holdfast.vrrp.net.IpAddress;
 import java.net.InetSocketAddress;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
@@ -23,7 +23,7 @@ final class SocketAddresses {
         String host = matcher.group(1) == null ? matcher.group(2) : matcher.group(1);
         int port = Integer.parseInt(matcher.group(3));
         if (port < 1 || port > 65_535) {
-            throw new Section.OutOfRangeException("a port 1..65535");
+            throw new HoconSection.OutOfRangeException("a port 1..65535");
         }
         return new InetSocketAddress(IpAddress.parse(host).toInetAddress(), port);
     }

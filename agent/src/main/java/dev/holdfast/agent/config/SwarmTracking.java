@@ -54,10 +54,10 @@ public record SwarmTracking(
     }
 
     /** Returns the health tracker, and the leader tracker if it has a weight. */
-    List<Tracked> tracked() {
-        List<Tracked> tracked = new ArrayList<>(List.of(new Tracked(HEALTH, weight, false)));
+    List<TrackerReference> tracked() {
+        List<TrackerReference> tracked = new ArrayList<>(List.of(new TrackerReference(HEALTH, weight, false)));
         if (leaderWeight > 0) {
-            tracked.add(new Tracked(LEADER, leaderWeight, false));
+            tracked.add(new TrackerReference(LEADER, leaderWeight, false));
         }
         return tracked;
     }

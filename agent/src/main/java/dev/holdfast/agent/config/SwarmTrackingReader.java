@@ -23,21 +23,22 @@ final class SwarmTrackingReader {
 
     private SwarmTrackingReader() {}
 
-    static Optional<SwarmTracking> read(Section track, Report report) {
+    static Optional<SwarmTracking> read(HoconSection track, ConfigReport report) {
         if (!track.holdsObject(KEY)) {
             return track.scalar(KEY, FORM, SwarmTrackingReader::isOn)
                     .filter(on -> on)
                     .map(_ -> SwarmTracking.ON);
         }
         SwarmTracking on = SwarmTracking.ON;
-        Section section = track.section(KEY);
+        HoconSection section = track.section(KEY);
         String conditionForm = "a list of "
                 + Arrays.stream(Condition.values()).map(Condition::label).collect(Collectors.joining(", "));
-        List<Section.Placed<Condition>> listed =
+        List<HoconSection.Placed<Condition>> listed =
                 section.list("require", conditionForm, text -> condition(text, conditionForm));
-        Set<Condition> require = section.has("require") ? new HashSet<>(Section.Placed.values(listed)) : on.require();
+        Set<Condition> require =
+                section.has("require") ? new HashSet<>(HoconSection.Placed.values(listed)) : on.require();
         List<Integer> ports =
-                Section.Placed.values(section.list("ports", PORT_FORM, SwarmTrackingReader::port)).stream()
+                HoconSection.Placed.values(section.list("ports", PORT_FORM, SwarmTrackingReader::port)).stream()
                         .distinct()
                         .toList();
         if (ports.size() > MAX_PORTS) {
@@ -71,7 +72,7 @@ final class SwarmTrackingReader {
         return Arrays.stream(Condition.values())
                 .filter(condition -> condition.label().equals(text.toLowerCase(Locale.ROOT)))
                 .findFirst()
-                .orElseThrow(() -> new Section.OutOfRangeException(form));
+                .orElseThrow(() -> new HoconSection.OutOfRangeException(form));
     }
 
     private static int port(String text) {
@@ -81,7 +82,7 @@ final class SwarmTrackingReader {
         }
         int port = Integer.parseInt(matcher.group(1));
         if (port < 1 || port > 65_535) {
-            throw new Section.OutOfRangeException("a port 1..65535");
+            throw new HoconSection.OutOfRangeException("a port 1..65535");
         }
         return port;
     }

@@ -18,11 +18,11 @@ import java.util.stream.Stream;
  * @param swarm how it tracks the Swarm; empty if it does not
  */
 public record TrackConfig(
-        List<Tracked> scripts,
-        List<Tracked> interfaces,
-        List<Tracked> checks,
-        List<Tracked> files,
-        List<Tracked> processes,
+        List<TrackerReference> scripts,
+        List<TrackerReference> interfaces,
+        List<TrackerReference> checks,
+        List<TrackerReference> files,
+        List<TrackerReference> processes,
         Optional<SwarmTracking> swarm) {
     /** Tracks nothing. */
     public static final TrackConfig NONE = new TrackConfig(List.of(), List.of());
@@ -36,17 +36,17 @@ public record TrackConfig(
     }
 
     /** Tracks only scripts and interfaces. */
-    public TrackConfig(List<Tracked> scripts, List<Tracked> interfaces) {
+    public TrackConfig(List<TrackerReference> scripts, List<TrackerReference> interfaces) {
         this(scripts, interfaces, List.of(), List.of(), List.of());
     }
 
     /** Does not track the Swarm. */
     public TrackConfig(
-            List<Tracked> scripts,
-            List<Tracked> interfaces,
-            List<Tracked> checks,
-            List<Tracked> files,
-            List<Tracked> processes) {
+            List<TrackerReference> scripts,
+            List<TrackerReference> interfaces,
+            List<TrackerReference> checks,
+            List<TrackerReference> files,
+            List<TrackerReference> processes) {
         this(scripts, interfaces, checks, files, processes, Optional.empty());
     }
 
@@ -61,14 +61,14 @@ public record TrackConfig(
                 swarm.or(others::swarm));
     }
 
-    private static List<Tracked> both(List<Tracked> own, List<Tracked> others) {
-        Set<String> names = own.stream().map(Tracked::name).collect(Collectors.toSet());
+    private static List<TrackerReference> both(List<TrackerReference> own, List<TrackerReference> others) {
+        Set<String> names = own.stream().map(TrackerReference::name).collect(Collectors.toSet());
         return Stream.concat(own.stream(), others.stream().filter(other -> !names.contains(other.name())))
                 .toList();
     }
 
     /** Returns the trackers of one kind, in configuration order. */
-    public List<Tracked> of(TrackerKind kind) {
+    public List<TrackerReference> of(TrackerKind kind) {
         return switch (kind) {
             case SCRIPT -> scripts;
             case INTERFACE -> interfaces;

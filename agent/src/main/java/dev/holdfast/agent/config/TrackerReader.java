@@ -32,16 +32,16 @@ final class TrackerReader {
     private static final String PROCESS_FORM =
             "a process's name, and parameters if they matter: one string or a list of words";
 
-    private final Report report;
+    private final ConfigReport report;
     private final ScriptWriters writers;
 
-    private TrackerReader(Report report, ScriptWriters writers) {
+    private TrackerReader(ConfigReport report, ScriptWriters writers) {
         this.report = report;
         this.writers = writers;
     }
 
     /** Everything under {@code scripts}, {@code checks}, {@code files} and {@code processes}, in this order. */
-    static List<TrackerConfig> read(Section vrrp, ScriptWriters writers, Report report) {
+    static List<TrackerConfig> read(HoconSection vrrp, ScriptWriters writers, ConfigReport report) {
         TrackerReader reader = new TrackerReader(report, writers);
         List<TrackerConfig> trackers = new ArrayList<>();
         reader.all(vrrp, TrackerKind.SCRIPT, reader::script, trackers);
@@ -60,24 +60,24 @@ final class TrackerReader {
     }
 
     private void all(
-            Section vrrp,
+            HoconSection vrrp,
             TrackerKind kind,
-            BiFunction<String, Section, TrackerConfig> read,
+            BiFunction<String, HoconSection, TrackerConfig> read,
             List<? super TrackerConfig> into) {
-        for (Section.Named named : vrrp.named(kind.key())) {
-            Names.check(report, named.section().path(), named.name());
+        for (HoconSection.Named named : vrrp.named(kind.key())) {
+            NameRules.check(report, named.section().path(), named.name());
             into.add(read.apply(named.name(), named.section()));
             named.section().finish();
         }
     }
 
-    private static int weight(Section section, TrackerKind kind, int fallback) {
+    private static int weight(HoconSection section, TrackerKind kind, int fallback) {
         int max = maxWeight(kind);
         return section.integer("weight", -max, max, fallback);
     }
 
-    private ScriptConfig script(String name, Section section) {
-        section.requirePresent("command", Commands.ACCEPTED);
+    private ScriptConfig script(String name, HoconSection section) {
+        section.requirePresent("command", CommandReader.ACCEPTED);
         // An invalid command is already reported. The placeholder lets us check the other keys.
         Command command = section.command("command").orElseGet(() -> Command.of("/bin/false"));
         Duration interval = section.duration("interval", LEAST, DAY, SECOND);
@@ -91,11 +91,11 @@ final class TrackerReader {
                 weight(section, TrackerKind.SCRIPT, 0),
                 section.bool("reverse", false),
                 section.choice("init", List.of(ScriptConfig.Init.values()), ScriptConfig.Init.UNKNOWN),
-                section.scalar("user", Names.USER_FORM, Names::user),
+                section.scalar("user", NameRules.USER_FORM, NameRules::user),
                 writers);
     }
 
-    private CheckConfig check(String name, Section section) {
+    private CheckConfig check(String name, HoconSection section) {
         CheckConfig.Target target = target(section);
         Duration interval = section.duration("interval", LEAST, DAY, SECOND);
         return new CheckConfig(
@@ -109,7 +109,7 @@ final class TrackerReader {
                 section.bool("reverse", false));
     }
 
-    private CheckConfig.Target target(Section section) {
+    private CheckConfig.Target target(HoconSection section) {
         Optional<URI> url = section.scalar("http", URL_FORM, TrackerReader::url);
         Optional<InetSocketAddress> endpoint = section.scalar("tcp", ENDPOINT_FORM, TrackerReader::endpoint);
         boolean both = section.has("http") && section.has("tcp");
@@ -148,7 +148,7 @@ final class TrackerReader {
         }
         int port = Integer.parseInt(matcher.group(3));
         if (port < 1 || port > 65_535) {
-            throw new Section.OutOfRangeException("a port 1..65535");
+            throw new HoconSection.OutOfRangeException("a port 1..65535");
         }
         return InetSocketAddress.createUnresolved(matcher.group(1) == null ? matcher.group(2) : matcher.group(1), port);
     }
@@ -163,12 +163,12 @@ final class TrackerReader {
         int lowest = Integer.parseInt(matcher.group(1));
         int highest = matcher.group(2) == null ? lowest : Integer.parseInt(matcher.group(2));
         if (lowest < 100 || highest > 599 || highest < lowest) {
-            throw new Section.OutOfRangeException(STATUS_FORM);
+            throw new HoconSection.OutOfRangeException(STATUS_FORM);
         }
         return new StatusRange(lowest, highest);
     }
 
-    private FileConfig file(String name, Section section) {
+    private FileConfig file(String name, HoconSection section) {
         Path path = section.required("file", PATH_FORM, TrackerReader::path).orElse(Path.of("/"));
         Duration interval = section.duration("interval", LEAST, DAY, FILE_INTERVAL);
         Optional<Integer> initValue = section.optionalInteger("init-value", Integer.MIN_VALUE, Integer.MAX_VALUE);
@@ -198,7 +198,7 @@ final class TrackerReader {
         }
     }
 
-    private ProcessConfig process(String name, Section section) {
+    private ProcessConfig process(String name, HoconSection section) {
         section.requirePresent("process", PROCESS_FORM);
         List<String> words = section.words("process", PROCESS_FORM);
         if (words.isEmpty()) {

@@ -1,12 +1,12 @@
 package dev.holdfast.agent.config;
 
-import dev.holdfast.agent.config.Section.Placed;
+import dev.holdfast.agent.config.HoconSection.Placed;
 import dev.holdfast.config.report.FaultReason;
 import dev.holdfast.config.report.WarningReason;
 import dev.holdfast.vrrp.engine.spec.Transport;
+import dev.holdfast.vrrp.net.IpAddress;
+import dev.holdfast.vrrp.net.IpFamily;
 import dev.holdfast.vrrp.wire.AdvertisementCodec;
-import dev.holdfast.vrrp.wire.IpAddress;
-import dev.holdfast.vrrp.wire.IpFamily;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
@@ -24,16 +24,16 @@ final class TransportReader {
             "a multicast group: 224.0.0.0/4, or ff02::/16 and other link-local groups (ffX2::/16)";
     private static final int MAX_HOP_LIMIT = 255;
 
-    private final Report report;
+    private final ConfigReport report;
     private final Map<IpFamily, IpAddress> groups = new HashMap<>();
 
-    TransportReader(Report report) {
+    TransportReader(ConfigReport report) {
         this.report = report;
     }
 
     /** Reads the default multicast groups from {@code vrrp.multicast}. */
-    void general(Section vrrp) {
-        Section section = vrrp.section("multicast");
+    void general(HoconSection vrrp) {
+        HoconSection section = vrrp.section("multicast");
         section.scalar("ipv4", GROUP_FORM, text -> group(text, IpFamily.IPV4))
                 .ifPresent(group -> groups.put(IpFamily.IPV4, group));
         section.scalar("ipv6", GROUP_FORM, text -> group(text, IpFamily.IPV6))
@@ -46,10 +46,10 @@ final class TransportReader {
      *
      * @param virtual all its virtual addresses
      */
-    Transport read(Section instance, IpFamily family, Set<IpAddress> virtual) {
+    Transport read(HoconSection instance, IpFamily family, Set<IpAddress> virtual) {
         boolean unicast = instance.has("unicast");
-        Section multicastKeys = instance.section("multicast");
-        Section unicastKeys = instance.section("unicast");
+        HoconSection multicastKeys = instance.section("multicast");
+        HoconSection unicastKeys = instance.section("unicast");
         Transport multicast = multicast(multicastKeys, family, virtual);
         if (!unicast) {
             return multicast;
@@ -60,14 +60,14 @@ final class TransportReader {
         return unicast(unicastKeys, family, virtual);
     }
 
-    private Transport multicast(Section keys, IpFamily family, Set<IpAddress> virtual) {
+    private Transport multicast(HoconSection keys, IpFamily family, Set<IpAddress> virtual) {
         Optional<IpAddress> source = source(keys, family, virtual);
         Optional<IpAddress> group = keys.scalar("group", GROUP_FORM, text -> group(text, family));
         keys.finish();
         return new Transport.Multicast(source, group.or(() -> Optional.ofNullable(groups.get(family))));
     }
 
-    private Transport unicast(Section keys, IpFamily family, Set<IpAddress> virtual) {
+    private Transport unicast(HoconSection keys, IpFamily family, Set<IpAddress> virtual) {
         Optional<IpAddress> source = source(keys, family, virtual);
         List<Placed<Transport.Peer>> peers =
                 keys.list("peers", PEER_FORM, text -> new Transport.Peer(hostAddress(text)), this::peerWithLimits);
@@ -95,7 +95,7 @@ final class TransportReader {
         return new Transport.Unicast(source, Placed.values(peers), hopLimit, peersOnly, oldChecksum);
     }
 
-    private Optional<Transport.Peer> peerWithLimits(Section keys) {
+    private Optional<Transport.Peer> peerWithLimits(HoconSection keys) {
         Optional<IpAddress> address = keys.required("address", "the address of a host", TransportReader::hostAddress);
         boolean ranged = keys.has("min-ttl") || keys.has("max-ttl");
         int min = keys.integer("min-ttl", 0, MAX_HOP_LIMIT, ranged ? 0 : MAX_HOP_LIMIT);
@@ -112,7 +112,7 @@ final class TransportReader {
         return address.map(found -> new Transport.Peer(found, min, max));
     }
 
-    private Optional<IpAddress> source(Section keys, IpFamily family, Set<IpAddress> virtual) {
+    private Optional<IpAddress> source(HoconSection keys, IpFamily family, Set<IpAddress> virtual) {
         Optional<IpAddress> source = keys.scalar("source", SOURCE_FORM, TransportReader::hostAddress);
         source.filter(address -> address.family() != family || virtual.contains(address))
                 .ifPresent(address ->
@@ -125,15 +125,15 @@ final class TransportReader {
         // The hop limit of 255 is meaningful only for a link-local group (RFC 9568 section 5.1.2.2).
         boolean ofLink = family == IpFamily.IPV4 || (group.high() >>> 48 & 0xF) == 2;
         if (group.family() != family || !group.isMulticast() || !ofLink) {
-            throw new Section.OutOfRangeException(GROUP_FORM + ", in the same family as the virtual addresses");
+            throw new HoconSection.OutOfRangeException(GROUP_FORM + ", in the same family as the virtual addresses");
         }
         return group;
     }
 
     private static IpAddress hostAddress(String text) {
         IpAddress address = IpAddress.parse(text);
-        if (!Names.isHostAddress(address)) {
-            throw new Section.OutOfRangeException("the address of a host");
+        if (!NameRules.isHostAddress(address)) {
+            throw new HoconSection.OutOfRangeException("the address of a host");
         }
         return address;
     }

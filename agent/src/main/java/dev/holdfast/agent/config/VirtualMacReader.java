@@ -4,7 +4,7 @@ import dev.holdfast.config.report.FaultReason;
 import dev.holdfast.vrrp.engine.spec.Transport;
 import dev.holdfast.vrrp.engine.spec.VirtualMac;
 import dev.holdfast.vrrp.engine.spec.VirtualMac.Transmit;
-import dev.holdfast.vrrp.wire.IpFamily;
+import dev.holdfast.vrrp.net.IpFamily;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -19,15 +19,15 @@ final class VirtualMacReader {
     private static final String ADDRESS_FORM =
             "a unicast MAC address of six bytes, such as 02:00:00:00:00:33, the same on all hosts";
 
-    private final Report report;
+    private final ConfigReport report;
     private final Map<String, String> instances = new HashMap<>();
 
-    VirtualMacReader(Report report) {
+    VirtualMacReader(ConfigReport report) {
         this.report = report;
     }
 
     Optional<VirtualMac> read(
-            Section section, String instance, IpFamily family, int virtualRouterId, Transport transport) {
+            HoconSection section, String instance, IpFamily family, int virtualRouterId, Transport transport) {
         if (!section.holdsObject(KEY)) {
             if (!section.bool(KEY, false)) {
                 return Optional.empty();
@@ -37,8 +37,8 @@ final class VirtualMacReader {
                     VirtualMac.addressOf(family, virtualRouterId),
                     usual(transport)));
         }
-        Section keys = section.section(KEY);
-        Optional<String> name = keys.scalar("name", Names.INTERFACE_FORM, Names::networkInterface);
+        HoconSection keys = section.section(KEY);
+        Optional<String> name = keys.scalar("name", NameRules.INTERFACE_FORM, NameRules::networkInterface);
         Optional<Long> address = keys.scalar("address", ADDRESS_FORM, VirtualMac::parseAddress);
         Transmit transmit = keys.choice("transmit", List.of(Transmit.values()), usual(transport));
         keys.finish();

@@ -1,6 +1,6 @@
 package dev.holdfast.agent.config;
 
-import dev.holdfast.vrrp.engine.neighbours.FrameBudget;
+import dev.holdfast.vrrp.engine.neighbours.TokenBucket;
 import dev.holdfast.vrrp.engine.spec.EngineSpec;
 import dev.holdfast.vrrp.engine.spec.GroupSpec;
 import dev.holdfast.vrrp.engine.spec.InstanceSpec;
@@ -55,7 +55,7 @@ public record VrrpConfig(
                 Duration.ZERO,
                 Optional.empty(),
                 true,
-                FrameBudget.DEFAULT_PER_SECOND,
+                TokenBucket.DEFAULT_PER_SECOND,
                 Set.of());
     }
 

@@ -1,18 +1,16 @@
 package dev.holdfast.agent.doctor;
 
-import java.util.HashMap;
-import dev.holdfast.agent.control.ControlClient;
-import dev.holdfast.agent.control.ControlException;
-import com.fasterxml.jackson.databind.ObjectMapper;
-
 import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.ObjectMapper;
 import dev.holdfast.agent.config.Command;
+import dev.holdfast.agent.config.ConfigHostChecks;
 import dev.holdfast.agent.config.HoldfastConfig;
 import dev.holdfast.agent.config.Host;
-import dev.holdfast.agent.config.HostChecks;
 import dev.holdfast.agent.config.LoadedConfig;
 import dev.holdfast.agent.config.NotifyConfig;
 import dev.holdfast.agent.config.ScriptWriters;
+import dev.holdfast.agent.control.ControlClient;
+import dev.holdfast.agent.control.ControlException;
 import dev.holdfast.agent.status.HostProblems;
 import dev.holdfast.agent.status.Problem;
 import dev.holdfast.agent.status.ProblemKind;
@@ -24,9 +22,9 @@ import dev.holdfast.vrrp.engine.spec.InstanceSpec;
 import dev.holdfast.vrrp.engine.spec.Transport;
 import dev.holdfast.vrrp.engine.spec.VipAddress;
 import dev.holdfast.vrrp.engine.status.EngineException;
+import dev.holdfast.vrrp.net.IpAddress;
+import dev.holdfast.vrrp.net.IpFamily;
 import dev.holdfast.vrrp.wire.Authentication;
-import dev.holdfast.vrrp.wire.IpAddress;
-import dev.holdfast.vrrp.wire.IpFamily;
 import java.io.IOException;
 import java.net.UnixDomainSocketAddress;
 import java.nio.channels.SocketChannel;
@@ -35,6 +33,7 @@ import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermission;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -52,7 +51,7 @@ public final class Doctor {
     private static final Set<PosixFilePermission> READ = Set.of(PosixFilePermission.OTHERS_READ);
 
     private final HoldfastConfig config;
-    private final Setting setting;
+    private final FixCommand setting;
     private final List<Problem> findings = new ArrayList<>();
     private final List<String> unseen = new ArrayList<>();
     private final HostFacts host = new HostFacts(unseen);
@@ -60,7 +59,7 @@ public final class Doctor {
 
     private final Consumer<String> progress;
 
-    private Doctor(HoldfastConfig config, Setting setting, Consumer<String> progress) {
+    private Doctor(HoldfastConfig config, FixCommand setting, Consumer<String> progress) {
         this.config = config;
         this.setting = setting;
         this.progress = progress;
@@ -75,7 +74,8 @@ public final class Doctor {
      * @param unmeasured which packets could not be tested, and why
      * @param openPorts the commands that open all ports, if something could not be tested
      */
-    public record Result(int checks, List<Problem> findings, List<String> unseen, List<String> unmeasured, List<String> openPorts) {
+    public record Result(
+            int checks, List<Problem> findings, List<String> unseen, List<String> unmeasured, List<String> openPorts) {
         /** Copies the lists. */
         public Result {
             findings = List.copyOf(findings);
@@ -98,7 +98,9 @@ public final class Doctor {
                         file.toString(),
                         "there is no " + file + ", and no other file was given with -c",
                         remedy)),
- List.of(), List.of(), List.of());
+                List.of(),
+                List.of(),
+                List.of());
     }
 
     /**
@@ -112,10 +114,15 @@ public final class Doctor {
      * @param progress receives the name of each check
      */
     public static Result of(
-            LoadedConfig loaded, Path file, boolean hocon, Optional<JsonNode> agents, ControlClient agent, Consumer<String> progress)
+            LoadedConfig loaded,
+            Path file,
+            boolean hocon,
+            Optional<JsonNode> agents,
+            ControlClient agent,
+            Consumer<String> progress)
             throws InterruptedException {
         HoldfastConfig config = loaded.config();
-        Doctor examination = new Doctor(config, new Setting(file, hocon), progress);
+        Doctor examination = new Doctor(config, new FixCommand(file, hocon), progress);
         progress.accept("the configuration " + file);
         examination.file(file);
         examination.programs();
@@ -159,7 +166,8 @@ public final class Doctor {
     private List<String> packets(ControlClient agent) {
         progress.accept("packets to and from the other hosts");
         try {
-            Measurement.Report report = new ObjectMapper().convertValue(agent.ask("probe"), Measurement.Report.class);
+            FirewallMeasurement.Report report =
+                    new ObjectMapper().convertValue(agent.ask("probe"), FirewallMeasurement.Report.class);
             Map<String, String> outputs = new HashMap<>();
             FirewallAdvice advice = new FirewallAdvice(command -> outputs.computeIfAbsent(command, this::output));
             add(report.lost().stream().map(advice::problem).toList());
@@ -180,7 +188,12 @@ public final class Doctor {
 
     /** Only the problems that the agents report, for a user who may not read the configuration. */
     public static Result ofAgentsAlone(JsonNode agents) {
-        return new Result(1, ofAgents(agents), List.of("everything else: this user may not read the configuration"), List.of("packets between the hosts: that needs sudo"), List.of());
+        return new Result(
+                1,
+                ofAgents(agents),
+                List.of("everything else: this user may not read the configuration"),
+                List.of("packets between the hosts: that needs sudo"),
+                List.of());
     }
 
     private static List<Problem> ofAgents(JsonNode agents) {
@@ -189,7 +202,7 @@ public final class Doctor {
 
     private void warnings(LoadedConfig loaded) {
         List<ConfigWarning> all = Stream.concat(
-                        loaded.warnings().stream(), HostChecks.of(loaded, Host.ofThisHost()).stream())
+                        loaded.warnings().stream(), ConfigHostChecks.of(loaded, Host.ofThisHost()).stream())
                 // These have their own checks, which print a fix.
                 .filter(warning -> switch (warning.reason()) {
                     case SCRIPT_MISSING,

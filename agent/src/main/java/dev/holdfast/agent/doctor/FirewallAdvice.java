@@ -1,18 +1,17 @@
 package dev.holdfast.agent.doctor;
 
-import dev.holdfast.agent.status.Problem;
 import dev.holdfast.agent.config.HoldfastConfig;
-import java.util.stream.Collectors;
-import java.util.function.Function;
-import java.util.Set;
-import java.util.List;
+import dev.holdfast.agent.status.Problem;
 import dev.holdfast.agent.status.ProblemKind;
+import dev.holdfast.vrrp.net.IpFamily;
 import java.util.ArrayList;
 import java.util.LinkedHashSet;
-import dev.holdfast.vrrp.wire.IpFamily;
-
+import java.util.List;
+import java.util.Set;
+import java.util.function.Function;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import java.util.stream.Collectors;
 
 /** Explains lost packets, with commands for this host's firewall. It finds out which firewall runs, not what its rules mean. */
 final class FirewallAdvice {
@@ -26,7 +25,7 @@ final class FirewallAdvice {
         this.output = output;
     }
 
-    Problem problem(Measurement.Lost lost) {
+    Problem problem(FirewallMeasurement.Lost lost) {
         String packets = lost.traffic().text() + " from " + lost.from();
         if (lost.traffic().large() && !lost.atSender()) {
             return new Problem(
@@ -71,13 +70,15 @@ final class FirewallAdvice {
             commands.add(ip + "tables -I " + chain + " " + iptables(traffic));
         }
         return commands.isEmpty()
-                ? "nft list ruleset; " + ip + "tables-save   # if no rule drops them, check the switch or the cloud's firewall"
+                ? "nft list ruleset; " + ip
+                        + "tables-save   # if no rule drops them, check the switch or the cloud's firewall"
                 : String.join("\n", commands);
     }
 
     /** The commands that open all ports of a configuration, one line for each kind of firewall. */
     static List<String> openAll(HoldfastConfig config) {
-        List<Traffic> all = new ArrayList<>(config.vrrp().specs().stream().map(Traffic::adverts).toList());
+        List<Traffic> all = new ArrayList<>(
+                config.vrrp().specs().stream().map(Traffic::adverts).toList());
         all.addAll(Traffic.ofAgents(config, at -> !at.isLoopbackAddress()));
         if (config.swarm().enabled()) {
             all.addAll(Traffic.ofSwarm(Traffic.OVERLAY_PORT));
@@ -87,28 +88,33 @@ final class FirewallAdvice {
                 firewalld(all),
                 join(all, each -> ufw(each, "OTHER_HOST", true), " && "),
                 join(all, each -> "nft insert rule inet filter input " + nft(each), " && "),
-                join(all, each -> "iptables -I INPUT " + iptables(each), " && ") + (ipv6 ? "   # and with ip6tables" : ""));
+                join(all, each -> "iptables -I INPUT " + iptables(each), " && ")
+                        + (ipv6 ? "   # and with ip6tables" : ""));
     }
 
     /** firewall-cmd refuses protocols and ports in one call. */
-private static String firewalld(List<Traffic> all) {
-List<Traffic> ports = all.stream().filter(each -> each.port() != 0).toList();
-String addPorts = join(ports, each -> "--add-port=" + each.port() + "/" + each.protocolName(), " ");
-return (ports.size() < all.size() ? "firewall-cmd --permanent --add-protocol=vrrp && " : "") + (ports.isEmpty() ? "" : "firewall-cmd --permanent " + addPorts + " && ") + "firewall-cmd --reload";
+    private static String firewalld(List<Traffic> all) {
+        List<Traffic> ports = all.stream().filter(each -> each.port() != 0).toList();
+        String addPorts = join(ports, each -> "--add-port=" + each.port() + "/" + each.protocolName(), " ");
+        return (ports.size() < all.size() ? "firewall-cmd --permanent --add-protocol=vrrp && " : "")
+                + (ports.isEmpty() ? "" : "firewall-cmd --permanent " + addPorts + " && ") + "firewall-cmd --reload";
     }
 
     /** Not every version of ufw knows VRRP. */
     private static String ufw(Traffic traffic, String other, boolean in) {
         String vrrp = traffic.group().isEmpty() ? (in ? "from " : "to ") + other : "to " + traffic.group();
-        return "ufw allow " + (in ? "" : "out ") + (traffic.port() == 0 ? vrrp : traffic.port() + "/" + traffic.protocolName());
+        return "ufw allow " + (in ? "" : "out ")
+                + (traffic.port() == 0 ? vrrp : traffic.port() + "/" + traffic.protocolName());
     }
 
     private static String nft(Traffic traffic) {
-        return (traffic.port() == 0 ? "meta l4proto 112" : traffic.protocolName() + " dport " + traffic.port()) + " accept";
+        return (traffic.port() == 0 ? "meta l4proto 112" : traffic.protocolName() + " dport " + traffic.port())
+                + " accept";
     }
 
     private static String iptables(Traffic traffic) {
-        return "-p " + (traffic.port() == 0 ? "112" : traffic.protocolName() + " --dport " + traffic.port()) + " -j ACCEPT";
+        return "-p " + (traffic.port() == 0 ? "112" : traffic.protocolName() + " --dport " + traffic.port())
+                + " -j ACCEPT";
     }
 
     private static String join(List<Traffic> all, Function<Traffic, String> text, String between) {

@@ -6,7 +6,7 @@ import dev.holdfast.vrrp.engine.advert.ObservedAdvert;
 import dev.holdfast.vrrp.engine.host.NetworkCard;
 import dev.holdfast.vrrp.engine.spec.InstanceSpec;
 import dev.holdfast.vrrp.engine.spec.VipAddress;
-import dev.holdfast.vrrp.wire.IpAddress;
+import dev.holdfast.vrrp.net.IpAddress;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
@@ -26,7 +26,7 @@ final class NetworkCheck {
      *
      * @param virtual the virtual addresses of all instances, which are no host's own
      */
-    static List<Problem> card(InstanceSpec spec, List<NetworkCard> cards, Set<IpAddress> virtual, Setting setting) {
+    static List<Problem> card(InstanceSpec spec, List<NetworkCard> cards, Set<IpAddress> virtual, FixCommand setting) {
         String name = spec.interfaceName();
         Optional<NetworkCard> found =
                 cards.stream().filter(card -> card.name().equals(name)).findFirst();
@@ -63,7 +63,7 @@ final class NetworkCheck {
     }
 
     private static Optional<Problem> prefix(
-            InstanceSpec spec, VipAddress vip, NetworkCard card, Set<IpAddress> virtual, Setting setting) {
+            InstanceSpec spec, VipAddress vip, NetworkCard card, Set<IpAddress> virtual, FixCommand setting) {
         List<VipAddress> around = card.addresses().stream()
                 .filter(address -> !virtual.contains(address.address()))
                 .filter(address -> address.networkContains(vip.address()))
@@ -92,7 +92,7 @@ final class NetworkCheck {
     }
 
     /** Whether others use the instance's id for other addresses, or two hosts are MASTER of it. */
-    static List<Problem> wire(InstanceSpec spec, Collection<ObservedAdvert> heard, Setting setting) {
+    static List<Problem> wire(InstanceSpec spec, Collection<ObservedAdvert> heard, FixCommand setting) {
         int id = spec.virtualRouterId();
         Set<IpAddress> own = spec.addresses().stream().map(VipAddress::address).collect(Collectors.toUnmodifiableSet());
         List<Problem> findings = new ArrayList<>();

@@ -1,7 +1,7 @@
 package dev.holdfast.agent.doctor;
 
 import dev.holdfast.agent.config.ScriptWriters;
-import dev.holdfast.agent.config.WritableByOthers;
+import dev.holdfast.agent.config.UnsafeScriptPath;
 import dev.holdfast.agent.status.Problem;
 import dev.holdfast.agent.status.ProblemKind;
 import java.nio.file.Path;
@@ -22,7 +22,7 @@ final class ProgramCheck {
             Path path,
             boolean exists,
             boolean executable,
-            Optional<WritableByOthers> writable,
+            Optional<UnsafeScriptPath> writable,
             ScriptWriters writers) {}
 
     /** What is wrong with it. */

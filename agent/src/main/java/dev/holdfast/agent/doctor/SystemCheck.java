@@ -5,7 +5,7 @@ import dev.holdfast.agent.status.ProblemKind;
 import dev.holdfast.vrrp.engine.spec.InstanceSpec;
 import dev.holdfast.vrrp.engine.spec.Transport;
 import dev.holdfast.vrrp.fsm.RouterSettings;
-import dev.holdfast.vrrp.wire.IpFamily;
+import dev.holdfast.vrrp.net.IpFamily;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -58,7 +58,7 @@ final class SystemCheck {
      *
      * @param masterOf the bridge or bond that an interface is a port of
      */
-    static List<Problem> port(InstanceSpec spec, Function<String, Optional<String>> masterOf, Setting setting) {
+    static List<Problem> port(InstanceSpec spec, Function<String, Optional<String>> masterOf, FixCommand setting) {
         String name = spec.interfaceName();
         return masterOf.apply(name).stream()
                 .map(master -> new Problem(
@@ -70,7 +70,7 @@ final class SystemCheck {
     }
 
     /** Access points send multicast only once, and drop frames that have a second MAC address. */
-    static List<Problem> wireless(InstanceSpec spec, Setting setting) {
+    static List<Problem> wireless(InstanceSpec spec, FixCommand setting) {
         String start = spec.name() + ": " + spec.interfaceName() + " is Wi-Fi, ";
         if (spec.virtualMac().isPresent()) {
             return List.of(new Problem(

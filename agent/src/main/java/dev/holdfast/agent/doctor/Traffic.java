@@ -1,14 +1,13 @@
 package dev.holdfast.agent.doctor;
 
-import java.util.List;
-import dev.holdfast.vrrp.engine.spec.Transport;
-import java.net.InetAddress;
-import java.util.function.Predicate;
-import java.util.stream.Stream;
+import dev.holdfast.agent.config.HoldfastConfig;
 import dev.holdfast.vrrp.engine.ffi.Linux;
 import dev.holdfast.vrrp.engine.spec.InstanceSpec;
-
-import dev.holdfast.agent.config.HoldfastConfig;
+import dev.holdfast.vrrp.engine.spec.Transport;
+import java.net.InetAddress;
+import java.util.List;
+import java.util.function.Predicate;
+import java.util.stream.Stream;
 
 /**
  * A kind of packet that must pass between the hosts.
@@ -23,13 +22,18 @@ record Traffic(String purpose, int protocol, int port, String group) {
     static final String LARGE = "large packets of overlay networks";
 
     static Traffic adverts(InstanceSpec spec) {
-        String group = spec.transport() instanceof Transport.Multicast to ? to.group(spec.family()).toString() : "";
+        String group = spec.transport() instanceof Transport.Multicast to
+                ? to.group(spec.family()).toString()
+                : "";
         return new Traffic("VRRP packets", Linux.IPPROTO_VRRP, 0, group);
     }
 
     /** The agent's own ports, if it listens at a matching address. */
     static List<Traffic> ofAgents(HoldfastConfig config, Predicate<InetAddress> at) {
-        return Stream.concat(Stream.of(config.http().listen()), Stream.of(config.peers().listen()).filter(_ -> config.peers().isOn()))
+        return Stream.concat(
+                        Stream.of(config.http().listen()),
+                        Stream.of(config.peers().listen())
+                                .filter(_ -> config.peers().isOn()))
                 .filter(listen -> at.test(listen.getAddress()))
                 .map(listen -> new Traffic("packets between agents", Linux.IPPROTO_TCP, listen.getPort(), ""))
                 .toList();

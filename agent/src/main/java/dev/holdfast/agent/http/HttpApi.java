@@ -20,27 +20,27 @@ public final class HttpApi implements AutoCloseable {
 
     private final InetSocketAddress listen;
     private final Pages pages;
-    private final EventStreams streams;
+    private final ServerSentEvents streams;
     private final Duration retry;
     private final BooleanSupplier spareDescriptors;
     private final Thread opener;
-    private final SharedPage metrics;
-    private final SharedPage health;
-    private final SharedPage status;
-    private final SharedPage minimalStatus;
-    private final SharedPage cluster;
+    private final PageCache metrics;
+    private final PageCache health;
+    private final PageCache status;
+    private final PageCache minimalStatus;
+    private final PageCache cluster;
     private @Nullable HttpServer server;
     private boolean closed;
 
     /** Starts serving as soon as the address can be bound. */
-    public HttpApi(InetSocketAddress listen, Pages pages, EventStreams streams) {
+    public HttpApi(InetSocketAddress listen, Pages pages, ServerSentEvents streams) {
         this(listen, pages, streams, Duration.ofSeconds(5), SpareDescriptors::exist);
     }
 
     HttpApi(
             InetSocketAddress listen,
             Pages pages,
-            EventStreams streams,
+            ServerSentEvents streams,
             Duration retry,
             BooleanSupplier spareDescriptors) {
         this.listen = listen;
@@ -48,11 +48,11 @@ public final class HttpApi implements AutoCloseable {
         this.streams = streams;
         this.retry = retry;
         this.spareDescriptors = spareDescriptors;
-        this.metrics = new SharedPage(pages::metrics);
-        this.health = new SharedPage(pages::health);
-        this.status = new SharedPage(pages::status);
-        this.minimalStatus = new SharedPage(pages::minimalStatus);
-        this.cluster = new SharedPage(pages::cluster);
+        this.metrics = new PageCache(pages::metrics);
+        this.health = new PageCache(pages::health);
+        this.status = new PageCache(pages::status);
+        this.minimalStatus = new PageCache(pages::minimalStatus);
+        this.cluster = new PageCache(pages::cluster);
         this.opener = Thread.ofVirtual().name("http-open").start(this::open);
     }
 
@@ -180,10 +180,10 @@ public final class HttpApi implements AutoCloseable {
     }
 
     private static void send(HttpExchange exchange, Pages.Page page) throws IOException {
-        send(exchange, new SharedPage.Answer(page));
+        send(exchange, new PageCache.Answer(page));
     }
 
-    private static void send(HttpExchange exchange, SharedPage.Answer answer) throws IOException {
+    private static void send(HttpExchange exchange, PageCache.Answer answer) throws IOException {
         exchange.header("Content-Type", answer.contentType());
         exchange.send(answer.status(), answer.body());
     }

@@ -41,7 +41,7 @@ final class HttpExchange {
     private static final byte[] END = {'\r', '\n'};
 
     private final Socket client;
-    private final Outgoing outgoing;
+    private final ResponseMemoryLimit outgoing;
     private final Map<String, String> headers = new LinkedHashMap<>();
     private final String head;
     private final String method;
@@ -51,7 +51,7 @@ final class HttpExchange {
     private int status;
 
     /** @param head null if it was too long */
-    HttpExchange(Socket client, @Nullable String head, Outgoing outgoing) {
+    HttpExchange(Socket client, @Nullable String head, ResponseMemoryLimit outgoing) {
         this.client = client;
         this.outgoing = outgoing;
         this.head = head == null ? "" : head;

@@ -56,7 +56,7 @@ final class HttpServer implements AutoCloseable {
     private final ServerSocket server;
     private final Handler handler;
     private final Consumer<HttpRefusal> refusals;
-    private final Outgoing outgoing;
+    private final ResponseMemoryLimit outgoing;
     /** Each client and its network, oldest first. */
     private final Map<Socket, InetAddress> clients = new LinkedHashMap<>();
 
@@ -75,7 +75,7 @@ final class HttpServer implements AutoCloseable {
         this.server = new ServerSocket(listen.getPort(), BACKLOG, listen.getAddress());
         this.handler = handler;
         this.refusals = refusals;
-        this.outgoing = new Outgoing(refusals);
+        this.outgoing = new ResponseMemoryLimit(refusals);
         deadlines.setRemoveOnCancelPolicy(true);
         requests.execute(this::accept);
     }

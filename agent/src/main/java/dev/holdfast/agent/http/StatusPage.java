@@ -16,7 +16,7 @@ import java.util.Base64;
  * @param contentSecurityPolicy the header's value
  * @param answer the encoded page, shared by all clients
  */
-record StatusPage(String html, String contentSecurityPolicy, SharedPage.Answer answer) {
+record StatusPage(String html, String contentSecurityPolicy, PageCache.Answer answer) {
     private static final StatusPage PAGE = load();
 
     static StatusPage get() {
@@ -33,7 +33,7 @@ record StatusPage(String html, String contentSecurityPolicy, SharedPage.Answer a
                     html,
                     "default-src 'none'; base-uri 'none'; form-action 'none'; frame-ancestors 'none'; connect-src 'self'; "
                             + "style-src " + hash(html, "style") + "; script-src " + hash(html, "script"),
-                    new SharedPage.Answer(new Pages.Page(200, "text/html; charset=utf-8", html)));
+                    new PageCache.Answer(new Pages.Page(200, "text/html; charset=utf-8", html)));
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }

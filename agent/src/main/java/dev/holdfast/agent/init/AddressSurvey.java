@@ -1,7 +1,7 @@
 package dev.holdfast.agent.init;
 
 import dev.holdfast.vrrp.engine.advert.ObservedAdvert;
-import dev.holdfast.vrrp.wire.IpAddress;
+import dev.holdfast.vrrp.net.IpAddress;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
@@ -37,23 +37,23 @@ public record AddressSurvey(Here here, Set<ObservedAdvert> heard, boolean answer
      *
      * @param id the virtual router id that was requested
      * @param unicast whether unicast was requested
-     * @throws RefusedException if it can't be known how to join
+     * @throws InitRefusedException if it can't be known how to join
      */
     public Optional<ObservedAdvert> toJoin(IpAddress vip, Optional<Integer> id, boolean unicast)
-            throws RefusedException {
+            throws InitRefusedException {
         switch (here) {
             case HOLDFAST ->
-                throw new RefusedException(
-                        Refusal.ADDRESS_IS_HERE,
+                throw new InitRefusedException(
+                        InitRefusal.ADDRESS_IS_HERE,
                         "Holdfast runs on this host and has " + vip + " now; see: sudo holdfast status");
             case KEEPALIVED ->
-                throw new RefusedException(
-                        Refusal.ADDRESS_IS_HERE,
+                throw new InitRefusedException(
+                        InitRefusal.ADDRESS_IS_HERE,
                         "keepalived runs on this host and has " + vip
                                 + " now; to take over its configuration: sudo holdfast init, without --vip");
             case HOST ->
-                throw new RefusedException(
-                        Refusal.ADDRESS_IS_HERE,
+                throw new InitRefusedException(
+                        InitRefusal.ADDRESS_IS_HERE,
                         vip + " is this host's own address; a virtual address is one that no host has as its own");
             case NOTHING -> {}
         }
@@ -63,8 +63,8 @@ public record AddressSurvey(Here here, Set<ObservedAdvert> heard, boolean answer
                 .toList();
         if (serving.isEmpty()) {
             if (answers) {
-                throw new RefusedException(
-                        Refusal.ADDRESS_TAKEN,
+                throw new InitRefusedException(
+                        InitRefusal.ADDRESS_TAKEN,
                         "another host has " + vip
                                 + ", and no VRRP advertisement of it arrives here. If a virtual router has it, a firewall drops "
                                 + "protocol 112, or this host is missing in its list of unicast peers. If not, take another address. "
@@ -77,40 +77,41 @@ public record AddressSurvey(Here here, Set<ObservedAdvert> heard, boolean answer
         for (ObservedAdvert other : serving) {
             if (other.virtualRouterId() != master.virtualRouterId()
                     || !other.settings().equals(master.settings())) {
-                throw new RefusedException(
-                        Refusal.SEVERAL_ROUTERS,
+                throw new InitRefusedException(
+                        InitRefusal.SEVERAL_ROUTERS,
                         who + "and " + other.source() + " advertises it too, with another virtual router id, version,"
                                 + " interval or password; give both the same first");
             }
         }
         if (master.settings().authentication().isEmpty()) {
-            throw new RefusedException(
-                    Refusal.ADVERTS_SIGNED,
+            throw new InitRefusedException(
+                    InitRefusal.ADVERTS_SIGNED,
                     who + "and signs its advertisements; copy its configuration and its keys to this host");
         }
         if (id.isPresent() && id.get() != master.virtualRouterId()) {
-            throw new RefusedException(
-                    Refusal.OTHER_ID,
+            throw new InitRefusedException(
+                    InitRefusal.OTHER_ID,
                     who + "with the virtual router id " + master.virtualRouterId() + "; with " + id.get()
                             + " both hosts would hold it");
         }
         if (unicast && !master.settings().unicast()) {
-            throw new RefusedException(
-                    Refusal.OTHER_TRANSPORT,
+            throw new InitRefusedException(
+                    InitRefusal.OTHER_TRANSPORT,
                     who + "and advertises it by multicast; with unicast both hosts would hold it. Leave out --peers");
         }
         return Optional.of(master);
     }
 
     /** Anybody can send an advertisement. Refuses one with a further address that would cut this host off if it became a virtual one. */
-    public static void checkAddresses(ObservedAdvert master, IpAddress vip, HostSurvey host) throws RefusedException {
+    public static void checkAddresses(ObservedAdvert master, IpAddress vip, HostSurvey host)
+            throws InitRefusedException {
         for (IpAddress address : master.addresses()) {
             boolean isGateway = host.route()
                     .filter(route -> route.gateway().equals(address.toInetAddress()))
                     .isPresent();
             if (!address.equals(vip) && (isGateway || host.has(Set.of(address)))) {
-                throw new RefusedException(
-                        Refusal.ADVERTS_SUSPECT,
+                throw new InitRefusedException(
+                        InitRefusal.ADVERTS_SUSPECT,
                         master.source() + " advertises " + vip + " together with " + address + ", which is this host's "
                                 + (isGateway ? "gateway" : "own address")
                                 + "; if that is intended, copy its configuration to this host");

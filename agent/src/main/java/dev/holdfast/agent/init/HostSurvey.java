@@ -1,8 +1,8 @@
 package dev.holdfast.agent.init;
 
-import dev.holdfast.swarm.RouteTable;
+import dev.holdfast.swarm.DefaultGateway;
 import dev.holdfast.vrrp.engine.host.NetworkCard;
-import dev.holdfast.vrrp.wire.IpAddress;
+import dev.holdfast.vrrp.net.IpAddress;
 import java.util.Collection;
 import java.util.List;
 import java.util.Optional;
@@ -21,7 +21,7 @@ import java.util.Optional;
 public record HostSurvey(
         String hostName,
         List<NetworkCard> cards,
-        Optional<RouteTable.DefaultRoute> route,
+        Optional<DefaultGateway.DefaultRoute> route,
         boolean docker,
         List<String> nodes,
         List<IpAddress> nodeAddresses,

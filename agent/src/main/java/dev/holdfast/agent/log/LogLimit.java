@@ -48,7 +48,7 @@ final class LogLimit {
     /** Whether a line may be written. */
     synchronized boolean admits(ILoggingEvent event, long now) {
         List<org.slf4j.Marker> markers = event.getMarkerList();
-        if (markers != null && markers.contains(HandoffAppender.ALWAYS)) {
+        if (markers != null && markers.contains(AsyncLogAppender.ALWAYS)) {
             return true;
         }
         String text = String.valueOf(event.getMessage());

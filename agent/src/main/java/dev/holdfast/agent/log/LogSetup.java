@@ -24,7 +24,7 @@ public final class LogSetup extends ContextAwareBase implements Configurator {
     public ExecutionStatus configure(LoggerContext context) {
         // Without a listener, logback loads all time zones for a report about itself that is empty.
         context.getStatusManager().add(new NopStatusListener());
-        HandoffAppender appender = new HandoffAppender(
+        AsyncLogAppender appender = new AsyncLogAppender(
                 System.err,
                 WAITING_LINES,
                 new LogLimit(),

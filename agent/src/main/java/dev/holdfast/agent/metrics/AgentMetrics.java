@@ -112,7 +112,7 @@ public final class AgentMetrics {
             process(samples, seen);
         });
         if (keepalivedNames.getAsBoolean()) {
-            KeepalivedNames.add(samples, status);
+            KeepalivedExporterMetrics.add(samples, status);
         }
         return samples.snapshots();
     }

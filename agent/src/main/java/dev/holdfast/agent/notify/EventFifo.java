@@ -17,7 +17,7 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Writes each event as a line to a FIFO, in keepalived's format: {@code INSTANCE "VI_1" MASTER 100}. No reader is
- * required: the kernel's pipe (64 KiB) and a {@link Backlog} buffer the lines. {@code LOST 3} marks three dropped
+ * required: the kernel's pipe (64 KiB) and a {@link EventBacklog} buffer the lines. {@code LOST 3} marks three dropped
  * lines.
  */
 final class EventFifo implements AutoCloseable {
@@ -25,11 +25,11 @@ final class EventFifo implements AutoCloseable {
     private static final Duration LAST_LINES = Duration.ofMillis(200);
 
     private final Path path;
-    private final Backlog backlog;
+    private final EventBacklog backlog;
     private final Thread writer;
 
     /** Starts writing. If the FIFO can't be used, logs an error and counts the events as lost. */
-    EventFifo(Path path, Backlog backlog, Runnable lost) {
+    EventFifo(Path path, EventBacklog backlog, Runnable lost) {
         this.path = path;
         this.backlog = backlog;
         // Use a platform thread: a write to a full pipe would block a carrier that virtual threads share.
@@ -40,7 +40,7 @@ final class EventFifo implements AutoCloseable {
         return path;
     }
 
-    Backlog backlog() {
+    EventBacklog backlog() {
         return backlog;
     }
 
@@ -60,7 +60,7 @@ final class EventFifo implements AutoCloseable {
 
     private void work(Runnable lost) {
         try (FileChannel fifo = open(path)) {
-            for (Optional<Backlog.Entry> entry = backlog.take(); entry.isPresent(); entry = backlog.take()) {
+            for (Optional<EventBacklog.Entry> entry = backlog.take(); entry.isPresent(); entry = backlog.take()) {
                 // Shorter than PIPE_BUF: the kernel writes all of it or nothing.
                 ByteBuffer lines = ByteBuffer.wrap(lines(entry.get()).getBytes(StandardCharsets.UTF_8));
                 while (lines.hasRemaining()) {
@@ -80,7 +80,7 @@ final class EventFifo implements AutoCloseable {
 
     private void drop(Runnable lost) {
         try {
-            for (Optional<Backlog.Entry> entry = backlog.take(); entry.isPresent(); entry = backlog.take()) {
+            for (Optional<EventBacklog.Entry> entry = backlog.take(); entry.isPresent(); entry = backlog.take()) {
                 lost.run();
             }
         } catch (InterruptedException e) {
@@ -88,7 +88,7 @@ final class EventFifo implements AutoCloseable {
         }
     }
 
-    private static String lines(Backlog.Entry entry) {
+    private static String lines(EventBacklog.Entry entry) {
         NotifyEvent event = entry.event().event();
         return (entry.lostBefore() > 0 ? "LOST " + entry.lostBefore() + "\n" : "") + event.kind() + " \"" + event.name()
                 + "\" " + event.state() + " " + event.priority() + "\n";

@@ -28,11 +28,11 @@ final class EventSocket implements AutoCloseable {
     private static final Duration LAST_LINES = Duration.ofMillis(200);
 
     private final ServerSocketChannel server;
-    private final Supplier<Backlog> subscribe;
-    private final Consumer<Backlog> unsubscribe;
+    private final Supplier<EventBacklog> subscribe;
+    private final Consumer<EventBacklog> unsubscribe;
     private final Set<Client> clients = ConcurrentHashMap.newKeySet();
 
-    private record Client(SocketChannel channel, Backlog backlog, Thread writer) {}
+    private record Client(SocketChannel channel, EventBacklog backlog, Thread writer) {}
 
     /**
      * Starts accepting clients.
@@ -40,7 +40,7 @@ final class EventSocket implements AutoCloseable {
      * @param subscribe creates a backlog that receives events
      * @param unsubscribe removes that backlog
      */
-    EventSocket(ServerSocketChannel server, Supplier<Backlog> subscribe, Consumer<Backlog> unsubscribe) {
+    EventSocket(ServerSocketChannel server, Supplier<EventBacklog> subscribe, Consumer<EventBacklog> unsubscribe) {
         this.server = server;
         this.subscribe = subscribe;
         this.unsubscribe = unsubscribe;
@@ -87,7 +87,7 @@ final class EventSocket implements AutoCloseable {
     }
 
     private void serve(SocketChannel channel) {
-        Backlog backlog = subscribe.get();
+        EventBacklog backlog = subscribe.get();
         Thread writer = Thread.ofVirtual().name("event-client").unstarted(() -> write(channel, backlog));
         Client client = new Client(channel, backlog, writer);
         clients.add(client);
@@ -115,9 +115,9 @@ final class EventSocket implements AutoCloseable {
         });
     }
 
-    private static void write(SocketChannel channel, Backlog backlog) {
+    private static void write(SocketChannel channel, EventBacklog backlog) {
         try {
-            for (Optional<Backlog.Entry> entry = backlog.take(); entry.isPresent(); entry = backlog.take()) {
+            for (Optional<EventBacklog.Entry> entry = backlog.take(); entry.isPresent(); entry = backlog.take()) {
                 ByteBuffer lines = ByteBuffer.wrap(lines(entry.get()).getBytes(StandardCharsets.UTF_8));
                 while (lines.hasRemaining()) {
                     channel.write(lines);
@@ -132,7 +132,7 @@ final class EventSocket implements AutoCloseable {
         }
     }
 
-    private static String lines(Backlog.Entry entry) {
+    private static String lines(EventBacklog.Entry entry) {
         NotifyEvent event = entry.event().event();
         String lost = entry.lostBefore() == 0
                 ? ""

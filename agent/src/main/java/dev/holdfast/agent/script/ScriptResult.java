@@ -10,7 +10,7 @@ public sealed interface ScriptResult {
     /** The result in a few words, which everybody may read. */
     String describe();
 
-    /** The last line that it wrote to stderr, in at most {@link ErrorOutput#LONGEST_LINE} printable characters; or empty. */
+    /** The last line that it wrote to stderr, in at most {@link StderrTail#LONGEST_LINE} printable characters; or empty. */
     default String complaint() {
         return "";
     }

@@ -2,7 +2,7 @@ package dev.holdfast.agent.script;
 
 import dev.holdfast.agent.config.Command;
 import dev.holdfast.agent.config.ScriptWriters;
-import dev.holdfast.agent.config.WritableByOthers;
+import dev.holdfast.agent.config.UnsafeScriptPath;
 import java.io.File;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -20,7 +20,7 @@ import java.util.function.Consumer;
  * Its environment has only {@code PATH} and {@code HOME}. Only its last line on stderr is kept.
  */
 public final class ScriptRunner {
-    private static final Map<String, String> ENVIRONMENT = Map.of("PATH", WritableByOthers.SEARCH_PATH, "HOME", "/");
+    private static final Map<String, String> ENVIRONMENT = Map.of("PATH", UnsafeScriptPath.SEARCH_PATH, "HOME", "/");
 
     /** How long to wait for stderr after a script exits. The full wait happens only if a child keeps stderr open. */
     private static final Duration LAST_WORDS = Duration.ofMillis(100);
@@ -47,11 +47,11 @@ public final class ScriptRunner {
             throws InterruptedException {
         Process process;
         boolean ownGroup;
-        ErrorOutput errors;
+        StderrTail errors;
         try {
             Posix.User runner = user(user);
-            Optional<WritableByOthers> unsafe = runner.isRoot()
-                    ? WritableByOthers.of(command).filter(found -> !writers.accept(found.who()))
+            Optional<UnsafeScriptPath> unsafe = runner.isRoot()
+                    ? UnsafeScriptPath.of(command).filter(found -> !writers.accept(found.who()))
                     : Optional.empty();
             if (unsafe.isPresent()) {
                 outcome.accept(new ScriptResult.Unsafe(
@@ -61,7 +61,7 @@ public final class ScriptRunner {
             Optional<String> setsid = tool("setsid");
             ownGroup = setsid.isPresent();
             List<String> line = commandLine(command, runner, setsid);
-            errors = new ErrorOutput();
+            errors = new StderrTail();
             try (errors) {
                 process = start(line, errors.sink());
             }

@@ -33,7 +33,8 @@ public final class Signals {
             Method handle = signal.getMethod("handle", signal, handler);
             Object ignored = handler.getField("SIG_IGN").get(null);
             if (ignored.equals(handle.invoke(null, wanted, proxy))) {
-                // The JVM keeps ignoring what nohup or a shell's background job ignores, but the agent needs HUP and INT.
+                // The JVM keeps ignoring what nohup or a shell's background job ignores, but the agent needs HUP and
+                // INT.
                 Libc.resetSignal((int) signal.getMethod("getNumber").invoke(wanted));
                 Object _ = handle.invoke(null, wanted, proxy);
             }

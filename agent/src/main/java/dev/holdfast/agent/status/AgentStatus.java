@@ -2,7 +2,7 @@ package dev.holdfast.agent.status;
 
 import dev.holdfast.agent.http.HttpRefusal;
 import dev.holdfast.agent.notify.NotifyTotals;
-import dev.holdfast.agent.track.Contribution;
+import dev.holdfast.agent.track.TrackerEffect;
 import dev.holdfast.agent.track.TrackerStatus;
 import dev.holdfast.config.report.ConfigWarning;
 import dev.holdfast.swarm.HealStatus;
@@ -73,7 +73,7 @@ public record AgentStatus(
      * @param vrrp what the engine says
      * @param trackers in the order of the configuration
      */
-    public record Instance(InstanceStatus vrrp, List<Contribution> trackers) {
+    public record Instance(InstanceStatus vrrp, List<TrackerEffect> trackers) {
         /** Copies the list. */
         public Instance {
             trackers = List.copyOf(trackers);

@@ -5,7 +5,7 @@ import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.JsonNodeFactory;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import dev.holdfast.agent.notify.NotifyEvent;
-import dev.holdfast.agent.track.Contribution;
+import dev.holdfast.agent.track.TrackerEffect;
 import dev.holdfast.swarm.Diagnosis;
 import dev.holdfast.swarm.HealStatus;
 import dev.holdfast.swarm.Manager;
@@ -177,7 +177,7 @@ public final class StatusJson {
                 .put("dropped", status.hooks().dropped().getOrDefault(subject, 0L));
     }
 
-    private static ObjectNode tracker(Contribution contribution) {
+    private static ObjectNode tracker(TrackerEffect contribution) {
         return NODES.objectNode()
                 .put("name", contribution.tracker().name())
                 .put("kind", contribution.tracker().kind().label())

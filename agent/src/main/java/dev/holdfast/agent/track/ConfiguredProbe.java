@@ -5,7 +5,7 @@ import dev.holdfast.agent.config.TrackerKind;
 import java.time.Duration;
 
 /** A probe that takes its name and timing from a {@link TrackerConfig}. */
-sealed interface ConfiguredProbe extends Probe permits ScriptProbe, CheckProbe, FileProbe, ProcessProbe {
+sealed interface ConfiguredProbe extends Probe permits ScriptProbe, PortProbe, FileProbe, ProcessProbe {
     TrackerConfig config();
 
     @Override

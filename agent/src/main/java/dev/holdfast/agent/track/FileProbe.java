@@ -41,7 +41,7 @@ record FileProbe(FileConfig config) implements ConfiguredProbe {
     }
 
     @Override
-    public void look(Consumer<Reading> outcome) throws IOException {
+    public void look(Consumer<ProbeResult> outcome) throws IOException {
         Path file = config.file();
         try {
             if (Files.exists(file) && !Files.isRegularFile(file)) {
@@ -59,12 +59,12 @@ record FileProbe(FileConfig config) implements ConfiguredProbe {
                 }
             }
         } catch (NoSuchFileException | NotDirectoryException e) {
-            outcome.accept(new Reading(true, 0, "no such file, value 0"));
+            outcome.accept(new ProbeResult(true, 0, "no such file, value 0"));
         }
     }
 
-    private static Reading value(String digits) {
+    private static ProbeResult value(String digits) {
         int value = new BigInteger(digits).max(MIN).min(MAX).intValueExact();
-        return new Reading(true, value, "value " + value);
+        return new ProbeResult(true, value, "value " + value);
     }
 }

@@ -1,6 +1,6 @@
 package dev.holdfast.agent.track;
 
-import dev.holdfast.agent.config.Tracked;
+import dev.holdfast.agent.config.TrackerReference;
 import dev.holdfast.vrrp.policy.TrackerState;
 
 /** What the number in a file means for an instance, by keepalived.conf(5), "Track files". */
@@ -11,7 +11,7 @@ final class FileWeight {
     private FileWeight() {}
 
     /** With weight 0, every number except 0 is a fault (with reverse: only 0). Otherwise number times weight counts. */
-    static TrackerState state(String name, Tracked tracked, int value) {
+    static TrackerState state(String name, TrackerReference tracked, int value) {
         if (tracked.weight() == 0) {
             return new TrackerState(name, 0, tracked.reverse(), value == 0);
         }

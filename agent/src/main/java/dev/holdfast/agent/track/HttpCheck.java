@@ -28,7 +28,7 @@ final class HttpCheck {
      *
      * @throws IOException if there is no connection, no valid certificate, or no complete answer
      */
-    static Reading get(CheckConfig.Http check) throws IOException, InterruptedException, GeneralSecurityException {
+    static ProbeResult get(CheckConfig.Http check) throws IOException, InterruptedException, GeneralSecurityException {
         HttpRequest request = HttpRequest.newBuilder(check.url())
                 .header("User-Agent", "holdfast")
                 .build();
@@ -50,7 +50,7 @@ final class HttpCheck {
                         client.send(request, BodyHandlers.limiting(BodyHandlers.discarding(), MAX_BODY));
                 int status = response.statusCode();
                 boolean well = status >= check.lowest() && status <= check.highest();
-                return Reading.of(
+                return ProbeResult.of(
                         well,
                         "status " + status + (well ? "" : ", accepted: " + check.lowest() + ".." + check.highest()));
             } finally {

@@ -34,10 +34,10 @@ final class InterfaceProbe implements Probe {
     }
 
     @Override
-    public void look(Consumer<Reading> outcome) throws InterruptedException {
+    public void look(Consumer<ProbeResult> outcome) throws InterruptedException {
         LinkState now = interfaces.awaitOther(name, last);
         last = now;
-        outcome.accept(Reading.of(now == LinkState.UP, now.text()));
+        outcome.accept(ProbeResult.of(now == LinkState.UP, now.text()));
     }
 
     @Override

@@ -45,13 +45,13 @@ sealed interface Probe permits ConfiguredProbe, InterfaceProbe, SwarmProbe {
      * @param outcome receives the result once; not called if there is no result
      * @throws IOException if there is no result because of a fault; the last result stays
      */
-    void look(Consumer<Reading> outcome) throws IOException, InterruptedException;
+    void look(Consumer<ProbeResult> outcome) throws IOException, InterruptedException;
 
     /** Creates the probe for a configured tracker. */
     static Probe of(TrackerConfig config) {
         return switch (config.withoutWeight()) {
             case ScriptConfig script -> new ScriptProbe(script);
-            case CheckConfig check -> new CheckProbe(check);
+            case CheckConfig check -> new PortProbe(check);
             case FileConfig file -> new FileProbe(file);
             case ProcessConfig process -> new ProcessProbe(process);
         };

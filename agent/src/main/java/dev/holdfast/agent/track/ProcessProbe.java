@@ -39,7 +39,7 @@ record ProcessProbe(ProcessConfig config) implements ConfiguredProbe {
     }
 
     @Override
-    public void look(Consumer<Reading> outcome) {
+    public void look(Consumer<ProbeResult> outcome) {
         int count = 0;
         try (DirectoryStream<Path> processes = Files.newDirectoryStream(PROC, ProcessProbe::isProcess)) {
             for (Path process : processes) {
@@ -48,12 +48,12 @@ record ProcessProbe(ProcessConfig config) implements ConfiguredProbe {
                 }
             }
         } catch (IOException | DirectoryIteratorException e) {
-            outcome.accept(Reading.of(false, "/proc can't be read: " + e.getMessage()));
+            outcome.accept(ProbeResult.of(false, "/proc can't be read: " + e.getMessage()));
             return;
         }
         boolean well = count >= config.quorum()
                 && config.quorumMax().map(Integer.valueOf(count)::compareTo).orElse(0) <= 0;
-        outcome.accept(Reading.of(well, count + " running" + (well ? "" : ", wanted: " + wanted())));
+        outcome.accept(ProbeResult.of(well, count + " running" + (well ? "" : ", wanted: " + wanted())));
     }
 
     private String wanted() {

@@ -21,7 +21,7 @@ record ScriptProbe(ScriptConfig config) implements ConfiguredProbe {
     }
 
     @Override
-    public void look(Consumer<Reading> outcome) throws InterruptedException {
+    public void look(Consumer<ProbeResult> outcome) throws InterruptedException {
         ScriptRunner.run(
                 config.command(),
                 config.user(),
@@ -30,8 +30,8 @@ record ScriptProbe(ScriptConfig config) implements ConfiguredProbe {
                 (ScriptResult result) -> outcome.accept(reading(result)));
     }
 
-    private static Reading reading(ScriptResult result) {
-        return new Reading(
+    private static ProbeResult reading(ScriptResult result) {
+        return new ProbeResult(
                 !(result instanceof ScriptResult.Unsafe), result.success(), 0, result.describe(), result.explain());
     }
 }

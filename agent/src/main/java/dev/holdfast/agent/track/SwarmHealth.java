@@ -29,7 +29,7 @@ final class SwarmHealth {
      * @param answers whether a port of this host accepts a connection; called only when needed
      * @return empty if unknown
      */
-    static Optional<Reading> health(LatestSwarmSnapshot.Poll poll, SwarmTracking tracking, IntPredicate answers) {
+    static Optional<ProbeResult> health(LatestSwarmSnapshot.Poll poll, SwarmTracking tracking, IntPredicate answers) {
         SwarmSnapshot seen = poll.snapshot();
         if (poll.beforeFirstSwarm()) {
             return good("waiting for the MASTER to create the first Swarm");
@@ -56,7 +56,7 @@ final class SwarmHealth {
         };
     }
 
-    private static Optional<Reading> withLeader(SwarmSnapshot seen, SwarmTracking tracking, IntPredicate answers) {
+    private static Optional<ProbeResult> withLeader(SwarmSnapshot seen, SwarmTracking tracking, IntPredicate answers) {
         Optional<SwarmNode> self = seen.self();
         if (self.isEmpty()) {
             return tracking.require().contains(Condition.READY)
@@ -75,7 +75,7 @@ final class SwarmHealth {
         return ports(tracking, answers, "node " + node.state() + ", " + node.availability());
     }
 
-    private static Optional<Reading> ports(SwarmTracking tracking, IntPredicate answers, String detail) {
+    private static Optional<ProbeResult> ports(SwarmTracking tracking, IntPredicate answers, String detail) {
         for (int port : tracking.ports()) {
             if (!answers.test(port)) {
                 return bad("tcp:" + port + " does not answer");
@@ -85,24 +85,24 @@ final class SwarmHealth {
     }
 
     /** Whether this host leads the Swarm; empty if unknown. */
-    static Optional<Reading> leader(SwarmSnapshot seen) {
+    static Optional<ProbeResult> leader(SwarmSnapshot seen) {
         return switch (seen.state()) {
             // The last leader keeps its weight until there is a new leader.
             case STARTING, ELECTING, NO_LEADER -> Optional.empty();
             case DOCKER_DOWN, INACTIVE, LOCKED, WORKER, BROKEN, HAS_LEADER ->
                 seen.state() == SwarmState.HAS_LEADER && seen.leader().isEmpty()
                         ? Optional.empty()
-                        : Optional.of(Reading.of(
+                        : Optional.of(ProbeResult.of(
                                 seen.selfIsLeader(),
                                 seen.selfIsLeader() ? "leads the Swarm" : "does not lead the Swarm"));
         };
     }
 
-    private static Optional<Reading> good(String detail) {
-        return Optional.of(Reading.of(true, detail));
+    private static Optional<ProbeResult> good(String detail) {
+        return Optional.of(ProbeResult.of(true, detail));
     }
 
-    private static Optional<Reading> bad(String detail) {
-        return Optional.of(Reading.of(false, detail));
+    private static Optional<ProbeResult> bad(String detail) {
+        return Optional.of(ProbeResult.of(false, detail));
     }
 }

@@ -57,10 +57,10 @@ final class SwarmProbe implements Probe {
     }
 
     @Override
-    public void look(Consumer<Reading> outcome) throws InterruptedException {
+    public void look(Consumer<ProbeResult> outcome) throws InterruptedException {
         LatestSwarmSnapshot.Poll seen = polls.awaitOther(last);
         last = seen;
-        Optional<Reading> reading = name.equals(SwarmTracking.LEADER)
+        Optional<ProbeResult> reading = name.equals(SwarmTracking.LEADER)
                 ? SwarmHealth.leader(seen.snapshot())
                 : SwarmHealth.health(seen, tracking, SwarmProbe::answers);
         reading.ifPresent(outcome);

@@ -103,11 +103,11 @@ final class Tracker implements AutoCloseable {
             }
         } catch (RuntimeException | Error e) {
             LOG.debug("{} {} can't be checked", title(probe.kind()), probe.name(), e);
-            record(Reading.of(false, "can't be checked: " + e));
+            record(ProbeResult.of(false, "can't be checked: " + e));
         }
     }
 
-    private void record(Reading reading) {
+    private void record(ProbeResult reading) {
         TrackerStatus before = status;
         if (!reading.counts()) {
             riseFall = new RiseFall(probe.rise(), probe.fall());

@@ -1,8 +1,8 @@
 package dev.holdfast.agent.track;
 
 import dev.holdfast.agent.config.InstanceConfig;
-import dev.holdfast.agent.config.Tracked;
 import dev.holdfast.agent.config.TrackerKind;
+import dev.holdfast.agent.config.TrackerReference;
 import dev.holdfast.agent.config.VrrpConfig;
 import dev.holdfast.vrrp.policy.EffectivePriority;
 import dev.holdfast.vrrp.policy.RiseFall;
@@ -114,22 +114,22 @@ public final class Trackers implements AutoCloseable {
     /**
      * Returns the effect of each tracker on an instance, sorted by kind (scripts first), then in configuration order.
      */
-    public synchronized List<Contribution> contributions(String instance) {
+    public synchronized List<TrackerEffect> contributions(String instance) {
         return instances.stream()
                 .filter(candidate -> candidate.name().equals(instance))
                 .flatMap(this::contributions)
                 .toList();
     }
 
-    private Stream<Contribution> contributions(InstanceConfig instance) {
+    private Stream<TrackerEffect> contributions(InstanceConfig instance) {
         return Arrays.stream(TrackerKind.values())
                 .flatMap(kind -> instance.track().of(kind).stream()
-                        .map(tracked -> Contribution.of(
+                        .map(tracked -> TrackerEffect.of(
                                 tracked, tracker(probe(instance, kind, tracked)).status())));
     }
 
     List<TrackerStatus> of(String instance) {
-        return contributions(instance).stream().map(Contribution::tracker).toList();
+        return contributions(instance).stream().map(TrackerEffect::tracker).toList();
     }
 
     /** Every running tracker. */
@@ -179,13 +179,13 @@ public final class Trackers implements AutoCloseable {
         List<TrackerState> states = new ArrayList<>();
         boolean complete = true;
         for (TrackerKind kind : TrackerKind.values()) {
-            for (Tracked tracked : instance.track().of(kind)) {
+            for (TrackerReference tracked : instance.track().of(kind)) {
                 TrackerStatus status = tracker(probe(instance, kind, tracked)).status();
                 if (status.state() == RiseFall.State.UNKNOWN) {
                     // Do not wait for a tracker that has run and is ignored.
                     complete &= !status.detail().isEmpty();
                 } else {
-                    states.add(Contribution.state(tracked, status));
+                    states.add(TrackerEffect.state(tracked, status));
                 }
             }
         }
@@ -213,7 +213,7 @@ public final class Trackers implements AutoCloseable {
                 .flatMap(kind -> instance.track().of(kind).stream().map(tracked -> probe(instance, kind, tracked)));
     }
 
-    private Probe probe(InstanceConfig instance, TrackerKind kind, Tracked tracked) {
+    private Probe probe(InstanceConfig instance, TrackerKind kind, TrackerReference tracked) {
         if (kind == TrackerKind.SWARM) {
             return new SwarmProbe(tracked.name(), instance.track().swarm().orElseThrow(), swarm);
         }

@@ -2,10 +2,10 @@ package dev.holdfast.agent.whatif;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import dev.holdfast.swarm.AdvertiseAddress;
-import dev.holdfast.swarm.Attempts;
 import dev.holdfast.swarm.ClusterFacts;
 import dev.holdfast.swarm.Endpoint;
 import dev.holdfast.swarm.Evidence;
+import dev.holdfast.swarm.ForceAttempts;
 import dev.holdfast.swarm.ForceResult;
 import dev.holdfast.swarm.HealConfig;
 import dev.holdfast.swarm.HealMode;
@@ -80,9 +80,9 @@ record SimulatedOutage(
                 services(status),
                 advertiseAddress(setup),
                 // As if the recent forces had just been made, which gives the longest cooldown.
-                new Attempts(Collections.nCopies(
+                new ForceAttempts(Collections.nCopies(
                         Math.clamp(status.at("/swarm/attempts").asInt(), 0, 100),
-                        new Attempts.Call(0, ForceResult.SUCCESS, 0))),
+                        new ForceAttempts.Call(0, ForceResult.SUCCESS, 0))),
                 nanos);
     }
 

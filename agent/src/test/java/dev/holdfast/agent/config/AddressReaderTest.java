@@ -8,7 +8,7 @@ import dev.holdfast.config.report.Fault;
 import dev.holdfast.config.report.FaultReason;
 import dev.holdfast.vrrp.engine.spec.AddressOptions;
 import dev.holdfast.vrrp.engine.spec.VipAddress;
-import dev.holdfast.vrrp.wire.IpAddress;
+import dev.holdfast.vrrp.net.IpAddress;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -132,7 +132,7 @@ class AddressReaderTest {
             10.0.0.70 dev eth1 no_track               | { address = "10.0.0.70", device = eth1, track = false }
             """)
     void keepalivedsOptionsAreCarriedOver(String line, String expected) throws ConfigException {
-        Importer.Imported imported = Importer.importText("k.conf", """
+        KeepalivedImporter.Imported imported = KeepalivedImporter.importText("k.conf", """
                 vrrp_instance VI_1 {
                   virtual_router_id 51
                   virtual_ipaddress {

@@ -38,7 +38,8 @@ class AnnounceReaderTest {
     }
 
     private static InstanceSpec spec(String globals, String instance) throws ConfigException {
-        Importer.Imported imported = Importer.importText("keepalived.conf", """
+        KeepalivedImporter.Imported imported =
+                KeepalivedImporter.importText("keepalived.conf", """
                 global_defs {
                 %s
                 }

@@ -151,7 +151,7 @@ class AuthenticationReaderTest {
     @Test
     void auth_hmacOfKeepalivedIsCarriedOver() throws Exception {
         Path key = file("key", "hex:" + "07".repeat(64), "rw-------");
-        Importer.Imported imported = Importer.importText("k.conf", """
+        KeepalivedImporter.Imported imported = KeepalivedImporter.importText("k.conf", """
                 vrrp_instance VI_1 {
                     interface eth0
                     virtual_router_id 51

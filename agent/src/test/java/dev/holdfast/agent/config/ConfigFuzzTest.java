@@ -50,9 +50,9 @@ class ConfigFuzzTest {
     @FuzzTest
     void aKeepalivedConfIsRefusedOrItsImportLoads(byte[] bytes) {
         String text = ConfigText.decode(bytes);
-        Importer.Imported imported;
+        KeepalivedImporter.Imported imported;
         try {
-            imported = Importer.importText("k.conf", text);
+            imported = KeepalivedImporter.importText("k.conf", text);
         } catch (ConfigException e) {
             assertSaysWhere(e, "k.conf");
             return;
@@ -103,7 +103,7 @@ class ConfigFuzzTest {
             write(folder.resolve(file + ".conf"), Statements.lines(data));
         }
         try {
-            loads(Importer.importFile(folder.resolve("0.conf"), "a").hocon());
+            loads(KeepalivedImporter.importFile(folder.resolve("0.conf"), "a").hocon());
         } catch (ConfigException e) {
             assertThat(e.faults()).isNotEmpty();
             assertThat(e.faults())

@@ -21,9 +21,9 @@ import dev.holdfast.vrrp.engine.spec.Transport;
 import dev.holdfast.vrrp.engine.spec.VipAddress;
 import dev.holdfast.vrrp.engine.spec.VirtualMac;
 import dev.holdfast.vrrp.fsm.VrrpState;
+import dev.holdfast.vrrp.net.IpAddress;
+import dev.holdfast.vrrp.net.IpFamily;
 import dev.holdfast.vrrp.wire.Authentication;
-import dev.holdfast.vrrp.wire.IpAddress;
-import dev.holdfast.vrrp.wire.IpFamily;
 import dev.holdfast.vrrp.wire.VrrpVersion;
 import java.io.IOException;
 import java.net.InetAddress;
@@ -108,8 +108,12 @@ class ConfigLoaderTest {
                         new InstanceConfig(
                                 first,
                                 new TrackConfig(
-                                        List.of(new Tracked("apiserver", 0, false), new Tracked("disk", -20, true)),
-                                        List.of(new Tracked("eth1", 0, false), new Tracked("eth2", 10, false))),
+                                        List.of(
+                                                new TrackerReference("apiserver", 0, false),
+                                                new TrackerReference("disk", -20, true)),
+                                        List.of(
+                                                new TrackerReference("eth1", 0, false),
+                                                new TrackerReference("eth2", 10, false))),
                                 new NotifyConfig(
                                         List.of(Hook.of("/etc/holdfast/notify.sh")),
                                         List.of(logger),

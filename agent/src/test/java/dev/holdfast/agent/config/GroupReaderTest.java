@@ -51,10 +51,10 @@ class GroupReaderTest {
         assertThat(vrrp.groups().getFirst().hooks().master()).containsExactly(Hook.of("/bin/m"));
         List<InstanceConfig> grouped = vrrp.groupedInstances();
         // Its own weight counts where both name a script.
-        assertThat(grouped.get(0).track().scripts()).containsExactly(new Tracked("disk", -10, false));
+        assertThat(grouped.get(0).track().scripts()).containsExactly(new TrackerReference("disk", -10, false));
         assertThat(grouped.get(0).track().interfaces())
-                .containsExactly(new Tracked("eth5", 0, false), new Tracked("eth6", 5, false));
-        assertThat(grouped.get(1).track().scripts()).containsExactly(new Tracked("disk", 0, false));
+                .containsExactly(new TrackerReference("eth5", 0, false), new TrackerReference("eth6", 5, false));
+        assertThat(grouped.get(1).track().scripts()).containsExactly(new TrackerReference("disk", 0, false));
         assertThat(grouped.get(1).hooks().priorityChanges()).isTrue();
         assertThat(grouped.get(2)).isEqualTo(vrrp.instances().get(2));
         assertThat(vrrp.instances().get(1).track()).isEqualTo(TrackConfig.NONE);

@@ -35,7 +35,7 @@ class ImporterGroupsTest {
             """;
 
     private static LoadedConfig load(String more) throws ConfigException {
-        Importer.Imported imported = Importer.importText("k.conf", INSTANCES + more);
+        KeepalivedImporter.Imported imported = KeepalivedImporter.importText("k.conf", INSTANCES + more);
         LoadedConfig loaded = new ConfigLoader(Map.of(), () -> "host").load("imported", imported.hocon());
         return new LoadedConfig(loaded.config(), imported.warnings(), loaded.positions());
     }
@@ -70,7 +70,8 @@ class ImporterGroupsTest {
                         "G1",
                         List.of("VI_1", "VI_2"),
                         new TrackConfig(
-                                List.of(new Tracked("disk", -5, false)), List.of(new Tracked("eth5", 0, false))),
+                                List.of(new TrackerReference("disk", -5, false)),
+                                List.of(new TrackerReference("eth5", 0, false))),
                         new NotifyConfig(
                                 List.of(hook("/bin/any")),
                                 List.of(hook("/bin/master", "G1")),
@@ -186,8 +187,9 @@ class ImporterGroupsTest {
                 """.formatted(weight));
 
         TrackConfig track = loaded.config().vrrp().instances().getLast().track();
-        assertThat(track.files()).isEqualTo(counts.isEmpty() ? List.of() : List.of(new Tracked("level", 0, false)));
-        assertThat(track.interfaces()).containsExactly(new Tracked("eth7", -50, false));
+        assertThat(track.files())
+                .isEqualTo(counts.isEmpty() ? List.of() : List.of(new TrackerReference("level", 0, false)));
+        assertThat(track.interfaces()).containsExactly(new TrackerReference("eth7", -50, false));
     }
 
     @Test
@@ -209,7 +211,7 @@ class ImporterGroupsTest {
                 """);
 
         assertThat(loaded.config().vrrp().groups().getFirst().track().scripts())
-                .containsExactly(new Tracked("disk", 0, false));
+                .containsExactly(new TrackerReference("disk", 0, false));
     }
 
     @Test
@@ -255,7 +257,8 @@ class ImporterGroupsTest {
 
         VrrpConfig vrrp = loaded.config().vrrp();
         assertThat(vrrp.groups().getFirst().members()).containsExactly("VI_1", "web_site");
-        assertThat(vrrp.instances().getLast().track().scripts()).containsExactly(new Tracked("is_it_up", 0, false));
+        assertThat(vrrp.instances().getLast().track().scripts())
+                .containsExactly(new TrackerReference("is_it_up", 0, false));
     }
 
     @ParameterizedTest
@@ -296,7 +299,7 @@ class ImporterGroupsTest {
 
     @Test
     void theOwnInterfaceOfAnInstanceHasNoWeight() throws ConfigException {
-        Importer.Imported imported = Importer.importText("k.conf", """
+        KeepalivedImporter.Imported imported = KeepalivedImporter.importText("k.conf", """
                 vrrp_instance VI_3 {
                   interface eth0
                   virtual_router_id 53

@@ -75,7 +75,7 @@ class ImporterKeywordsTest {
     /** All warnings, whether the file is good or not: the value will often be wrong. */
     private static List<ConfigWarning> warnings(String text) {
         try {
-            return Importer.importText("k.conf", text).warnings();
+            return KeepalivedImporter.importText("k.conf", text).warnings();
         } catch (ConfigException e) {
             return e.warnings();
         }

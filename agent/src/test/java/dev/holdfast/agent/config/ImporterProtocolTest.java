@@ -13,8 +13,8 @@ import dev.holdfast.vrrp.engine.spec.RivalPolicy;
 import dev.holdfast.vrrp.engine.spec.Transport;
 import dev.holdfast.vrrp.engine.spec.VipAddress;
 import dev.holdfast.vrrp.fsm.VrrpState;
+import dev.holdfast.vrrp.net.IpAddress;
 import dev.holdfast.vrrp.wire.Authentication;
-import dev.holdfast.vrrp.wire.IpAddress;
 import dev.holdfast.vrrp.wire.VrrpVersion;
 import java.time.Duration;
 import java.util.List;
@@ -29,7 +29,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 /** keepalived's lines about how adverts travel and how others are dealt with. */
 class ImporterProtocolTest {
     private static LoadedConfig load(String globals, String lines) throws ConfigException {
-        Importer.Imported imported = Importer.importText("k.conf", """
+        KeepalivedImporter.Imported imported = KeepalivedImporter.importText("k.conf", """
                 global_defs {
                 %s
                 }

@@ -34,7 +34,7 @@ class ImporterSlipsTest {
             """;
 
     private static LoadedConfig load(String text) throws ConfigException {
-        Importer.Imported imported = Importer.importText("k.conf", text);
+        KeepalivedImporter.Imported imported = KeepalivedImporter.importText("k.conf", text);
         LoadedConfig loaded = new ConfigLoader(Map.of(), () -> "host").load("imported", imported.hocon());
         return new LoadedConfig(loaded.config(), imported.warnings(), loaded.positions());
     }
@@ -259,6 +259,6 @@ class ImporterSlipsTest {
                 ""
             })
     void otherFilesAreHocon(String text) {
-        assertThat(Importer.isKeepalived(text)).isFalse();
+        assertThat(KeepalivedImporter.isKeepalived(text)).isFalse();
     }
 }

@@ -43,8 +43,8 @@ class ImporterSyntaxTest {
         return Files.writeString(file, text);
     }
 
-    private Importer.Imported imported(String text) throws ConfigException, IOException {
-        return Importer.importFile(write("keepalived.conf", text), "cube01");
+    private KeepalivedImporter.Imported imported(String text) throws ConfigException, IOException {
+        return KeepalivedImporter.importFile(write("keepalived.conf", text), "cube01");
     }
 
     private VrrpConfig vrrp(String text) throws ConfigException, IOException {
@@ -53,7 +53,8 @@ class ImporterSyntaxTest {
 
     private ConfigException refused(String text) throws IOException {
         Path file = write("keepalived.conf", text);
-        ConfigException e = catchThrowableOfType(ConfigException.class, () -> Importer.importFile(file, "cube01"));
+        ConfigException e =
+                catchThrowableOfType(ConfigException.class, () -> KeepalivedImporter.importFile(file, "cube01"));
         assertThat(e).as("refusal of %s", text).isNotNull();
         return e;
     }
@@ -77,7 +78,7 @@ class ImporterSyntaxTest {
                         .replace("0.70", "0.72")
                         .formatted(""));
 
-        Importer.Imported imported = imported("include conf.d/*.conf\n");
+        KeepalivedImporter.Imported imported = imported("include conf.d/*.conf\n");
 
         assertThat(LOADER.load("imported", imported.hocon()).config().vrrp().specs())
                 .extracting(InstanceSpec::name)
@@ -212,14 +213,15 @@ class ImporterSyntaxTest {
         assertThat(second.preempt()).isFalse();
         assertThat(second.version().toString()).contains("3");
         assertThat(third.priority()).isEqualTo(100);
-        assertThat(Importer.importFile(file, "cube01").hocon())
+        assertThat(KeepalivedImporter.importFile(file, "cube01").hocon())
                 .contains("# Made for the host cube01; skipped lines for other hosts: line 2, line 9, line 10");
         assertThat(imported(text).warnings()).isEmpty();
     }
 
     @Test
     void theHostsOwnNameIsTheDefaultOfTheCondition() throws Exception {
-        Path file = write("keepalived.conf", INSTANCE.formatted("@" + Importer.defaultConfigId() + " priority 7"));
+        Path file = write(
+                "keepalived.conf", INSTANCE.formatted("@" + KeepalivedImporter.defaultConfigId() + " priority 7"));
 
         assertThat(ConfigSource.loadKeepalived(file)
                         .config()
@@ -228,7 +230,7 @@ class ImporterSyntaxTest {
                         .getFirst()
                         .priority())
                 .isEqualTo(7);
-        assertThat(Importer.defaultConfigId()).isNotEmpty().doesNotContain(".");
+        assertThat(KeepalivedImporter.defaultConfigId()).isNotEmpty().doesNotContain(".");
     }
 
     @ParameterizedTest
@@ -272,7 +274,7 @@ class ImporterSyntaxTest {
 
     @Test
     void aDefinitionOfManyLinesMakesManyInstances() throws Exception {
-        Importer.Imported imported = imported("""
+        KeepalivedImporter.Imported imported = imported("""
                 $INSTANCE= \\
                 vrrp_instance VI_${NUM} { \\
                     interface eth0.${NUM} \\
@@ -349,8 +351,9 @@ class ImporterSyntaxTest {
         Path file = write("keepalived.conf", INSTANCE.formatted("priority ${_RANDOM 7 9}"));
         Set<Integer> priorities = new HashSet<>();
         for (int host = 0; host < 20; host++) {
-            String hocon = Importer.importFile(file, "node" + host).hocon();
-            assertThat(Importer.importFile(file, "node" + host).hocon()).isEqualTo(hocon);
+            String hocon = KeepalivedImporter.importFile(file, "node" + host).hocon();
+            assertThat(KeepalivedImporter.importFile(file, "node" + host).hocon())
+                    .isEqualTo(hocon);
             priorities.add(LOADER.load("imported", hocon)
                     .config()
                     .vrrp()
@@ -372,7 +375,7 @@ class ImporterSyntaxTest {
 
     @Test
     void hugeAnnouncementNumbersAreCapped() throws Exception {
-        Importer.Imported imported = imported("global_defs {\nvrrp_garp_interval 60\n}\n"
+        KeepalivedImporter.Imported imported = imported("global_defs {\nvrrp_garp_interval 60\n}\n"
                 + INSTANCE.formatted("garp_master_repeat 5000\ngarp_master_delay 999999\ngarp_extra_if 999999"));
 
         assertThat(imported.warnings())
@@ -492,7 +495,7 @@ class ImporterSyntaxTest {
 
     @Test
     void aTextWithoutAFileIncludesNothingAndSaysSo() throws Exception {
-        assertThat(Importer.importText("-", "include *\n" + INSTANCE.formatted(""))
+        assertThat(KeepalivedImporter.importText("-", "include *\n" + INSTANCE.formatted(""))
                         .warnings())
                 .singleElement()
                 .satisfies(warning -> assertThat(warning.key()).isEqualTo("include"));

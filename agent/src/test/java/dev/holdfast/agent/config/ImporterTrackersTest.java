@@ -19,17 +19,17 @@ import org.junit.jupiter.params.provider.CsvSource;
 class ImporterTrackersTest {
     private static final ConfigLoader LOADER = new ConfigLoader(Map.of(), () -> "host");
 
-    private static Importer.Imported imported(String text) throws ConfigException {
-        return Importer.importText("k.conf", text);
+    private static KeepalivedImporter.Imported imported(String text) throws ConfigException {
+        return KeepalivedImporter.importText("k.conf", text);
     }
 
-    private static VrrpConfig load(Importer.Imported imported) throws ConfigException {
+    private static VrrpConfig load(KeepalivedImporter.Imported imported) throws ConfigException {
         return LOADER.load("f.conf", imported.hocon()).config().vrrp();
     }
 
     @Test
     void filesAndProcessesAreTrackedAsThere() throws ConfigException {
-        Importer.Imported imported = imported("""
+        KeepalivedImporter.Imported imported = imported("""
                 global_defs {
                     vrrp_notify_fifo /run/vrrp.fifo
                 }
@@ -79,10 +79,10 @@ class ImporterTrackersTest {
         assertThat(vrrp.fifo()).contains(Path.of("/run/vrrp.fifo"));
         TrackConfig track = vrrp.instances().getFirst().track();
         assertThat(track.of(TrackerKind.FILE))
-                .containsExactly(new Tracked("drain", -2, true), new Tracked("old", 3, true));
+                .containsExactly(new TrackerReference("drain", -2, true), new TrackerReference("old", 3, true));
         assertThat(track.of(TrackerKind.PROCESS))
                 .as("a process that names no weight is a fault while it is down")
-                .containsExactly(new Tracked("lb", -10, true), new Tracked("plain", 0, false));
+                .containsExactly(new TrackerReference("lb", -10, true), new TrackerReference("plain", 0, false));
         assertThat(imported.hocon())
                 .contains("file = \"/run/drain file\"", "init-value = 7", "overwrite = true", "init-value = 0")
                 .contains("process = [\"/usr/sbin/a b\", \"-f\", \"c d\"]", "param-match = partial")
@@ -92,7 +92,7 @@ class ImporterTrackersTest {
     /** Tracked here alone, they would give up an address that keepalived holds. */
     @Test
     void whatKeepalivedDoesNotTrackIsNotTracked() throws ConfigException {
-        Importer.Imported imported = imported("""
+        KeepalivedImporter.Imported imported = imported("""
                 vrrp_script a {
                     script /bin/a
                 }
@@ -124,7 +124,7 @@ class ImporterTrackersTest {
 
         TrackConfig track = load(imported).instances().getFirst().track();
 
-        assertThat(track.scripts()).containsExactly(new Tracked("b", 5, false));
+        assertThat(track.scripts()).containsExactly(new TrackerReference("b", 5, false));
         assertThat(track.interfaces()).isEmpty();
         assertThat(imported.warnings())
                 .filteredOn(warning -> warning.reason() == WarningReason.KEEPALIVED_MEANING)
@@ -166,7 +166,7 @@ class ImporterTrackersTest {
         LoadedConfig loaded = ConfigSource.loadKeepalived(file);
 
         assertThat(loaded.config().vrrp().instances().getFirst().track().scripts())
-                .extracting(Tracked::name)
+                .extracting(TrackerReference::name)
                 .containsExactly("good");
         assertThat(loaded.warnings())
                 .extracting(ConfigWarning::text)
@@ -179,7 +179,7 @@ class ImporterTrackersTest {
                         nobody -> assertThat(nobody).endsWith("this host has no user no-such-user"),
                         bare -> assertThat(bare)
                                 .endsWith("true has no path; only scripts that run as root may omit it"));
-        assertThat(load(Importer.importFile(file)).scripts())
+        assertThat(load(KeepalivedImporter.importFile(file)).scripts())
                 .as("an import is for any host")
                 .extracting(ScriptConfig::name)
                 .containsExactlyInAnyOrder("good", "plain", "gone", "nobody", "bare");
@@ -188,7 +188,7 @@ class ImporterTrackersTest {
     @ParameterizedTest
     @CsvSource({"/bin/a 80 eth0, 1", "\"/bin/a 80 eth0\", 3"})
     void aScriptHasArgumentsOnlyInsideOfQuotes(String command, int words) throws ConfigException {
-        Importer.Imported imported = imported("vrrp_script a {\nscript " + command + "\n}\n");
+        KeepalivedImporter.Imported imported = imported("vrrp_script a {\nscript " + command + "\n}\n");
 
         assertThat(load(imported).scripts().getFirst().command().argv())
                 .isEqualTo(List.of("/bin/a", "80", "eth0").subList(0, words));
@@ -199,7 +199,7 @@ class ImporterTrackersTest {
 
     @Test
     void oneOfTwoFifosCounts() throws ConfigException {
-        Importer.Imported imported = imported("""
+        KeepalivedImporter.Imported imported = imported("""
                 global_defs {
                     vrrp_notify_fifo /run/a
                     notify_fifo /run/b

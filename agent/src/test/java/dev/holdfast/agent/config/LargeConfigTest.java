@@ -71,7 +71,7 @@ class LargeConfigTest {
     @ParameterizedTest(name = "{0}")
     @MethodSource("keepalivedConfs")
     void aLargeKeepalivedConfIsJudgedInTime(String name, String text) {
-        judgedInTime(() -> Importer.importText("k.conf", text))
+        judgedInTime(() -> KeepalivedImporter.importText("k.conf", text))
                 .ifPresent(refusal -> assertThat(refusal.faults()).isNotEmpty());
     }
 
@@ -87,7 +87,7 @@ class LargeConfigTest {
     @MethodSource("includes")
     void anIncludeOfTooMuchIsRefusedInTime(String name, String text, @TempDir Path folder) throws IOException {
         Path file = Files.writeString(folder.resolve("k.conf"), text);
-        assertThat(judgedInTime(() -> Importer.importFile(file, "a")))
+        assertThat(judgedInTime(() -> KeepalivedImporter.importFile(file, "a")))
                 .get()
                 .extracting(Throwable::getMessage)
                 .asString()
@@ -101,7 +101,7 @@ class LargeConfigTest {
                 .isZero();
         Path file = Files.writeString(folder.resolve("k.conf"), "include " + folder + "/*/*\ninclude f*\n");
 
-        assertThat(judgedInTime(() -> Importer.importFile(file, "a"))).isEmpty();
+        assertThat(judgedInTime(() -> KeepalivedImporter.importFile(file, "a"))).isEmpty();
     }
 
     /** Each file includes all that come after it: read each time, that would be 2^40 files. */
@@ -116,7 +116,7 @@ class LargeConfigTest {
             Files.writeString(folder.resolve(file + ".conf"), all);
             Files.writeString(folder.resolve(file + ".hocon.conf"), all.replaceAll("(\\d+).conf", "\"$1.hocon.conf\""));
         }
-        assertThat(judgedInTime(() -> Importer.importFile(folder.resolve("0.conf"), "a")))
+        assertThat(judgedInTime(() -> KeepalivedImporter.importFile(folder.resolve("0.conf"), "a")))
                 .isPresent();
         assertThat(judgedInTime(() -> new ConfigLoader(Map.of(), () -> "a").load(folder.resolve("0.hocon.conf"))))
                 .get()

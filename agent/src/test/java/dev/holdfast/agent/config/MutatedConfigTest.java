@@ -96,9 +96,9 @@ class MutatedConfigTest {
         int good = 0;
         for (int i = 0; i < PER_SEED; i++) {
             String text = mutated(originals.get(random.nextInt(originals.size())), random);
-            Importer.Imported imported;
+            KeepalivedImporter.Imported imported;
             try {
-                imported = Importer.importText("k.conf", text);
+                imported = KeepalivedImporter.importText("k.conf", text);
             } catch (ConfigException e) {
                 assertThat(e.faults()).isNotEmpty();
                 assertThat(e.faults()).allSatisfy(fault -> {
@@ -144,7 +144,7 @@ class MutatedConfigTest {
             String text = ConfigText.decode(bytes);
             refusedOrLoaded(text);
             try {
-                assertLoads(Importer.importText("k.conf", text).hocon(), text);
+                assertLoads(KeepalivedImporter.importText("k.conf", text).hocon(), text);
             } catch (ConfigException e) {
                 assertThat(e.faults()).isNotEmpty();
             }

@@ -103,7 +103,7 @@ class RoutingReaderTest {
             down_timer_adverts 5                                                     | down-timer-adverts = 5
             """)
     void keepalivedsAreCarriedOver(String lines, String expected) throws ConfigException {
-        Importer.Imported imported = Importer.importText("k.conf", keepalived(lines));
+        KeepalivedImporter.Imported imported = KeepalivedImporter.importText("k.conf", keepalived(lines));
         assertThat(imported.warnings()).isEmpty();
         assertThat(load(imported.hocon())).isEqualTo(load(hocon(expected)));
     }
@@ -121,7 +121,7 @@ class RoutingReaderTest {
             virtual_rules {;from 10.1.0.0/16 table 1 no_track;}         | no_track is not supported       | 1
             """)
     void whatHasNoCounterpartIsNamedWithItsLine(String lines, String why, int kept) throws ConfigException {
-        Importer.Imported imported = Importer.importText("k.conf", keepalived(lines));
+        KeepalivedImporter.Imported imported = KeepalivedImporter.importText("k.conf", keepalived(lines));
         assertThat(imported.warnings())
                 .hasSize(1)
                 .first()

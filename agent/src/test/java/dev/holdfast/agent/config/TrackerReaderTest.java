@@ -196,7 +196,8 @@ class TrackerReaderTest {
                 .getFirst()
                 .track();
 
-        assertThat(track.files()).containsExactly(new Tracked("a", 3, true), new Tracked("b", -254, true));
+        assertThat(track.files())
+                .containsExactly(new TrackerReference("a", 3, true), new TrackerReference("b", -254, true));
     }
 
     @Test

@@ -84,8 +84,8 @@ class VirtualMacReaderTest {
         });
     }
 
-    private static Importer.Imported imported(String global, String lines) throws ConfigException {
-        return Importer.importText("k.conf", """
+    private static KeepalivedImporter.Imported imported(String global, String lines) throws ConfigException {
+        return KeepalivedImporter.importText("k.conf", """
                 global_defs {
                   %s
                 }
@@ -100,7 +100,7 @@ class VirtualMacReaderTest {
                 """.formatted(global, lines));
     }
 
-    private static Optional<VirtualMac> macOf(Importer.Imported imported) throws ConfigException {
+    private static Optional<VirtualMac> macOf(KeepalivedImporter.Imported imported) throws ConfigException {
         return new ConfigLoader(Map.of(), () -> "host")
                 .load("k.conf", imported.hocon())
                 .config()
@@ -123,7 +123,7 @@ class VirtualMacReaderTest {
             """)
     void useVmacIsCarriedOver(String line, String other, String name, String address, Transmit transmit)
             throws ConfigException {
-        Importer.Imported loaded = imported(
+        KeepalivedImporter.Imported loaded = imported(
                 "",
                 line + "\n" + (other == null ? "" : other.replace(" {", " {\n").replace(" }", "\n}")));
 

@@ -10,7 +10,7 @@ class FirewallAdviceTest {
     private static String fix(Map<String, String> outputs) {
         Traffic overlay = new Traffic("packets", 17, 4789, "");
         return new FirewallAdvice(command -> outputs.getOrDefault(command, ""))
-                .problem(new Measurement.Lost(overlay, "b", "a", "10.0.0.61", true, false))
+                .problem(new FirewallMeasurement.Lost(overlay, "b", "a", "10.0.0.61", true, false))
                 .remedy();
     }
 
@@ -22,12 +22,17 @@ class FirewallAdviceTest {
                     type filter hook input priority filter + 10; policy accept;
                   }
                 }
-                """))).isEqualTo("firewall-cmd --permanent --add-port=4789/udp && firewall-cmd --reload");
+                """)))
+                .isEqualTo("firewall-cmd --permanent --add-port=4789/udp && firewall-cmd --reload");
     }
 
     @Test
     void ufw() {
-        assertThat(fix(Map.of("iptables -S INPUT", "-P INPUT DROP\n-A INPUT -j ufw-before-input", "ufw status", "Status: active")))
+        assertThat(fix(Map.of(
+                        "iptables -S INPUT",
+                        "-P INPUT DROP\n-A INPUT -j ufw-before-input",
+                        "ufw status",
+                        "Status: active")))
                 .isEqualTo("ufw allow 4789/udp");
     }
 

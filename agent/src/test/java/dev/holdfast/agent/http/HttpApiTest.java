@@ -72,7 +72,7 @@ class HttpApiTest {
             return new Page(200, "application/json", "{\"agents\":[]}\n");
         }
     };
-    private final EventStreams streams = new EventStreams((_, _) -> Optional.empty());
+    private final ServerSentEvents streams = new ServerSentEvents((_, _) -> Optional.empty());
     private final AtomicBoolean spareDescriptors = new AtomicBoolean(true);
     private HttpApi api;
 

@@ -4,12 +4,12 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.catchThrowableOfType;
 
-import dev.holdfast.swarm.RouteTable;
+import dev.holdfast.swarm.DefaultGateway;
 import dev.holdfast.vrrp.engine.advert.ObservedAdvert;
 import dev.holdfast.vrrp.engine.host.NetworkCard;
 import dev.holdfast.vrrp.engine.spec.VipAddress;
+import dev.holdfast.vrrp.net.IpAddress;
 import dev.holdfast.vrrp.wire.Authentication;
-import dev.holdfast.vrrp.wire.IpAddress;
 import java.net.InetAddress;
 import java.time.Duration;
 import java.util.List;
@@ -75,8 +75,8 @@ class AddressSurveyTest {
                         .collect(Collectors.toSet()),
                 answers);
         String[] joined = new String[1];
-        RefusedException refused = catchThrowableOfType(
-                RefusedException.class,
+        InitRefusedException refused = catchThrowableOfType(
+                InitRefusedException.class,
                 () -> joined[0] = found.toJoin(VIP, Optional.ofNullable(id), unicast)
                         .map(router -> router.source().toString())
                         .orElse("nobody"));
@@ -85,9 +85,9 @@ class AddressSurveyTest {
 
     @ParameterizedTest
     @CsvSource({"1, gateway", "61, own address"})
-    void anAdvertCanNotMakeTheGatewayOrTheOwnAddressVirtual(int last, String what) throws RefusedException {
+    void anAdvertCanNotMakeTheGatewayOrTheOwnAddressVirtual(int last, String what) throws InitRefusedException {
         NetworkCard card = new NetworkCard(2, "eth0", true, true, List.of(VipAddress.parse("10.0.0.61/24")));
-        RouteTable.DefaultRoute route = new RouteTable.DefaultRoute("eth0", InetAddress.ofLiteral("10.0.0.1"));
+        DefaultGateway.DefaultRoute route = new DefaultGateway.DefaultRoute("eth0", InetAddress.ofLiteral("10.0.0.1"));
         HostSurvey host = new HostSurvey("a", List.of(card), Optional.of(route), false, List.of(), List.of(), false);
 
         AddressSurvey.checkAddresses(advert("60/51/100/71"), VIP, host);

@@ -6,14 +6,14 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import dev.holdfast.agent.config.ConfigSource;
 import dev.holdfast.agent.config.HoldfastConfig;
-import dev.holdfast.swarm.RouteTable;
+import dev.holdfast.swarm.DefaultGateway;
 import dev.holdfast.vrrp.engine.advert.ObservedAdvert;
 import dev.holdfast.vrrp.engine.host.NetworkCard;
 import dev.holdfast.vrrp.engine.spec.InstanceSpec;
 import dev.holdfast.vrrp.engine.spec.Transport;
 import dev.holdfast.vrrp.engine.spec.VipAddress;
+import dev.holdfast.vrrp.net.IpAddress;
 import dev.holdfast.vrrp.wire.Authentication;
-import dev.holdfast.vrrp.wire.IpAddress;
 import java.net.InetAddress;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -40,7 +40,7 @@ class FirstConfigurationTest {
     private static final HostSurvey HOST = new HostSurvey(
             "cube01",
             List.of(LO, ETH0, ETH1, DOWN),
-            Optional.of(new RouteTable.DefaultRoute("eth1", InetAddress.ofLiteral("192.168.7.1"))),
+            Optional.of(new DefaultGateway.DefaultRoute("eth1", InetAddress.ofLiteral("192.168.7.1"))),
             true,
             List.of(),
             List.of(),
@@ -68,7 +68,7 @@ class FirstConfigurationTest {
         "127.0.0.70,    eth1", // nor loopback
     })
     void theInterfaceIsTheOneInWhoseNetworkTheAddressIs(String vip, String card) {
-        assertThat(Proposals.card(IpAddress.parse(vip), HOST).map(NetworkCard::name))
+        assertThat(DefaultAnswers.card(IpAddress.parse(vip), HOST).map(NetworkCard::name))
                 .contains(card);
     }
 
@@ -80,7 +80,7 @@ class FirstConfigurationTest {
         "203.0.113.7/32, 203.0.113.7/32"
     })
     void thePrefixIsFoundWhereItIsNotSaid(String text, String vip) {
-        assertThat(Proposals.vip(text, HOST)).isEqualTo(VipAddress.parse(vip));
+        assertThat(DefaultAnswers.vip(text, HOST)).isEqualTo(VipAddress.parse(vip));
     }
 
     @ParameterizedTest
@@ -93,21 +93,21 @@ class FirstConfigurationTest {
             10.0.0.7/99   | prefix length 99
             """)
     void anAddressThatCanBeNoVirtualOneIsRefused(String text, String why) {
-        assertThatThrownBy(() -> Proposals.vip(text, HOST))
+        assertThatThrownBy(() -> DefaultAnswers.vip(text, HOST))
                 .isInstanceOf(IllegalArgumentException.class)
                 .hasMessageContaining(why);
     }
 
     @Test
     void theVirtualRouterIdIsOneThatNobodyUses() {
-        assertThat(Proposals.virtualRouterId(List.of())).isEqualTo(51);
-        assertThat(Proposals.virtualRouterId(List.of(router(51), router(52), router(7))))
+        assertThat(DefaultAnswers.virtualRouterId(List.of())).isEqualTo(51);
+        assertThat(DefaultAnswers.virtualRouterId(List.of(router(51), router(52), router(7))))
                 .isEqualTo(53);
         List<ObservedAdvert> all = IntStream.rangeClosed(1, 255)
                 .filter(id -> id != 3)
                 .mapToObj(FirstConfigurationTest::router)
                 .toList();
-        assertThat(Proposals.virtualRouterId(all)).isEqualTo(3);
+        assertThat(DefaultAnswers.virtualRouterId(all)).isEqualTo(3);
     }
 
     @ParameterizedTest
@@ -118,7 +118,7 @@ class FirstConfigurationTest {
             b,a=50,c      | b=100 a=50 c=40
             """)
     void prioritiesDiffer(String nodes, String expected) {
-        Map<String, Integer> priorities = Proposals.priorities(List.of(nodes.split(",")));
+        Map<String, Integer> priorities = DefaultAnswers.priorities(List.of(nodes.split(",")));
         assertThat(priorities.entrySet().stream().map(Map.Entry::toString).collect(Collectors.joining(" ")))
                 .isEqualTo(expected);
     }
@@ -127,7 +127,7 @@ class FirstConfigurationTest {
     @ValueSource(ints = {10, 11, 60, 254})
     void alsoThoseOfManyNodes(int count) {
         List<String> nodes = IntStream.range(0, count).mapToObj(i -> "n" + i).toList();
-        assertThat(Proposals.priorities(nodes).values())
+        assertThat(DefaultAnswers.priorities(nodes).values())
                 .hasSize(count)
                 .doesNotHaveDuplicates()
                 .allSatisfy(priority -> assertThat(priority).isBetween(1, 254));
@@ -142,7 +142,7 @@ class FirstConfigurationTest {
             =5         | is not NAME
             """)
     void wrongNodesAreRefused(String nodes, String why) {
-        assertThatThrownBy(() -> Proposals.priorities(List.of(nodes.split(","))))
+        assertThatThrownBy(() -> DefaultAnswers.priorities(List.of(nodes.split(","))))
                 .isInstanceOf(IllegalArgumentException.class)
                 .hasMessageContaining(why);
     }
@@ -165,7 +165,7 @@ class FirstConfigurationTest {
                 false,
                 51,
                 ObservedAdvert.Settings.USUAL,
-                Proposals.priorities(List.of("cube01", "cube02.example.org")),
+                DefaultAnswers.priorities(List.of("cube01", "cube02.example.org")),
                 peers,
                 unicast,
                 gateway,
@@ -261,7 +261,7 @@ class FirstConfigurationTest {
                 51,
                 100,
                 Set.of(IpAddress.parse("10.0.0.70"), IpAddress.parse("10.0.0.71"), IpAddress.parse("203.0.113.7")));
-        assertThat(Proposals.addresses(VipAddress.parse("10.0.0.70/22"), Optional.of(master), HOST))
+        assertThat(DefaultAnswers.addresses(VipAddress.parse("10.0.0.70/22"), Optional.of(master), HOST))
                 .containsExactly(
                         VipAddress.parse("10.0.0.70/22"),
                         VipAddress.parse("10.0.0.71/22"),
@@ -286,12 +286,12 @@ class FirstConfigurationTest {
         List<OtherHost> known = OtherHost.read(new ObjectMapper().readTree(CLUSTER), vip);
 
         assertThat(known).extracting(OtherHost::name).containsExactly("cube09", "cube02", "");
-        assertThat(Proposals.priorityBelow(master, known, ETH0)).isEqualTo(70);
-        assertThat(Proposals.peers(master, known, ETH0))
+        assertThat(DefaultAnswers.priorityBelow(master, known, ETH0)).isEqualTo(70);
+        assertThat(DefaultAnswers.peers(master, known, ETH0))
                 .extracting(IpAddress::toString)
                 .containsExactly("10.0.0.9", "10.0.0.60", "10.0.0.61", "10.0.0.62");
         // keepalived tells nothing.
-        assertThat(Proposals.peers(master, List.of(), ETH0)).isEmpty();
+        assertThat(DefaultAnswers.peers(master, List.of(), ETH0)).isEmpty();
         assertThat(OtherHost.read(new ObjectMapper().readTree("[1]"), vip)).isEmpty();
     }
 
@@ -299,7 +299,7 @@ class FirstConfigurationTest {
     @CsvSource({"100, 10.0.0.61, 89", "100, 10.0.0.62, 88", "255, 10.0.0.60, 245", "12, 10.0.0.65, 1"})
     void whoJoinsIsBelowTheMasterAndUnlikeTheNextOne(int master, String own, int priority) {
         NetworkCard card = card("eth0", true, "fe80::1/64", own + "/24");
-        assertThat(Proposals.priorityBelow(
+        assertThat(DefaultAnswers.priorityBelow(
                         new ObservedAdvert(IpAddress.parse("10.0.0.9"), 51, master, Set.of()), List.of(), card))
                 .isEqualTo(priority);
     }

@@ -77,12 +77,12 @@ class LogTest {
     @Test
     void aStalledReaderNeverHoldsUpTheLoggerAndTheLossIsSaid() throws InterruptedException {
         CountDownLatch reads = new CountDownLatch(1);
-        long before = HandoffAppender.dropped();
+        long before = AsyncLogAppender.dropped();
         Logger logger = logger(new Stalling(reads), 8);
         Thread logging =
                 Thread.ofPlatform().start(() -> IntStream.range(0, 1000).forEach(i -> logger.info("line {}", i)));
         assertThat(logging.join(Duration.ofSeconds(10))).isTrue();
-        long dropped = HandoffAppender.dropped() - before;
+        long dropped = AsyncLogAppender.dropped() - before;
         // One line may be in the writer's hands.
         assertThat(dropped).isBetween(991L, 992L);
         reads.countDown();
@@ -99,7 +99,7 @@ class LogTest {
                 logger.info("another kind {}", i);
             }
             if (i <= 500) {
-                logger.info(HandoffAppender.ALWAYS, "({}) Entering {} STATE", "VI_" + i, "MASTER");
+                logger.info(AsyncLogAppender.ALWAYS, "({}) Entering {} STATE", "VI_" + i, "MASTER");
             }
         }
         context.stop();
@@ -150,8 +150,8 @@ class LogTest {
     }
 
     private Logger logger(OutputStream to, int capacity, @Nullable LogLimit limit, Function<LogLine, String> form) {
-        HandoffAppender appender =
-                new HandoffAppender(new PrintStream(to, true, StandardCharsets.UTF_8), capacity, limit, form);
+        AsyncLogAppender appender =
+                new AsyncLogAppender(new PrintStream(to, true, StandardCharsets.UTF_8), capacity, limit, form);
         appender.setContext(context);
         appender.start();
         Logger logger = context.getLogger("test");

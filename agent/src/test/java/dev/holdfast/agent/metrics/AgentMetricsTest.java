@@ -8,7 +8,7 @@ import dev.holdfast.agent.http.HttpRefusal;
 import dev.holdfast.agent.notify.NotifyTotals;
 import dev.holdfast.agent.status.AgentStatus;
 import dev.holdfast.agent.status.PeersStatus;
-import dev.holdfast.agent.track.Contribution;
+import dev.holdfast.agent.track.TrackerEffect;
 import dev.holdfast.agent.track.TrackerStatus;
 import dev.holdfast.peer.PeerRefusal;
 import dev.holdfast.swarm.Action;
@@ -29,8 +29,8 @@ import dev.holdfast.vrrp.engine.status.InstanceStatus;
 import dev.holdfast.vrrp.engine.status.VipConflict;
 import dev.holdfast.vrrp.fsm.TransitionReason;
 import dev.holdfast.vrrp.fsm.VrrpState;
+import dev.holdfast.vrrp.net.IpAddress;
 import dev.holdfast.vrrp.policy.RiseFall;
-import dev.holdfast.vrrp.wire.IpAddress;
 import dev.holdfast.vrrp.wire.RejectReason;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -249,7 +249,7 @@ class AgentMetricsTest {
                 "cube01",
                 "1.2.3",
                 new AgentStatus.Configuration("holdfast.conf", List.of(), Optional.empty()),
-                List.of(new AgentStatus.Instance(vrrp, List.of(new Contribution(down, -10, -10, false)))),
+                List.of(new AgentStatus.Instance(vrrp, List.of(new TrackerEffect(down, -10, -10, false)))),
                 new EngineStatus(
                         List.of(new GroupStatus("G1", List.of("VI_1"), VrrpState.MASTER, Instant.EPOCH)),
                         Optional.empty()),

@@ -116,7 +116,7 @@ class ScriptRunnerTest {
         assertThat(run(sh(script), LONG).explain()).isEqualTo("exit status 3: no way out");
         assertThat(run(sh("head -c 5000 /dev/zero | tr '\\0' x >&2; exit 3"), LONG)
                         .complaint())
-                .hasSize(ErrorOutput.LONGEST_LINE)
+                .hasSize(StderrTail.LONGEST_LINE)
                 .endsWith("x...");
     }
 

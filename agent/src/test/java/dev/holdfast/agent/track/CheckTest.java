@@ -11,7 +11,7 @@ import dev.holdfast.agent.config.CheckConfig;
 import dev.holdfast.agent.config.InstanceConfig;
 import dev.holdfast.agent.config.NotifyConfig;
 import dev.holdfast.agent.config.TrackConfig;
-import dev.holdfast.agent.config.Tracked;
+import dev.holdfast.agent.config.TrackerReference;
 import dev.holdfast.agent.config.VrrpConfig;
 import dev.holdfast.vrrp.policy.EffectivePriority;
 import dev.holdfast.vrrp.policy.RiseFall;
@@ -203,7 +203,8 @@ class CheckTest {
         CheckConfig check = new CheckConfig("service", target, INTERVAL, timeout, 1, 1, 0, false);
         InstanceConfig instance = new InstanceConfig(
                 spec("VI_1", 51, 100),
-                new TrackConfig(List.of(), List.of(), List.of(new Tracked("service", 0, false)), List.of(), List.of()),
+                new TrackConfig(
+                        List.of(), List.of(), List.of(new TrackerReference("service", 0, false)), List.of(), List.of()),
                 NotifyConfig.NONE);
         trackers.apply(new VrrpConfig(List.of(instance), List.of(check)));
     }

@@ -9,8 +9,8 @@ import dev.holdfast.agent.config.FileConfig;
 import dev.holdfast.agent.config.InstanceConfig;
 import dev.holdfast.agent.config.NotifyConfig;
 import dev.holdfast.agent.config.TrackConfig;
-import dev.holdfast.agent.config.Tracked;
 import dev.holdfast.agent.config.TrackerKind;
+import dev.holdfast.agent.config.TrackerReference;
 import dev.holdfast.agent.config.VrrpConfig;
 import dev.holdfast.vrrp.policy.EffectivePriority;
 import dev.holdfast.vrrp.policy.RiseFall;
@@ -158,7 +158,12 @@ class FileTrackerTest {
     private void track(FileConfig file, int weight, boolean reverse) {
         InstanceConfig instance = new InstanceConfig(
                 spec("VI_1", 51, 100),
-                new TrackConfig(List.of(), List.of(), List.of(), List.of(new Tracked("f", weight, reverse)), List.of()),
+                new TrackConfig(
+                        List.of(),
+                        List.of(),
+                        List.of(),
+                        List.of(new TrackerReference("f", weight, reverse)),
+                        List.of()),
                 NotifyConfig.NONE);
         trackers.apply(new VrrpConfig(List.of(instance), List.of(file)));
     }

@@ -9,7 +9,7 @@ import dev.holdfast.agent.config.NotifyConfig;
 import dev.holdfast.agent.config.ProcessConfig;
 import dev.holdfast.agent.config.ProcessConfig.ParamMatch;
 import dev.holdfast.agent.config.TrackConfig;
-import dev.holdfast.agent.config.Tracked;
+import dev.holdfast.agent.config.TrackerReference;
 import dev.holdfast.agent.config.VrrpConfig;
 import dev.holdfast.vrrp.policy.EffectivePriority;
 import dev.holdfast.vrrp.policy.RiseFall;
@@ -194,7 +194,8 @@ class ProcessTrackerTest {
     private void track(ProcessConfig process) {
         InstanceConfig instance = new InstanceConfig(
                 spec("VI_1", 51, 100),
-                new TrackConfig(List.of(), List.of(), List.of(), List.of(), List.of(new Tracked("p", 0, false))),
+                new TrackConfig(
+                        List.of(), List.of(), List.of(), List.of(), List.of(new TrackerReference("p", 0, false))),
                 NotifyConfig.NONE);
         trackers.apply(new VrrpConfig(List.of(instance), List.of(process)));
     }

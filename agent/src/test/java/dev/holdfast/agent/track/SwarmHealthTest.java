@@ -54,7 +54,7 @@ class SwarmHealthTest {
                 "other", "b", "manager", "active", "ready", "10.0.0.2", 7, new Manager("other", "b", null, "", leader));
     }
 
-    private static String verdict(Optional<Reading> reading) {
+    private static String verdict(Optional<ProbeResult> reading) {
         return reading.map(r -> r.success() ? "well" : "ill").orElse("unknown");
     }
 

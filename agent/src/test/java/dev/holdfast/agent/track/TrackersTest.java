@@ -13,8 +13,8 @@ import dev.holdfast.agent.config.InstanceConfig;
 import dev.holdfast.agent.config.NotifyConfig;
 import dev.holdfast.agent.config.ScriptConfig;
 import dev.holdfast.agent.config.TrackConfig;
-import dev.holdfast.agent.config.Tracked;
 import dev.holdfast.agent.config.TrackerKind;
+import dev.holdfast.agent.config.TrackerReference;
 import dev.holdfast.agent.config.VrrpConfig;
 import dev.holdfast.vrrp.engine.status.LinkState;
 import dev.holdfast.vrrp.policy.EffectivePriority;
@@ -50,7 +50,7 @@ class TrackersTest {
     void aFailingScriptWithoutWeightIsAFaultAndEndsWhenItSucceeds() throws Exception {
         Path well = folder.resolve("well");
         Files.createFile(well);
-        trackers.apply(config(fileCheck("apiserver", well), new Tracked("apiserver", 0, false)));
+        trackers.apply(config(fileCheck("apiserver", well), new TrackerReference("apiserver", 0, false)));
         awaitState("apiserver", RiseFall.State.UP);
         Files.delete(well);
         awaitOutcome(new EffectivePriority(100, List.of("script apiserver")));
@@ -61,14 +61,14 @@ class TrackersTest {
     /** As seen where the host's locale has no name for a file: the tracker ended, and its last result stood for ever. */
     @Test
     void aTrackerThatCantEvenLookIsAFault() {
-        trackers.apply(config(script("s", "/bin/true", "/\0"), new Tracked("s", 0, false)));
+        trackers.apply(config(script("s", "/bin/true", "/\0"), new TrackerReference("s", 0, false)));
         awaitOutcome(new EffectivePriority(100, List.of("script s")));
     }
 
     @Test
     void aWeightMovesThePriority() throws Exception {
         Path well = folder.resolve("well");
-        trackers.apply(config(fileCheck("s", well), new Tracked("s", -30, false)));
+        trackers.apply(config(fileCheck("s", well), new TrackerReference("s", -30, false)));
         awaitOutcome(new EffectivePriority(70, List.of()));
         Files.createFile(well);
         awaitOutcome(new EffectivePriority(100, List.of()));
@@ -87,7 +87,7 @@ class TrackersTest {
                 false,
                 ScriptConfig.Init.UNKNOWN,
                 Optional.empty());
-        trackers.apply(config(endless, new Tracked("endless", 0, false)));
+        trackers.apply(config(endless, new TrackerReference("endless", 0, false)));
         awaitOutcome(new EffectivePriority(100, List.of(), false));
         assertThat(trackers.of("VI_1"))
                 .containsExactly(new TrackerStatus("endless", TrackerKind.SCRIPT, RiseFall.State.UNKNOWN, 0, ""));
@@ -100,7 +100,7 @@ class TrackersTest {
                         spec("VI_1", 51, 100), new TrackConfig(List.of(), List.of()), NotifyConfig.NONE)),
                 List.of()));
         awaitOutcome(new EffectivePriority(100, List.of()));
-        trackers.apply(config(script("slow", "/bin/sleep", "600"), new Tracked("slow", 0, false)));
+        trackers.apply(config(script("slow", "/bin/sleep", "600"), new TrackerReference("slow", 0, false)));
         assertThat(outcomes).containsEntry("VI_1", new EffectivePriority(100, List.of()));
     }
 
@@ -108,7 +108,8 @@ class TrackersTest {
     void aHungScriptCountsAsFailedAtItsDeadlineAndRunsAgainOnlyWhenItIsGone() {
         Path starts = folder.resolve("starts");
         trackers.apply(config(
-                script("hung", "/bin/sh", "-c", "echo $$ >>" + starts + "; sleep 600"), new Tracked("hung", 0, false)));
+                script("hung", "/bin/sh", "-c", "echo $$ >>" + starts + "; sleep 600"),
+                new TrackerReference("hung", 0, false)));
         awaitOutcome(new EffectivePriority(100, List.of("script hung")));
         assertThat(trackers.of("VI_1").getFirst().detail()).isEqualTo("killed after 300 ms");
         await().until(() -> read(starts).lines().count() >= 3);
@@ -134,7 +135,7 @@ class TrackersTest {
                 false,
                 ScriptConfig.Init.UNKNOWN,
                 Optional.empty());
-        trackers.apply(config(counting, new Tracked("s", 0, false)));
+        trackers.apply(config(counting, new TrackerReference("s", 0, false)));
         awaitState("s", RiseFall.State.UP);
         Files.delete(well);
         awaitOutcome(new EffectivePriority(100, List.of("script s")));
@@ -154,7 +155,7 @@ class TrackersTest {
                 false,
                 ScriptConfig.Init.UNKNOWN,
                 Optional.of("nobody-of-that-name"));
-        trackers.apply(config(foreign, new Tracked("s", 0, false)));
+        trackers.apply(config(foreign, new TrackerReference("s", 0, false)));
         awaitState("s", RiseFall.State.DOWN);
         assertThat(trackers.of("VI_1").getFirst().detail()).contains("no user \"nobody-of-that-name\"");
     }
@@ -165,7 +166,7 @@ class TrackersTest {
         assumeTrue("root".equals(System.getProperty("user.name")), "only root is worth an attack");
         Path program = Files.writeString(folder.resolve("check.sh"), "#!/bin/sh\nexit 1\n");
         Files.setPosixFilePermissions(program, PosixFilePermissions.fromString("rwxr-xr-x"));
-        trackers.apply(config(script("s", program.toString()), new Tracked("s", 0, false)));
+        trackers.apply(config(script("s", program.toString()), new TrackerReference("s", 0, false)));
         awaitOutcome(new EffectivePriority(100, List.of("script s")));
         Files.setPosixFilePermissions(program, PosixFilePermissions.fromString("rwxrwxrwx"));
         awaitOutcome(new EffectivePriority(100, List.of()));
@@ -178,11 +179,11 @@ class TrackersTest {
         interfaces.changed("eth1", LinkState.UP);
         InstanceConfig missing = new InstanceConfig(
                 spec("VI_1", 51, 100),
-                new TrackConfig(List.of(), List.of(new Tracked("nowhere0", 0, false))),
+                new TrackConfig(List.of(), List.of(new TrackerReference("nowhere0", 0, false))),
                 NotifyConfig.NONE);
         InstanceConfig loopback = new InstanceConfig(
                 spec("VI_2", 52, 100),
-                new TrackConfig(List.of(), List.of(new Tracked("eth1", 0, false))),
+                new TrackConfig(List.of(), List.of(new TrackerReference("eth1", 0, false))),
                 NotifyConfig.NONE);
         trackers.apply(new VrrpConfig(List.of(missing, loopback), List.of()));
         awaitOutcome(new EffectivePriority(100, List.of("interface nowhere0")));
@@ -210,9 +211,9 @@ class TrackersTest {
                 false,
                 ScriptConfig.Init.UNKNOWN,
                 Optional.empty());
-        trackers.apply(config(once, new Tracked("s", -10, false)));
+        trackers.apply(config(once, new TrackerReference("s", -10, false)));
         awaitOutcome(new EffectivePriority(90, List.of()));
-        trackers.apply(config(once, new Tracked("s", -20, false)));
+        trackers.apply(config(once, new TrackerReference("s", -20, false)));
         assertThat(outcomes).containsEntry("VI_1", new EffectivePriority(80, List.of()));
         assertThat(read(starts)).isEqualTo("run\n");
     }
@@ -231,7 +232,7 @@ class TrackersTest {
                 false,
                 init,
                 Optional.empty());
-        trackers.apply(config(endless, new Tracked("s", 0, false)));
+        trackers.apply(config(endless, new TrackerReference("s", 0, false)));
         assertThat(trackers.of("VI_1").getFirst().state()).isEqualTo(expected);
         assertThat(outcomes.get("VI_1").isFault()).isEqualTo(expected == RiseFall.State.DOWN);
     }
@@ -250,7 +251,7 @@ class TrackersTest {
                 false,
                 ScriptConfig.Init.DOWN,
                 Optional.empty());
-        trackers.apply(config(well, new Tracked("s", 0, false)));
+        trackers.apply(config(well, new TrackerReference("s", 0, false)));
         awaitOutcome(new EffectivePriority(100, List.of()));
         assertThat(read(runs).lines().count()).isGreaterThanOrEqualTo(3);
     }
@@ -264,7 +265,7 @@ class TrackersTest {
                         "/bin/sh",
                         "-c",
                         "sleep 600 & echo $! >>" + pids + "; echo $$ >>" + pids + "; kill -STOP $! $$"),
-                new Tracked("stopped", 0, false)));
+                new TrackerReference("stopped", 0, false)));
         awaitOutcome(new EffectivePriority(100, List.of("script stopped")));
         await().until(() -> read(pids).lines().count() >= 6);
         read(pids).lines().limit(4).forEach(pid -> await().until(() -> !Files.exists(Path.of("/proc", pid))));
@@ -273,7 +274,7 @@ class TrackersTest {
     @Test
     void aChangedScriptGoesOnWithTheStateOfTheOneBefore() throws Exception {
         Path well = folder.resolve("well");
-        trackers.apply(config(fileCheck("s", well), new Tracked("s", -30, false)));
+        trackers.apply(config(fileCheck("s", well), new TrackerReference("s", -30, false)));
         awaitOutcome(new EffectivePriority(70, List.of()));
         outcomes.clear();
         ScriptConfig endless = new ScriptConfig(
@@ -287,7 +288,7 @@ class TrackersTest {
                 false,
                 ScriptConfig.Init.UNKNOWN,
                 Optional.empty());
-        trackers.apply(config(endless, new Tracked("s", -30, false)));
+        trackers.apply(config(endless, new TrackerReference("s", -30, false)));
         assertThat(trackers.effective("VI_1", 100)).isEqualTo(new EffectivePriority(70, List.of()));
         // The instance itself may be a new one.
         assertThat(outcomes).containsEntry("VI_1", new EffectivePriority(70, List.of()));
@@ -298,7 +299,7 @@ class TrackersTest {
         Path starts = folder.resolve("starts");
         Path other = folder.resolve("other");
         trackers.apply(new VrrpConfig(
-                List.of(instance(spec("VI_1", 51, 100), new Tracked("tracked", 0, false))),
+                List.of(instance(spec("VI_1", 51, 100), new TrackerReference("tracked", 0, false))),
                 List.of(
                         script("tracked", "/bin/sh", "-c", "echo run >>" + other),
                         script("unused", "/bin/sh", "-c", "echo run >>" + starts))));
@@ -306,7 +307,7 @@ class TrackersTest {
         assertThat(starts).doesNotExist();
     }
 
-    private static VrrpConfig config(ScriptConfig script, Tracked tracked) {
+    private static VrrpConfig config(ScriptConfig script, TrackerReference tracked) {
         return new VrrpConfig(List.of(instance(spec("VI_1", 51, 100), tracked)), List.of(script));
     }
 

@@ -7,8 +7,8 @@ import dev.holdfast.agent.config.InstanceConfig;
 import dev.holdfast.agent.config.NotifyConfig;
 import dev.holdfast.agent.config.ScriptConfig;
 import dev.holdfast.agent.config.TrackConfig;
-import dev.holdfast.agent.config.Tracked;
 import dev.holdfast.agent.config.TrackerKind;
+import dev.holdfast.agent.config.TrackerReference;
 import dev.holdfast.agent.config.VrrpConfig;
 import dev.holdfast.config.report.ConfigException;
 import dev.holdfast.vrrp.engine.spec.AddressOptions;
@@ -59,7 +59,7 @@ final class HoldfastReader {
                         config.instances().stream().map(InstanceConfig::track),
                         config.groups().stream().map(GroupConfig::track))
                 .flatMap(track -> track.scripts().stream())
-                .map(Tracked::name)
+                .map(TrackerReference::name)
                 .collect(Collectors.toSet());
         for (ScriptConfig script : config.scripts()) {
             if (tracked.contains(script.name())) {

@@ -1,6 +1,6 @@
 package dev.holdfast.swarm.condition;
 
-import dev.holdfast.swarm.Attempts;
+import dev.holdfast.swarm.ForceAttempts;
 import dev.holdfast.swarm.ForceResult;
 import dev.holdfast.swarm.HealConfig;
 import dev.holdfast.swarm.Plan;
@@ -17,7 +17,7 @@ final class AttemptsLeft implements OverridableCondition {
 
     @Override
     public @Nullable Plan objection(Situation now) {
-        Attempts.Call last = now.attempts().last();
+        ForceAttempts.Call last = now.attempts().last();
         if (last == null) {
             return null;
         }

@@ -1,11 +1,11 @@
 package dev.holdfast.swarm.condition;
 
 import dev.holdfast.swarm.AdvertiseAddress;
-import dev.holdfast.swarm.Attempts;
 import dev.holdfast.swarm.ClusterFacts;
 import dev.holdfast.swarm.Diagnosis;
 import dev.holdfast.swarm.Endpoint;
 import dev.holdfast.swarm.Evidence;
+import dev.holdfast.swarm.ForceAttempts;
 import dev.holdfast.swarm.HealConfig;
 import dev.holdfast.swarm.HealPreview;
 import dev.holdfast.swarm.Manager;
@@ -47,7 +47,7 @@ public record Situation(
         PeerEvidence peers,
         Outage outage,
         AdvertiseAddress advertise,
-        Attempts attempts,
+        ForceAttempts attempts,
         long nowNanos) {
 
     boolean isStale(long thenNanos) {

@@ -30,7 +30,7 @@ public final class Keepers implements Maintenance, PeerAnswers, AutoCloseable {
     private final Map<KeepTask, Keeper> keepers = new EnumMap<>(KeepTask.class);
     private final EnumMap<KeepTask, Plan> plans = new EnumMap<>(KeepTask.class);
     private final EnumMap<KeepTask, Keeper.Obstacle> obstacles = new EnumMap<>(KeepTask.class);
-    private final KeeperAnswers answers;
+    private final JoinBroker answers;
     private final BootstrapKeeper bootstrap;
     private volatile ManagersConfig config;
     private volatile SwarmConfig swarm;
@@ -46,13 +46,13 @@ public final class Keepers implements Maintenance, PeerAnswers, AutoCloseable {
         this.swarm = swarm;
         this.ports = ports;
         this.repairs = new Repairs(new Journal(folder, ports.clock()), ports.administration(), ports.clock());
-        this.answers = new KeeperAnswers(ports, folder, repairs);
+        this.answers = new JoinBroker(ports, folder, repairs);
         this.bootstrap = new BootstrapKeeper(ports, folder, repairs, this::advertise);
         keepers.put(KeepTask.UNLOCK, new UnlockKeeper(folder, repairs));
         keepers.put(KeepTask.REJOIN, new RejoinKeeper(ports, folder, repairs, this::advertiseAnew));
         keepers.put(KeepTask.BOOTSTRAP, bootstrap);
         keepers.put(KeepTask.MANAGERS, new RedundancyKeeper(RedundancyPolicy::decide, ports.peers(), repairs));
-        keepers.put(KeepTask.OLD_ENTRIES, new RedundancyKeeper(OldEntriesPolicy::decide, ports.peers(), repairs));
+        keepers.put(KeepTask.OLD_ENTRIES, new RedundancyKeeper(StaleNodePolicy::decide, ports.peers(), repairs));
         keepers.put(KeepTask.REBALANCE, new RebalanceKeeper(ports.administration(), repairs));
         this.status = describe(config);
     }

@@ -13,7 +13,7 @@ import java.util.function.Function;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
-/** Executes {@link RedundancyPolicy} or {@link OldEntriesPolicy}. */
+/** Executes {@link RedundancyPolicy} or {@link StaleNodePolicy}. */
 final class RedundancyKeeper implements Keeper {
 
     /** How long a node is not promoted after a demotion or a failed call. */

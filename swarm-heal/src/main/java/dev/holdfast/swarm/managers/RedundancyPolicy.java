@@ -52,7 +52,7 @@ public final class RedundancyPolicy {
     private RedundancyPolicy() {}
 
     /**
-     * The input of {@link RedundancyPolicy} and {@link OldEntriesPolicy}. All times are on the same monotonic clock.
+     * The input of {@link RedundancyPolicy} and {@link StaleNodePolicy}. All times are on the same monotonic clock.
      *
      * @param master whether this host is MASTER
      * @param snapshot the latest poll

@@ -28,7 +28,7 @@ final class CgroupFreezer implements Freezer {
     private static final Set<String> RUNS = Set.of("0", "THAWED");
 
     private final Path root;
-    private final Guard guard = new Guard();
+    private final FreezeWatchdog guard = new FreezeWatchdog();
     private final Map<String, Path> groups = new HashMap<>();
 
     /** @param root where the control groups are mounted */

@@ -64,7 +64,7 @@ class CgroupFreezerTest {
 
     @Test
     void aWordThatArrivesInTwoPiecesIsOneWord() throws IOException {
-        Process guard = new ProcessBuilder("bash", "-c", Guard.SCRIPT).start();
+        Process guard = new ProcessBuilder("bash", "-c", FreezeWatchdog.SCRIPT).start();
         try (Writer lines = guard.outputWriter()) {
             String word = (now() + 60_000) / 10 + " " + second.getParent() + "\n";
             lines.write(word.substring(0, 1));

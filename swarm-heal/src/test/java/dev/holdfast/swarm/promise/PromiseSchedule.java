@@ -46,11 +46,11 @@ final class PromiseSchedule {
             return engine >= 0 || engine == OLD_LEADER;
         }
 
-        View view() {
+        PromiserView view() {
             SwarmState state = engine == DOWN
                     ? SwarmState.DOCKER_DOWN
                     : seesLeader() ? SwarmState.HAS_LEADER : SwarmState.NO_LEADER;
-            return new View(state, "node" + number, "c", new StateVersion(label, 0));
+            return new PromiserView(state, "node" + number, "c", new StateVersion(label, 0));
         }
     }
 

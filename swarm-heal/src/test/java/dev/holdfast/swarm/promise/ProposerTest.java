@@ -74,8 +74,8 @@ class ProposerTest {
             all.put(name, this);
         }
 
-        View view() {
-            return new View(state, node, "c", StateVersion.NONE);
+        PromiserView view() {
+            return new PromiserView(state, node, "c", StateVersion.NONE);
         }
 
         Plan.@Nullable Refuse ask() {

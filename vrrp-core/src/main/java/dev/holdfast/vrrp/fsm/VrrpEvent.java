@@ -1,6 +1,6 @@
 package dev.holdfast.vrrp.fsm;
 
-import dev.holdfast.vrrp.wire.IpAddress;
+import dev.holdfast.vrrp.net.IpAddress;
 
 /**
  * An event for a virtual router. The time is passed separately, in nanoseconds of a monotonic clock. The engine calls

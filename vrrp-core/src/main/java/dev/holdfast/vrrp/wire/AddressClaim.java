@@ -1,5 +1,8 @@
 package dev.holdfast.vrrp.wire;
 
+import dev.holdfast.vrrp.net.IpAddress;
+import dev.holdfast.vrrp.net.MacAddress;
+
 /**
  * A neighbour's claim that an IP address is at its Ethernet address.
  *

@@ -1,5 +1,7 @@
 package dev.holdfast.vrrp.wire;
 
+import dev.holdfast.vrrp.net.IpAddress;
+import dev.holdfast.vrrp.net.IpFamily;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;

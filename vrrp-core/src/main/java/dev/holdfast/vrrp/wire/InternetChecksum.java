@@ -1,5 +1,6 @@
 package dev.holdfast.vrrp.wire;
 
+import dev.holdfast.vrrp.net.IpFamily;
 import java.nio.ByteBuffer;
 
 /** The ones' complement sum of IP (RFC 1071). Sums are kept in a long and folded once, at the end. */

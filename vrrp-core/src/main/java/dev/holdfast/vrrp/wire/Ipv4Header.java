@@ -1,5 +1,6 @@
 package dev.holdfast.vrrp.wire;
 
+import dev.holdfast.vrrp.net.IpAddress;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
 import org.jspecify.annotations.Nullable;

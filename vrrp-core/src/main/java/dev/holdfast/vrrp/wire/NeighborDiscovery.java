@@ -1,5 +1,8 @@
 package dev.holdfast.vrrp.wire;
 
+import dev.holdfast.vrrp.net.IpAddress;
+import dev.holdfast.vrrp.net.IpFamily;
+import dev.holdfast.vrrp.net.MacAddress;
 import java.nio.ByteBuffer;
 
 /**

@@ -1,5 +1,8 @@
 package dev.holdfast.vrrp.wire;
 
+import dev.holdfast.vrrp.net.IpAddress;
+import dev.holdfast.vrrp.net.IpFamily;
+
 /** Whole Ethernet frames with a Neighbor Solicitation (RFC 4861 section 4.3). */
 public final class NeighborSolicitation {
     /** The solicited-node group's address but for the last 24 bits, which are the target's (RFC 4291 section 2.7.1). */

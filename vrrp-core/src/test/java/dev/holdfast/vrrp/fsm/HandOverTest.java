@@ -9,7 +9,7 @@ import dev.holdfast.vrrp.fsm.VrrpAction.Announce;
 import dev.holdfast.vrrp.fsm.VrrpAction.ReleaseAddresses;
 import dev.holdfast.vrrp.fsm.VrrpAction.SendAdvert;
 import dev.holdfast.vrrp.fsm.VrrpAction.StateChanged;
-import dev.holdfast.vrrp.wire.IpAddress;
+import dev.holdfast.vrrp.net.IpAddress;
 import dev.holdfast.vrrp.wire.VrrpVersion;
 import java.util.ArrayList;
 import java.util.List;

@@ -33,7 +33,7 @@ import dev.holdfast.vrrp.fsm.VrrpEvent.Start;
 import dev.holdfast.vrrp.fsm.VrrpEvent.Stop;
 import dev.holdfast.vrrp.fsm.VrrpEvent.SuccessorAnnounced;
 import dev.holdfast.vrrp.fsm.VrrpEvent.TimerExpired;
-import dev.holdfast.vrrp.wire.IpAddress;
+import dev.holdfast.vrrp.net.IpAddress;
 import dev.holdfast.vrrp.wire.VrrpVersion;
 import java.util.ArrayList;
 import java.util.Arrays;

@@ -5,8 +5,8 @@ import static org.assertj.core.api.Assertions.assertThatIllegalArgumentException
 
 import dev.holdfast.vrrp.fsm.VrrpAction.SendAdvert;
 import dev.holdfast.vrrp.fsm.VrrpAction.StateChanged;
-import dev.holdfast.vrrp.wire.IpAddress;
-import dev.holdfast.vrrp.wire.IpFamily;
+import dev.holdfast.vrrp.net.IpAddress;
+import dev.holdfast.vrrp.net.IpFamily;
 import dev.holdfast.vrrp.wire.VrrpVersion;
 import java.util.ArrayList;
 import java.util.List;

@@ -8,7 +8,7 @@ import dev.holdfast.vrrp.fsm.TransitionReason;
 import dev.holdfast.vrrp.fsm.VirtualRouter;
 import dev.holdfast.vrrp.fsm.VrrpAction;
 import dev.holdfast.vrrp.fsm.VrrpState;
-import dev.holdfast.vrrp.wire.IpAddress;
+import dev.holdfast.vrrp.net.IpAddress;
 import dev.holdfast.vrrp.wire.VrrpVersion;
 import java.util.ArrayList;
 import java.util.List;

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatIllegalArgumentException;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import dev.holdfast.vrrp.net.IpAddress;
 import dev.holdfast.vrrp.wire.Captures.Capture;
 import java.nio.BufferOverflowException;
 import java.nio.ByteBuffer;

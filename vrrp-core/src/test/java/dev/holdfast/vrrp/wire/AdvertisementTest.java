@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatIllegalArgumentException;
 import static org.junit.jupiter.params.provider.Arguments.arguments;
 
+import dev.holdfast.vrrp.net.IpAddress;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;

@@ -3,6 +3,8 @@ package dev.holdfast.vrrp.wire;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.params.provider.Arguments.arguments;
 
+import dev.holdfast.vrrp.net.IpAddress;
+import dev.holdfast.vrrp.net.IpFamily;
 import dev.holdfast.vrrp.wire.Captures.Capture;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;

@@ -6,7 +6,7 @@ import dev.holdfast.vrrp.engine.status.HandOverResult;
 import dev.holdfast.vrrp.engine.status.HandOverResult.Outcome;
 import dev.holdfast.vrrp.fsm.VirtualRouter;
 import dev.holdfast.vrrp.fsm.VrrpState;
-import dev.holdfast.vrrp.wire.IpAddress;
+import dev.holdfast.vrrp.net.IpAddress;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashSet;

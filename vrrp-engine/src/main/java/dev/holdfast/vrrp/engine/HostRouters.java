@@ -12,10 +12,10 @@ import dev.holdfast.vrrp.engine.host.LinkWatch;
 import dev.holdfast.vrrp.engine.host.RoutingKeeper;
 import dev.holdfast.vrrp.engine.host.SecondaryPromotion;
 import dev.holdfast.vrrp.engine.host.VipKeeper;
-import dev.holdfast.vrrp.engine.host.VirtualLink;
+import dev.holdfast.vrrp.engine.host.VirtualMacLink;
 import dev.holdfast.vrrp.engine.loop.DeadlineQueue;
 import dev.holdfast.vrrp.engine.loop.EngineLoop;
-import dev.holdfast.vrrp.engine.loop.ThreadScheduling;
+import dev.holdfast.vrrp.engine.loop.RealTimeScheduling;
 import dev.holdfast.vrrp.engine.loop.Watches;
 import dev.holdfast.vrrp.engine.neighbours.AnnouncePacer;
 import dev.holdfast.vrrp.engine.neighbours.ArpSocket;
@@ -40,9 +40,9 @@ import dev.holdfast.vrrp.engine.status.EngineStatus;
 import dev.holdfast.vrrp.engine.status.HandOverResult;
 import dev.holdfast.vrrp.engine.status.InstanceStatus;
 import dev.holdfast.vrrp.engine.status.SafeListener;
+import dev.holdfast.vrrp.net.IpAddress;
+import dev.holdfast.vrrp.net.IpFamily;
 import dev.holdfast.vrrp.policy.EffectivePriority;
-import dev.holdfast.vrrp.wire.IpAddress;
-import dev.holdfast.vrrp.wire.IpFamily;
 import dev.holdfast.vrrp.wire.RejectReason;
 import java.lang.foreign.Arena;
 import java.util.ArrayList;
@@ -322,7 +322,7 @@ final class HostRouters {
                 end(instance);
             }
         }
-        VirtualLink.removeLeftovers(host, specs);
+        VirtualMacLink.removeLeftovers(host, specs);
         for (Instance instance : List.copyOf(instances.values())) {
             InstanceSpec changed = wanted.get(instance.spec().id());
             if (changed != null && !instance.spec().equals(changed)) {
@@ -402,7 +402,7 @@ final class HostRouters {
     /** See {@link VrrpEngine#realTime}. */
     Optional<String> realTime(boolean wanted) {
         renewals.realTime(wanted);
-        return ThreadScheduling.set(wanted);
+        return RealTimeScheduling.set(wanted);
     }
 
     /** See {@link VrrpEngine#limitAnnouncements}. */

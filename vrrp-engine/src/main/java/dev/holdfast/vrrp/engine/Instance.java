@@ -15,7 +15,7 @@ import dev.holdfast.vrrp.engine.neighbours.Announcer;
 import dev.holdfast.vrrp.engine.neighbours.ConflictProbe;
 import dev.holdfast.vrrp.engine.neighbours.DeviceClaims;
 import dev.holdfast.vrrp.engine.raw.RawSocket;
-import dev.holdfast.vrrp.engine.raw.Received;
+import dev.holdfast.vrrp.engine.raw.ReceivedDatagram;
 import dev.holdfast.vrrp.engine.raw.SendBatch;
 import dev.holdfast.vrrp.engine.spec.InstanceSpec;
 import dev.holdfast.vrrp.engine.spec.VipAddress;
@@ -27,9 +27,9 @@ import dev.holdfast.vrrp.fsm.TransitionReason;
 import dev.holdfast.vrrp.fsm.VirtualRouter;
 import dev.holdfast.vrrp.fsm.VrrpAction;
 import dev.holdfast.vrrp.fsm.VrrpState;
+import dev.holdfast.vrrp.net.IpAddress;
 import dev.holdfast.vrrp.policy.EffectivePriority;
 import dev.holdfast.vrrp.wire.AddressClaim;
-import dev.holdfast.vrrp.wire.IpAddress;
 import dev.holdfast.vrrp.wire.RejectReason;
 import java.util.ArrayList;
 import java.util.EnumMap;
@@ -338,7 +338,7 @@ final class Instance implements AdvertReceiver, Announcer.Owner {
     }
 
     @Override
-    public @Nullable RejectReason received(long at, long arrived, Received from) {
+    public @Nullable RejectReason received(long at, long arrived, ReceivedDatagram from) {
         now = at;
         try {
             RejectReason refused = adapter.receive(at, arrived, from);

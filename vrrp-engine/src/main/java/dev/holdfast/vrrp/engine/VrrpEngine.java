@@ -2,8 +2,8 @@ package dev.holdfast.vrrp.engine;
 
 import dev.holdfast.vrrp.engine.ffi.SystemCallException;
 import dev.holdfast.vrrp.engine.loop.EngineLoop;
-import dev.holdfast.vrrp.engine.loop.ThreadScheduling;
-import dev.holdfast.vrrp.engine.neighbours.FrameBudget;
+import dev.holdfast.vrrp.engine.loop.RealTimeScheduling;
+import dev.holdfast.vrrp.engine.neighbours.TokenBucket;
 import dev.holdfast.vrrp.engine.spec.EngineSpec;
 import dev.holdfast.vrrp.engine.spec.InstanceSpec;
 import dev.holdfast.vrrp.engine.status.EngineException;
@@ -106,14 +106,15 @@ public final class VrrpEngine implements AutoCloseable {
      */
     public CompletableFuture<Optional<String>> realTime(boolean wanted) {
         return loop.call(() -> routers.realTime(wanted))
-                .thenApplyAsync(refused -> refused.isPresent() ? refused : ThreadScheduling.setVirtualMachine(wanted));
+                .thenApplyAsync(
+                        refused -> refused.isPresent() ? refused : RealTimeScheduling.setVirtualMachine(wanted));
     }
 
     /**
      * Bounds what all instances together announce, so that many take-overs at once don't flood the segment: what is more
-     * than that goes a little later. At first {@link FrameBudget#DEFAULT_PER_SECOND}.
+     * than that goes a little later. At first {@link TokenBucket#DEFAULT_PER_SECOND}.
      *
-     * @param framesPerSecond {@link FrameBudget#MIN_PER_SECOND}..{@link FrameBudget#MAX_PER_SECOND}; a gratuitous ARP is two
+     * @param framesPerSecond {@link TokenBucket#MIN_PER_SECOND}..{@link TokenBucket#MAX_PER_SECOND}; a gratuitous ARP is two
      */
     public CompletableFuture<Void> limitAnnouncements(int framesPerSecond) {
         return run(() -> routers.limitAnnouncements(framesPerSecond));
@@ -127,7 +128,7 @@ public final class VrrpEngine implements AutoCloseable {
      */
     public void rehearse(int takeOvers) {
         try {
-            Rehearsal.run(takeOvers);
+            TakeOverWarmUp.run(takeOvers);
 
         } catch (SystemCallException e) {
             LOG.debug("no rehearsal: {}", e.getMessage());

@@ -9,7 +9,7 @@ import dev.holdfast.vrrp.engine.netlink.Link;
 import dev.holdfast.vrrp.engine.netlink.NetlinkClient;
 import dev.holdfast.vrrp.engine.netlink.NetlinkEvents;
 import dev.holdfast.vrrp.engine.netlink.NetlinkMessage;
-import dev.holdfast.vrrp.wire.IpAddress;
+import dev.holdfast.vrrp.net.IpAddress;
 import java.lang.foreign.Arena;
 import java.util.ArrayList;
 import java.util.List;

@@ -1,13 +1,13 @@
 package dev.holdfast.vrrp.engine;
 
 import dev.holdfast.vrrp.engine.ffi.Libc;
-import dev.holdfast.vrrp.engine.loop.ThreadScheduling;
+import dev.holdfast.vrrp.engine.loop.RealTimeScheduling;
 import dev.holdfast.vrrp.engine.neighbours.ArpListener;
 import dev.holdfast.vrrp.engine.neighbours.ClaimListener;
 import dev.holdfast.vrrp.engine.neighbours.NeighborListener;
+import dev.holdfast.vrrp.net.IpAddress;
+import dev.holdfast.vrrp.net.IpFamily;
 import dev.holdfast.vrrp.wire.AddressClaim;
-import dev.holdfast.vrrp.wire.IpAddress;
-import dev.holdfast.vrrp.wire.IpFamily;
 import java.lang.foreign.Arena;
 import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
@@ -41,7 +41,7 @@ final class Tap implements AutoCloseable {
                             ? new ArpListener(new Libc(arena), ifindex)
                             : new NeighborListener(new Libc(arena), ifindex)) {
                 // A frame has the time at which it is read here.
-                var _ = ThreadScheduling.set(true);
+                var _ = RealTimeScheduling.set(true);
                 listener.listenFor(addresses.stream().map(IpAddress::parse).toList());
                 open.countDown();
                 while (!closed) {

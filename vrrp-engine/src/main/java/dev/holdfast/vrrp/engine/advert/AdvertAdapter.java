@@ -1,15 +1,15 @@
 package dev.holdfast.vrrp.engine.advert;
 
 import dev.holdfast.vrrp.engine.raw.RawSocket;
-import dev.holdfast.vrrp.engine.raw.Received;
+import dev.holdfast.vrrp.engine.raw.ReceivedDatagram;
 import dev.holdfast.vrrp.engine.spec.InstanceSpec;
 import dev.holdfast.vrrp.engine.spec.Transport;
 import dev.holdfast.vrrp.engine.spec.VipAddress;
 import dev.holdfast.vrrp.engine.status.ClockDifference;
 import dev.holdfast.vrrp.engine.status.RefusedSender;
 import dev.holdfast.vrrp.fsm.VirtualRouter;
+import dev.holdfast.vrrp.net.IpAddress;
 import dev.holdfast.vrrp.wire.AdvertisementReader;
-import dev.holdfast.vrrp.wire.IpAddress;
 import dev.holdfast.vrrp.wire.RejectReason;
 import java.util.List;
 import java.util.Map;
@@ -62,7 +62,7 @@ public final class AdvertAdapter {
      * @param arrived when it came to this host, a little before {@code now}; Master_Down_Interval counts from then
      * @return why it was refused, or null
      */
-    public @Nullable RejectReason receive(long now, long arrived, Received from) {
+    public @Nullable RejectReason receive(long now, long arrived, ReceivedDatagram from) {
         long high = from.sourceHigh();
         long low = from.sourceLow();
         boolean known = last.isFrom(high, low);

@@ -1,16 +1,16 @@
 package dev.holdfast.vrrp.engine.advert;
 
 import dev.holdfast.vrrp.engine.host.HostNetwork;
-import dev.holdfast.vrrp.engine.raw.Received;
+import dev.holdfast.vrrp.engine.raw.ReceivedDatagram;
 import dev.holdfast.vrrp.engine.spec.InstanceSpec;
 import dev.holdfast.vrrp.engine.spec.ReceiveChecks;
 import dev.holdfast.vrrp.engine.spec.Transport;
 import dev.holdfast.vrrp.engine.spec.VipAddress;
+import dev.holdfast.vrrp.net.IpAddress;
+import dev.holdfast.vrrp.net.IpFamily;
 import dev.holdfast.vrrp.wire.AdvertisementCodec;
 import dev.holdfast.vrrp.wire.AdvertisementReader;
 import dev.holdfast.vrrp.wire.Authentication;
-import dev.holdfast.vrrp.wire.IpAddress;
-import dev.holdfast.vrrp.wire.IpFamily;
 import dev.holdfast.vrrp.wire.RejectReason;
 import dev.holdfast.vrrp.wire.VrrpVersion;
 import java.util.List;
@@ -51,7 +51,7 @@ public final class AdvertFilter {
      * @param known whether the sender is that of the last accepted advertisement
      * @return why it is refused, or null: then {@link #advert} has it
      */
-    public @Nullable RejectReason read(Received from, boolean known, HostNetwork network, AdvertSigner signer) {
+    public @Nullable RejectReason read(ReceivedDatagram from, boolean known, HostNetwork network, AdvertSigner signer) {
         long high = from.sourceHigh();
         long low = from.sourceLow();
         long toHigh = from.destinationHigh();

@@ -2,7 +2,7 @@ package dev.holdfast.vrrp.engine.advert;
 
 import dev.holdfast.vrrp.engine.neighbours.ClaimReceiver;
 import dev.holdfast.vrrp.engine.raw.RawSocket;
-import dev.holdfast.vrrp.engine.raw.Received;
+import dev.holdfast.vrrp.engine.raw.ReceivedDatagram;
 import dev.holdfast.vrrp.wire.RejectReason;
 import org.jspecify.annotations.Nullable;
 
@@ -10,7 +10,7 @@ import org.jspecify.annotations.Nullable;
 public interface AdvertReceiver extends ClaimReceiver {
     /** Handles a datagram with its virtual router id; returns why it was refused, or null. Must not allocate. */
     @Nullable
-    RejectReason received(long at, long arrived, Received from);
+    RejectReason received(long at, long arrived, ReceivedDatagram from);
 
     /** Whether the datagram is for this instance, when several share a virtual router id. */
     boolean isMeant(RawSocket by);

@@ -1,20 +1,19 @@
 package dev.holdfast.vrrp.engine.advert;
 
-import dev.holdfast.vrrp.engine.raw.ProbePacket;
-
 import dev.holdfast.vrrp.engine.ffi.SystemCallException;
 import dev.holdfast.vrrp.engine.loop.EngineLoop;
 import dev.holdfast.vrrp.engine.loop.FloodLimiter;
 import dev.holdfast.vrrp.engine.loop.Watches;
 import dev.holdfast.vrrp.engine.neighbours.ClaimPort;
 import dev.holdfast.vrrp.engine.netlink.Link;
+import dev.holdfast.vrrp.engine.raw.ProbePacket;
 import dev.holdfast.vrrp.engine.raw.RawSocket;
 import dev.holdfast.vrrp.engine.spec.Transport;
 import dev.holdfast.vrrp.engine.spec.VipAddress;
+import dev.holdfast.vrrp.net.IpAddress;
+import dev.holdfast.vrrp.net.IpFamily;
 import dev.holdfast.vrrp.wire.AdvertisementCodec;
 import dev.holdfast.vrrp.wire.AdvertisementReader;
-import dev.holdfast.vrrp.wire.IpAddress;
-import dev.holdfast.vrrp.wire.IpFamily;
 import dev.holdfast.vrrp.wire.RejectReason;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;

@@ -1,8 +1,8 @@
 package dev.holdfast.vrrp.engine.advert;
 
 import dev.holdfast.vrrp.fsm.TransitionReason;
-import dev.holdfast.vrrp.wire.IpAddress;
-import dev.holdfast.vrrp.wire.IpFamily;
+import dev.holdfast.vrrp.net.IpAddress;
+import dev.holdfast.vrrp.net.IpFamily;
 import java.util.Locale;
 import java.util.Optional;
 

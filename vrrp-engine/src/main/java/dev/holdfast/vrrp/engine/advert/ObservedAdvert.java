@@ -1,7 +1,7 @@
 package dev.holdfast.vrrp.engine.advert;
 
+import dev.holdfast.vrrp.net.IpAddress;
 import dev.holdfast.vrrp.wire.Authentication;
-import dev.holdfast.vrrp.wire.IpAddress;
 import java.time.Duration;
 import java.util.Optional;
 import java.util.Set;

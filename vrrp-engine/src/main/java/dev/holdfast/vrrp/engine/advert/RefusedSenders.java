@@ -1,8 +1,8 @@
 package dev.holdfast.vrrp.engine.advert;
 
 import dev.holdfast.vrrp.engine.status.RefusedSender;
-import dev.holdfast.vrrp.wire.IpAddress;
-import dev.holdfast.vrrp.wire.IpFamily;
+import dev.holdfast.vrrp.net.IpAddress;
+import dev.holdfast.vrrp.net.IpFamily;
 import dev.holdfast.vrrp.wire.RejectReason;
 import java.util.ArrayList;
 import java.util.List;

@@ -1,6 +1,6 @@
 package dev.holdfast.vrrp.engine.advert;
 
-import dev.holdfast.vrrp.engine.host.VirtualLink;
+import dev.holdfast.vrrp.engine.host.VirtualMacLink;
 import dev.holdfast.vrrp.engine.netlink.HostAddress;
 import dev.holdfast.vrrp.engine.netlink.Link;
 import dev.holdfast.vrrp.engine.raw.RawSocket;
@@ -8,8 +8,8 @@ import dev.holdfast.vrrp.engine.spec.InstanceSpec;
 import dev.holdfast.vrrp.engine.spec.Transport;
 import dev.holdfast.vrrp.engine.spec.VipAddress;
 import dev.holdfast.vrrp.fsm.RouterSettings;
-import dev.holdfast.vrrp.wire.IpAddress;
-import dev.holdfast.vrrp.wire.IpFamily;
+import dev.holdfast.vrrp.net.IpAddress;
+import dev.holdfast.vrrp.net.IpFamily;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Optional;
@@ -22,7 +22,7 @@ public final class SendingInterface {
 
     private final AdvertServices host;
     private final InterfacePort port;
-    private final @Nullable VirtualLink virtual;
+    private final @Nullable VirtualMacLink virtual;
     private int ifindex;
     private @Nullable IpAddress source;
     private @Nullable String fault;
@@ -36,7 +36,8 @@ public final class SendingInterface {
     public SendingInterface(AdvertServices host, InterfacePort port, InstanceSpec spec) {
         this.host = host;
         this.port = port;
-        this.virtual = spec.virtualMac().map(mac -> new VirtualLink(host, mac)).orElse(null);
+        this.virtual =
+                spec.virtualMac().map(mac -> new VirtualMacLink(host, mac)).orElse(null);
     }
 
     /** The link that holds the addresses, but for those on other devices; 0 while there is none. */

@@ -7,8 +7,8 @@ import dev.holdfast.vrrp.engine.neighbours.ClaimListener;
 import dev.holdfast.vrrp.engine.neighbours.ClaimSockets;
 import dev.holdfast.vrrp.engine.neighbours.NeighborListener;
 import dev.holdfast.vrrp.engine.raw.RawSocket;
-import dev.holdfast.vrrp.wire.IpAddress;
-import dev.holdfast.vrrp.wire.IpFamily;
+import dev.holdfast.vrrp.net.IpAddress;
+import dev.holdfast.vrrp.net.IpFamily;
 import java.util.Collection;
 
 /** Opens the sockets that listen on a link. */

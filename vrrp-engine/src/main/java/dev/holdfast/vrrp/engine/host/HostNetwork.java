@@ -4,8 +4,8 @@ import dev.holdfast.vrrp.engine.netlink.HostAddress;
 import dev.holdfast.vrrp.engine.netlink.Link;
 import dev.holdfast.vrrp.engine.netlink.NetlinkMessage;
 import dev.holdfast.vrrp.engine.status.LinkState;
-import dev.holdfast.vrrp.wire.IpAddress;
-import dev.holdfast.vrrp.wire.IpFamily;
+import dev.holdfast.vrrp.net.IpAddress;
+import dev.holdfast.vrrp.net.IpFamily;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -118,7 +118,7 @@ public final class HostNetwork {
 
     private static boolean isVirtualMac(Link link) {
         return link.macvlan() != null
-                && VirtualLinkAlias.parse(link.macvlan().alias()).isPresent();
+                && VirtualMacAlias.parse(link.macvlan().alias()).isPresent();
     }
 
     /** The netlink port that removed the address last; 0 if that is not known. */

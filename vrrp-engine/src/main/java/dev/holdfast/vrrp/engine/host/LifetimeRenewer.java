@@ -1,6 +1,6 @@
 package dev.holdfast.vrrp.engine.host;
 
-import dev.holdfast.vrrp.engine.loop.ThreadScheduling;
+import dev.holdfast.vrrp.engine.loop.RealTimeScheduling;
 import dev.holdfast.vrrp.engine.netlink.AddressRequest;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutorService;
@@ -41,7 +41,7 @@ public final class LifetimeRenewer implements AutoCloseable {
 
     /** Schedules the thread like the event loop, because a late renewal loses the address. */
     public void realTime(boolean wanted) {
-        thread.execute(() -> ThreadScheduling.set(wanted));
+        thread.execute(() -> RealTimeScheduling.set(wanted));
     }
 
     @Override

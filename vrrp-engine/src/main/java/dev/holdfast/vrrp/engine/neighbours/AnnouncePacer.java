@@ -2,7 +2,7 @@ package dev.holdfast.vrrp.engine.neighbours;
 
 import dev.holdfast.vrrp.engine.loop.DeadlineQueue;
 import dev.holdfast.vrrp.engine.spec.VipAddress;
-import dev.holdfast.vrrp.wire.IpFamily;
+import dev.holdfast.vrrp.net.IpFamily;
 import java.util.ArrayDeque;
 import java.util.Collection;
 import java.util.LinkedHashMap;
@@ -46,7 +46,7 @@ public final class AnnouncePacer extends DeadlineQueue.Entry {
     private static final long REFRESH_NANOS = 20_000_000;
 
     private final DeadlineQueue deadlines;
-    private final FrameBudget budget = new FrameBudget(FrameBudget.DEFAULT_PER_SECOND);
+    private final TokenBucket budget = new TokenBucket(TokenBucket.DEFAULT_PER_SECOND);
     private final Map<LaneKey, Lane> lanes = new LinkedHashMap<>();
     private long refreshedUntilNanos = Long.MIN_VALUE;
 
@@ -58,7 +58,7 @@ public final class AnnouncePacer extends DeadlineQueue.Entry {
     /**
      * The limit for this host.
      *
-     * @throws IllegalArgumentException if it is out of range, see {@link FrameBudget}
+     * @throws IllegalArgumentException if it is out of range, see {@link TokenBucket}
      */
     public void limit(int framesPerSecond) {
         budget.limit(framesPerSecond);

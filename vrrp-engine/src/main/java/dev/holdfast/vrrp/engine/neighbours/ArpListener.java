@@ -5,9 +5,9 @@ import dev.holdfast.vrrp.engine.ffi.Layouts;
 import dev.holdfast.vrrp.engine.ffi.Libc;
 import dev.holdfast.vrrp.engine.ffi.Linux;
 import dev.holdfast.vrrp.engine.ffi.SystemCallException;
+import dev.holdfast.vrrp.net.IpAddress;
 import dev.holdfast.vrrp.wire.AddressClaim;
 import dev.holdfast.vrrp.wire.ArpFrame;
-import dev.holdfast.vrrp.wire.IpAddress;
 import java.lang.foreign.Arena;
 import java.lang.foreign.MemorySegment;
 import java.nio.ByteBuffer;
@@ -64,7 +64,7 @@ public final class ArpListener implements ClaimListener {
                             fd,
                             Linux.SOL_SOCKET,
                             Linux.SO_ATTACH_FILTER,
-                            Layouts.sockFprog(scratch, SenderFilter.program(senders))));
+                            Layouts.sockFprog(scratch, ArpBpfFilter.program(senders))));
         }
     }
 

@@ -1,7 +1,7 @@
 package dev.holdfast.vrrp.engine.neighbours;
 
+import dev.holdfast.vrrp.net.IpAddress;
 import dev.holdfast.vrrp.wire.AddressClaim;
-import dev.holdfast.vrrp.wire.IpAddress;
 import java.util.Collection;
 import java.util.function.Consumer;
 

@@ -1,7 +1,7 @@
 package dev.holdfast.vrrp.engine.neighbours;
 
 import dev.holdfast.vrrp.engine.ffi.SystemCallException;
-import dev.holdfast.vrrp.wire.IpFamily;
+import dev.holdfast.vrrp.net.IpFamily;
 
 /** Opens the sockets that listen for other hosts' claims to addresses. */
 public interface ClaimSockets {

@@ -5,9 +5,9 @@ import dev.holdfast.vrrp.engine.netlink.Link;
 import dev.holdfast.vrrp.engine.spec.InstanceSpec;
 import dev.holdfast.vrrp.engine.spec.VipAddress;
 import dev.holdfast.vrrp.engine.status.VipConflict;
+import dev.holdfast.vrrp.net.IpAddress;
+import dev.holdfast.vrrp.net.IpFamily;
 import dev.holdfast.vrrp.wire.AddressClaim;
-import dev.holdfast.vrrp.wire.IpAddress;
-import dev.holdfast.vrrp.wire.IpFamily;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 

@@ -2,7 +2,7 @@ package dev.holdfast.vrrp.engine.neighbours;
 
 import dev.holdfast.vrrp.engine.loop.EventTime;
 import dev.holdfast.vrrp.engine.status.VipConflict;
-import dev.holdfast.vrrp.wire.IpAddress;
+import dev.holdfast.vrrp.net.IpAddress;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;

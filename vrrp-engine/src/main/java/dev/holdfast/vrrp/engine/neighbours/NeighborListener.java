@@ -5,8 +5,8 @@ import dev.holdfast.vrrp.engine.ffi.Layouts;
 import dev.holdfast.vrrp.engine.ffi.Libc;
 import dev.holdfast.vrrp.engine.ffi.Linux;
 import dev.holdfast.vrrp.engine.ffi.SystemCallException;
+import dev.holdfast.vrrp.net.IpAddress;
 import dev.holdfast.vrrp.wire.AddressClaim;
-import dev.holdfast.vrrp.wire.IpAddress;
 import dev.holdfast.vrrp.wire.NeighborAdvertisement;
 import java.lang.foreign.Arena;
 import java.lang.foreign.MemorySegment;
@@ -81,7 +81,7 @@ public final class NeighborListener implements ClaimListener {
 
     private void attach(List<IpAddress> targets) {
         try (Arena scratch = Arena.ofConfined()) {
-            MemorySegment filter = Layouts.sockFprog(scratch, TargetFilter.program(targets));
+            MemorySegment filter = Layouts.sockFprog(scratch, NeighborBpfFilter.program(targets));
             set("given a filter", Linux.SOL_SOCKET, Linux.SO_ATTACH_FILTER, filter);
         }
     }

@@ -4,7 +4,7 @@ import dev.holdfast.vrrp.engine.host.HostNetwork;
 import dev.holdfast.vrrp.engine.loop.DeadlineQueue;
 import dev.holdfast.vrrp.engine.loop.Watches;
 import dev.holdfast.vrrp.engine.status.SafeListener;
-import dev.holdfast.vrrp.wire.IpAddress;
+import dev.holdfast.vrrp.net.IpAddress;
 import java.util.function.BiPredicate;
 
 /** The shared services for announcements and conflict detection. Use them only on the event loop. */

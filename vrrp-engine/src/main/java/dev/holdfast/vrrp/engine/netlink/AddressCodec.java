@@ -1,8 +1,8 @@
 package dev.holdfast.vrrp.engine.netlink;
 
 import dev.holdfast.vrrp.engine.ffi.Linux;
-import dev.holdfast.vrrp.wire.IpAddress;
-import dev.holdfast.vrrp.wire.IpFamily;
+import dev.holdfast.vrrp.net.IpAddress;
+import dev.holdfast.vrrp.net.IpFamily;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
 import java.nio.charset.StandardCharsets;

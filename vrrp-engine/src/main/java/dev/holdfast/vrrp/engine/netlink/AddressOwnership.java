@@ -1,6 +1,6 @@
 package dev.holdfast.vrrp.engine.netlink;
 
-import dev.holdfast.vrrp.wire.IpFamily;
+import dev.holdfast.vrrp.net.IpFamily;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 

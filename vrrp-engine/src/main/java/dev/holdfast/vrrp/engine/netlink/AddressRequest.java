@@ -1,6 +1,6 @@
 package dev.holdfast.vrrp.engine.netlink;
 
-import dev.holdfast.vrrp.wire.IpAddress;
+import dev.holdfast.vrrp.net.IpAddress;
 import java.util.Optional;
 
 /**

@@ -50,7 +50,7 @@ public final class NetlinkEvents implements AutoCloseable {
                             fd,
                             Linux.SOL_SOCKET,
                             Linux.SO_ATTACH_FILTER,
-                            Layouts.sockFprog(scratch, RenewalFilter.program(renewals.port()))));
+                            Layouts.sockFprog(scratch, RenewalBpfFilter.program(renewals.port()))));
         }
     }
 

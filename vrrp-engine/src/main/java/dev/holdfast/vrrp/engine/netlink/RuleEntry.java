@@ -1,7 +1,7 @@
 package dev.holdfast.vrrp.engine.netlink;
 
-import dev.holdfast.vrrp.wire.IpAddress;
-import dev.holdfast.vrrp.wire.IpFamily;
+import dev.holdfast.vrrp.net.IpAddress;
+import dev.holdfast.vrrp.net.IpFamily;
 import java.util.Optional;
 import java.util.OptionalInt;
 

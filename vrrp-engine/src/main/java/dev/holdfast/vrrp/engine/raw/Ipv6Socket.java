@@ -4,8 +4,8 @@ import dev.holdfast.vrrp.engine.ffi.Bpf;
 import dev.holdfast.vrrp.engine.ffi.Ipv6Layouts;
 import dev.holdfast.vrrp.engine.ffi.Libc;
 import dev.holdfast.vrrp.engine.ffi.Linux;
+import dev.holdfast.vrrp.net.IpAddress;
 import dev.holdfast.vrrp.wire.AdvertisementCodec;
-import dev.holdfast.vrrp.wire.IpAddress;
 import dev.holdfast.vrrp.wire.RejectReason;
 import org.jspecify.annotations.Nullable;
 

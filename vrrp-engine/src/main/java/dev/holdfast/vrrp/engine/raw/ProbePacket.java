@@ -6,9 +6,9 @@ import dev.holdfast.vrrp.engine.ffi.Layouts;
 import dev.holdfast.vrrp.engine.ffi.Libc;
 import dev.holdfast.vrrp.engine.ffi.Linux;
 import dev.holdfast.vrrp.engine.ffi.SystemCallException;
+import dev.holdfast.vrrp.net.IpAddress;
+import dev.holdfast.vrrp.net.IpFamily;
 import dev.holdfast.vrrp.wire.AdvertisementCodec;
-import dev.holdfast.vrrp.wire.IpAddress;
-import dev.holdfast.vrrp.wire.IpFamily;
 import java.lang.foreign.Arena;
 import java.lang.foreign.MemorySegment;
 import java.lang.foreign.ValueLayout;
@@ -56,7 +56,9 @@ public record ProbePacket(int protocol, int port, int size, int ifindex, IpAddre
                 check(libc.setsockopt(fd, Linux.SOL_SOCKET, Linux.SO_BINDTOIFINDEX, ifindex));
                 int bound = libc.bind(fd, address(arena, local));
                 MemorySegment data = arena.allocateFrom(ValueLayout.JAVA_BYTE, bytes(mark));
-                return bound < 0 ? bound : (int) Math.min(0, libc.sendto(fd, data, data.byteSize(), 0, address(arena, remote)));
+                return bound < 0
+                        ? bound
+                        : (int) Math.min(0, libc.sendto(fd, data, data.byteSize(), 0, address(arena, remote)));
             } finally {
                 libc.close(fd);
             }
@@ -81,7 +83,11 @@ public record ProbePacket(int protocol, int port, int size, int ifindex, IpAddre
                     check(libc.bind(fd, address(arena, local)));
                     check(libc.connect(fd, address(arena, remote)));
                 } else if (isIpv4()) {
-                    check(libc.setsockopt(fd, Linux.IPPROTO_IP, Linux.IP_ADD_MEMBERSHIP, Layouts.ipMreqn(arena, remote.low(), ifindex)));
+                    check(libc.setsockopt(
+                            fd,
+                            Linux.IPPROTO_IP,
+                            Linux.IP_ADD_MEMBERSHIP,
+                            Layouts.ipMreqn(arena, remote.low(), ifindex)));
                 } else {
                     MemorySegment group = Ipv6Layouts.mreq(arena, remote.high(), remote.low(), ifindex);
                     check(libc.setsockopt(fd, Linux.IPPROTO_IPV6, Linux.IPV6_ADD_MEMBERSHIP, group));
@@ -156,7 +162,8 @@ public record ProbePacket(int protocol, int port, int size, int ifindex, IpAddre
 
     private int open(Libc libc) {
         int type = Linux.SOCK_RAW | Linux.SOCK_NONBLOCK | Linux.SOCK_CLOEXEC;
-        return SystemCallException.check("a raw socket cannot be opened", libc.socket(either(Linux.AF_INET, Linux.AF_INET6), type, protocol));
+        return SystemCallException.check(
+                "a raw socket cannot be opened", libc.socket(either(Linux.AF_INET, Linux.AF_INET6), type, protocol));
     }
 
     private static void filter(Libc libc, Arena arena, int fd, long... program) {

@@ -6,8 +6,8 @@ import dev.holdfast.vrrp.engine.ffi.Layouts;
 import dev.holdfast.vrrp.engine.ffi.Libc;
 import dev.holdfast.vrrp.engine.ffi.Linux;
 import dev.holdfast.vrrp.engine.ffi.SystemCallException;
-import dev.holdfast.vrrp.wire.IpAddress;
-import dev.holdfast.vrrp.wire.IpFamily;
+import dev.holdfast.vrrp.net.IpAddress;
+import dev.holdfast.vrrp.net.IpFamily;
 import dev.holdfast.vrrp.wire.RejectReason;
 import java.lang.foreign.Arena;
 import java.lang.foreign.MemorySegment;
@@ -21,7 +21,7 @@ import org.jspecify.annotations.Nullable;
  * A non-blocking socket of protocol 112 that receives and sends on one interface, for all virtual routers there.
  * Belongs to the thread that opened it.
  */
-public abstract sealed class RawSocket implements Received, AutoCloseable permits Ipv4Socket, Ipv6Socket {
+public abstract sealed class RawSocket implements ReceivedDatagram, AutoCloseable permits Ipv4Socket, Ipv6Socket {
     /** An IPv4 header with options, 255 addresses and a trailer, with room to spare. */
     private static final int MAX_DATAGRAM = 2048;
 
@@ -162,7 +162,7 @@ public abstract sealed class RawSocket implements Received, AutoCloseable permit
      * @param shutOut blocked senders
      */
     public final void hear(int @Nullable [] virtualRouterIds, Collection<IpAddress> shutOut) {
-        filter(RouterFilter.program(loadVirtualRouterId(), virtualRouterIds, shutOut));
+        filter(AdvertBpfFilter.program(loadVirtualRouterId(), virtualRouterIds, shutOut));
     }
 
     /** The BPF instructions that load the virtual router id, from where the family's sockets see a packet. */

@@ -1,6 +1,6 @@
 package dev.holdfast.vrrp.engine.spec;
 
-import dev.holdfast.vrrp.wire.IpAddress;
+import dev.holdfast.vrrp.net.IpAddress;
 
 /**
  * The identity of an address. Link-local addresses differ per link; all others are the same everywhere.

@@ -1,6 +1,6 @@
 package dev.holdfast.vrrp.engine.spec;
 
-import dev.holdfast.vrrp.wire.IpFamily;
+import dev.holdfast.vrrp.net.IpFamily;
 
 /**
  * What tells the virtual routers of this host apart on the network. The name of an instance is for people and may change.

@@ -1,7 +1,8 @@
 package dev.holdfast.vrrp.engine.spec;
 
-import dev.holdfast.vrrp.wire.IpAddress;
-import dev.holdfast.vrrp.wire.IpFamily;
+import dev.holdfast.vrrp.net.IpAddress;
+import dev.holdfast.vrrp.net.IpFamily;
+import dev.holdfast.vrrp.net.IpPrefix;
 
 /**
  * An address that moves with the MASTER.

@@ -1,6 +1,6 @@
 package dev.holdfast.vrrp.engine.spec;
 
-import dev.holdfast.vrrp.wire.IpFamily;
+import dev.holdfast.vrrp.net.IpFamily;
 import java.util.HexFormat;
 import java.util.regex.Pattern;
 

@@ -1,8 +1,9 @@
 package dev.holdfast.vrrp.engine.spec;
 
 import dev.holdfast.vrrp.engine.netlink.RouteEntry;
-import dev.holdfast.vrrp.wire.IpAddress;
-import dev.holdfast.vrrp.wire.IpFamily;
+import dev.holdfast.vrrp.net.IpAddress;
+import dev.holdfast.vrrp.net.IpFamily;
+import dev.holdfast.vrrp.net.IpPrefix;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;

@@ -1,7 +1,8 @@
 package dev.holdfast.vrrp.engine.spec;
 
 import dev.holdfast.vrrp.engine.netlink.RuleEntry;
-import dev.holdfast.vrrp.wire.IpFamily;
+import dev.holdfast.vrrp.net.IpFamily;
+import dev.holdfast.vrrp.net.IpPrefix;
 import java.util.Locale;
 import java.util.Optional;
 import java.util.OptionalInt;

@@ -1,6 +1,6 @@
 package dev.holdfast.vrrp.engine.status;
 
-import dev.holdfast.vrrp.wire.IpAddress;
+import dev.holdfast.vrrp.net.IpAddress;
 
 /**
  * A clock difference for which the signed adverts of another host are refused.

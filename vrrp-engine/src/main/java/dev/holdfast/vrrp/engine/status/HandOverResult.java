@@ -1,7 +1,7 @@
 package dev.holdfast.vrrp.engine.status;
 
 import dev.holdfast.vrrp.fsm.VrrpState;
-import dev.holdfast.vrrp.wire.IpAddress;
+import dev.holdfast.vrrp.net.IpAddress;
 import java.time.Duration;
 import java.util.Optional;
 

@@ -2,8 +2,8 @@ package dev.holdfast.vrrp.engine.advert;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.holdfast.vrrp.wire.IpAddress;
-import dev.holdfast.vrrp.wire.IpFamily;
+import dev.holdfast.vrrp.net.IpAddress;
+import dev.holdfast.vrrp.net.IpFamily;
 import java.nio.ByteBuffer;
 import java.util.HashSet;
 import java.util.Set;

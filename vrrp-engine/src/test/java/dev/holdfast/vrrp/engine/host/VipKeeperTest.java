@@ -9,7 +9,7 @@ import dev.holdfast.vrrp.engine.netlink.Link;
 import dev.holdfast.vrrp.engine.netlink.NetlinkMessage;
 import dev.holdfast.vrrp.engine.spec.AddressOptions;
 import dev.holdfast.vrrp.engine.spec.VipAddress;
-import dev.holdfast.vrrp.wire.IpAddress;
+import dev.holdfast.vrrp.net.IpAddress;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
@@ -134,7 +134,7 @@ class VipKeeperTest {
 
     @Test
     void anInterfaceForAVirtualMacMayLoseItsOnlyAddressAlsoWhereTheKernelKeepsNoMark() {
-        String alias = new VirtualLinkAlias(1, Optional.empty(), "VI_1").toString();
+        String alias = new VirtualMacAlias(1, Optional.empty(), "VI_1").toString();
         network.accept(new NetlinkMessage.LinkIs(
                 new Link(9, "vrrp.51", 0, 0x00005e000133L, new Link.Macvlan(ETH0, Link.Macvlan.BRIDGE, alias))));
         network.accept(

@@ -3,7 +3,7 @@ package dev.holdfast.vrrp.engine.neighbours;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.holdfast.vrrp.engine.status.VipConflict;
-import dev.holdfast.vrrp.wire.IpAddress;
+import dev.holdfast.vrrp.net.IpAddress;
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.Test;
 

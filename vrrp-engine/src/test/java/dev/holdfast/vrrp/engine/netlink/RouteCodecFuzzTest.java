@@ -3,7 +3,7 @@ package dev.holdfast.vrrp.engine.netlink;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.code_intelligence.jazzer.junit.FuzzTest;
-import dev.holdfast.vrrp.wire.IpFamily;
+import dev.holdfast.vrrp.net.IpFamily;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;

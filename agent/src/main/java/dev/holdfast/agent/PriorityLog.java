@@ -1,0 +1,55 @@
+package dev.holdfast.agent;
+
+import dev.holdfast.agent.config.VrrpConfig;
+import dev.holdfast.agent.log.AsyncLogAppender;
+import dev.holdfast.agent.notify.NotifyEvent;
+import dev.holdfast.vrrp.engine.spec.InstanceSpec;
+import dev.holdfast.vrrp.fsm.VrrpState;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.function.Consumer;
+import java.util.function.Function;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** Logs priority changes. If configured, also sends them to the event streams, like keepalived's notify_priority_changes. */
+final class PriorityLog {
+    private static final Logger LOG = LoggerFactory.getLogger(PriorityLog.class);
+
+    private final Function<InstanceSpec, VrrpState> states;
+    private final Consumer<NotifyEvent> stream;
+    private final Map<String, Integer> last = new HashMap<>();
+
+    /**
+     * Starts without known priorities.
+     *
+     * @param states an instance's state
+     * @param stream takes the events
+     */
+    PriorityLog(Function<InstanceSpec, VrrpState> states, Consumer<NotifyEvent> stream) {
+        this.states = states;
+        this.stream = stream;
+    }
+
+    /** Takes an instance's effective priority, and reports it if it changed. */
+    synchronized void reckoned(VrrpConfig config, String name, int priority) {
+        config.instance(name).ifPresent(instance -> {
+            Integer before = last.put(name, priority);
+            int old = before == null ? instance.spec().priority() : before;
+            if (old != priority) {
+                LOG.info(
+                        AsyncLogAppender.ALWAYS, "({}) Changing effective priority from {} to {}", name, old, priority);
+            }
+            VrrpState state = states.apply(instance.spec());
+            boolean takesPart = state == VrrpState.MASTER || state == VrrpState.BACKUP;
+            if (old != priority && takesPart && instance.hooks().priorityChanges()) {
+                stream.accept(new NotifyEvent(
+                        name,
+                        state == VrrpState.MASTER
+                                ? NotifyEvent.State.MASTER_PRIORITY
+                                : NotifyEvent.State.BACKUP_PRIORITY,
+                        priority));
+            }
+        });
+    }
+}

@@ -1,0 +1,121 @@
+package dev.holdfast.agent;
+
+import com.fasterxml.jackson.databind.node.ArrayNode;
+import com.fasterxml.jackson.databind.node.JsonNodeFactory;
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import dev.holdfast.agent.config.HoldfastConfig;
+import dev.holdfast.agent.config.InstanceConfig;
+import dev.holdfast.swarm.AdvertiseAddress;
+import dev.holdfast.swarm.ClusterFacts;
+import dev.holdfast.swarm.HealConfig;
+import dev.holdfast.swarm.LocalAddresses;
+import dev.holdfast.swarm.NetworkWitnessProbe;
+import dev.holdfast.swarm.SwarmConfig;
+import dev.holdfast.swarm.SwarmSnapshot;
+import dev.holdfast.swarm.SwarmState;
+import dev.holdfast.swarm.Witness;
+import dev.holdfast.swarm.WitnessProbe;
+import dev.holdfast.vrrp.net.IpAddress;
+import java.net.InetAddress;
+import java.net.InterfaceAddress;
+import java.net.NetworkInterface;
+import java.net.SocketException;
+import java.time.Duration;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Locale;
+import java.util.Set;
+import org.jspecify.annotations.Nullable;
+
+/** The part of the status that {@code whatif} on any host needs: this host's networks, and whether it could heal. */
+final class WhatIfFacts {
+
+    private static final Duration ASK_WITNESSES_EVERY = Duration.ofSeconds(30);
+
+    private final WitnessProbe probe =
+            new NetworkWitnessProbe(LocalAddresses.ofThisHost(), SwarmSupervisor::answersByArp);
+    private volatile @Nullable Healing healing;
+
+    private record Healing(SwarmConfig config, long atNanos, ObjectNode json) {}
+
+    /** Asks the witnesses if that is due. Blocks for some seconds if one is silent. */
+    void refresh(SwarmConfig config, @Nullable SwarmSnapshot seen) {
+        if (!config.enabled() || seen == null || seen.state() != SwarmState.HAS_LEADER) {
+            healing = null;
+            return;
+        }
+        Healing last = healing;
+        if (last == null
+                || !last.config().equals(config)
+                || System.nanoTime() - last.atNanos() > ASK_WITNESSES_EVERY.toNanos()) {
+            healing = new Healing(config, System.nanoTime(), describe(config, seen));
+        }
+    }
+
+    /** Adds {@code interfaces}, and on a manager that has a leader {@code healing}. */
+    void addTo(ObjectNode status, HoldfastConfig config, List<InetAddress> own) {
+        Healing last = healing;
+        if (last != null) {
+            status.set("healing", last.json());
+        }
+        Set<String> used = new HashSet<>();
+        for (InstanceConfig instance : config.vrrp().instances()) {
+            used.add(instance.spec().interfaceName());
+            instance.spec().addresses().forEach(vip -> used.add(instance.spec().deviceOf(vip)));
+            instance.track().interfaces().forEach(tracked -> used.add(tracked.name()));
+        }
+        config.vrrp()
+                .groups()
+                .forEach(group -> group.track().interfaces().forEach(tracked -> used.add(tracked.name())));
+        InetAddress swarm =
+                AdvertiseAddress.literal(status.at("/healing/address").asText());
+        ObjectNode interfaces = status.putObject("interfaces");
+        try {
+            for (NetworkInterface card : NetworkInterface.networkInterfaces().toList()) {
+                for (InterfaceAddress each : card.getInterfaceAddresses()) {
+                    InetAddress address = each.getAddress();
+                    if (own.contains(address) && (used.contains(card.getName()) || address.equals(swarm))) {
+                        interfaces
+                                .withArrayProperty(card.getName())
+                                .add(IpAddress.of(address.getAddress()) + "/" + each.getNetworkPrefixLength());
+                    }
+                }
+            }
+        } catch (SocketException e) {
+            // The host has no interface with an address.
+        }
+    }
+
+    private ObjectNode describe(SwarmConfig config, SwarmSnapshot seen) {
+        HealConfig heal = config.heal();
+        ClusterFacts cluster = seen.cluster();
+        ObjectNode json = JsonNodeFactory.instance
+                .objectNode()
+                .put("address", seen.nodeAddress())
+                .put("autolock", cluster != null && cluster.autolock())
+                .put("holdMillis", heal.hold().toMillis())
+                .put("patienceMillis", heal.patience().toMillis())
+                .put("cooldownMillis", heal.cooldown().toMillis())
+                .put("maxAttempts", heal.maxAttempts());
+        if (AdvertiseAddress.choose(
+                        config.advertiseAddress(),
+                        seen.nodeAddress(),
+                        LocalAddresses.ofThisHost().current(),
+                        config.vips())
+                instanceof AdvertiseAddress.Unusable unusable) {
+            json.put("addressRefused", unusable.reason().label());
+        }
+        ArrayNode witnesses = json.putArray("witnesses");
+        for (Witness witness : heal.effectiveWitnesses()) {
+            WitnessProbe.Answer answer = probe.ask(witness, AdvertiseAddress.literal(seen.nodeAddress()));
+            InetAddress address = NetworkWitnessProbe.addressOf(witness);
+            witnesses
+                    .addObject()
+                    .put("name", witness.toString())
+                    .put("address", address == null ? "" : address.getHostAddress())
+                    .put("outcome", answer.outcome().name().toLowerCase(Locale.ROOT))
+                    .put("detail", answer.detail());
+        }
+        return json;
+    }
+}

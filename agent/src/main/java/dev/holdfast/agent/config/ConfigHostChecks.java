@@ -1,0 +1,190 @@
+package dev.holdfast.agent.config;
+
+import dev.holdfast.config.report.ConfigWarning;
+import dev.holdfast.config.report.WarningReason;
+import dev.holdfast.vrrp.engine.spec.InstanceSpec;
+import dev.holdfast.vrrp.engine.spec.Transport;
+import dev.holdfast.vrrp.engine.spec.VipAddress;
+import dev.holdfast.vrrp.engine.spec.VirtualRoute;
+import java.net.InetAddress;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Optional;
+
+/**
+ * Checks a configuration against a host. All findings are warnings: an interface may appear later, and the file may be
+ * meant for a different host.
+ */
+public final class ConfigHostChecks {
+    private final Host host;
+    private final Positions positions;
+    private final List<ConfigWarning> warnings = new ArrayList<>();
+
+    private ConfigHostChecks(Host host, Positions positions) {
+        this.host = host;
+        this.positions = positions;
+    }
+
+    /** Returns the warnings in file order. */
+    public static List<ConfigWarning> of(LoadedConfig loaded, Host host) {
+        ConfigHostChecks checks = new ConfigHostChecks(host, loaded.positions());
+        for (InstanceConfig instance : loaded.config().vrrp().instances()) {
+            checks.instance(instance);
+        }
+        for (GroupConfig group : loaded.config().vrrp().groups()) {
+            String key = "holdfast.vrrp.groups." + HoconSection.keyOf(group.name());
+            checks.interfaces(key, group.track());
+            checks.hooks(key, group.hooks());
+        }
+        for (ScriptConfig script : loaded.config().vrrp().scripts()) {
+            checks.script(script);
+        }
+        InetAddress advertise = loaded.config().swarm().advertiseAddress();
+        if (advertise != null && loaded.config().swarm().enabled()) {
+            checks.address("holdfast.swarm.advertise-address", advertise);
+        }
+        return checks.warnings.stream()
+                .sorted(Comparator.comparing(ConfigWarning::position))
+                .toList();
+    }
+
+    /** Returns the warnings except those about missing interfaces and addresses, which may appear later. */
+    public static List<ConfigWarning> lasting(LoadedConfig loaded, Host host) {
+        return of(loaded, host).stream()
+                .filter(warning -> warning.reason() != WarningReason.INTERFACE_MISSING
+                        && warning.reason() != WarningReason.ADDRESS_MISSING)
+                .toList();
+    }
+
+    private void instance(InstanceConfig instance) {
+        InstanceSpec spec = instance.spec();
+        String key = "holdfast.vrrp.instances." + HoconSection.keyOf(spec.name());
+        networkInterface(key + ".interface", spec.interfaceName());
+        noPort(key + ".interface", spec.interfaceName());
+        addresses(key + ".addresses", spec.addresses());
+        addresses(key + ".excluded-addresses", spec.excludedAddresses());
+        List<VirtualRoute> routes = spec.routing().routes();
+        for (int i = 0; i < routes.size(); i++) {
+            String item = key + ".routes[" + i + "]";
+            routes.get(i).devices().distinct().forEach(device -> networkInterface(item, device));
+        }
+        String sourceKey =
+                key + (spec.transport() instanceof Transport.Unicast ? ".unicast.source" : ".multicast.source");
+        spec.transport().source().ifPresent(source -> address(sourceKey, source.toInetAddress()));
+        interfaces(key, instance.track());
+        hooks(key, instance.hooks());
+    }
+
+    private void interfaces(String key, TrackConfig track) {
+        List<TrackerReference> interfaces = track.interfaces();
+        for (int i = 0; i < interfaces.size(); i++) {
+            networkInterface(
+                    key + ".track.interfaces[" + i + "]", interfaces.get(i).name());
+        }
+    }
+
+    private void hooks(String key, NotifyConfig hooks) {
+        hooks(key + ".notify.any", hooks.any());
+        hooks(key + ".notify.master", hooks.master());
+        hooks(key + ".notify.backup", hooks.backup());
+        hooks(key + ".notify.fault", hooks.fault());
+        hooks(key + ".notify.stop", hooks.stop());
+    }
+
+    private void addresses(String key, List<VipAddress> addresses) {
+        for (int i = 0; i < addresses.size(); i++) {
+            String item = key + "[" + i + "].device";
+            addresses.get(i).options().device().ifPresent(device -> {
+                networkInterface(item, device);
+                noPort(item, device);
+            });
+        }
+    }
+
+    private void hooks(String key, List<Hook> hooks) {
+        for (int i = 0; i < hooks.size(); i++) {
+            Hook hook = hooks.get(i);
+            String item = key + "[" + i + "]";
+            // The contents of a hook directory may change at any time.
+            if (!host.hasDirectory(hook.command().program())) {
+                command(item, hook.command());
+            }
+            runner(item, hook.command(), hook.user(), hook.writers());
+        }
+    }
+
+    private void runner(String key, Command command, Optional<String> user, ScriptWriters writers) {
+        user.filter(name -> !host.hasUser(name))
+                .ifPresent(name -> warn(WarningReason.USER_MISSING, key + ".user", "this host has no user " + name));
+        if (user.isEmpty() || user.get().equals("root")) {
+            host.writable(command)
+                    .ifPresent(found -> warn(
+                            WarningReason.SCRIPT_WRITABLE_BY_OTHERS,
+                            key,
+                            found.consequence(writers) + "; " + found.remedy()));
+        }
+    }
+
+    private void script(ScriptConfig script) {
+        String key = "holdfast.vrrp.scripts." + HoconSection.keyOf(script.name());
+        command(key + ".command", script.command());
+        runner(key, script.command(), script.user(), script.writers());
+    }
+
+    private void networkInterface(String key, String name) {
+        if (!host.hasInterface(name)) {
+            warn(
+                    WarningReason.INTERFACE_MISSING,
+                    key,
+                    "this host has no interface " + name + " at the moment; the agent waits for it");
+        }
+    }
+
+    private void noPort(String key, String name) {
+        host.masterOf(name)
+                .ifPresent(master -> warn(
+                        WarningReason.INTERFACE_IS_PORT,
+                        key,
+                        name + " is a port of " + master + ", which receives all its packets; write " + master));
+    }
+
+    private void address(String key, InetAddress address) {
+        if (!host.hasAddress(address)) {
+            warn(
+                    WarningReason.ADDRESS_MISSING,
+                    key,
+                    "this host does not have the address " + address.getHostAddress() + " at the moment");
+        }
+    }
+
+    private void command(String key, Command command) {
+        Path program = command.program();
+        if (!host.hasFile(program)) {
+            warn(WarningReason.SCRIPT_MISSING, key, "this host has no file " + program);
+        } else if (!host.canExecute(program)) {
+            warn(WarningReason.SCRIPT_NOT_EXECUTABLE, key, program + " is not executable; chmod +x " + program);
+        }
+        // If the program is a shell, the script is one of its arguments.
+        boolean forces = command.argv().stream()
+                .anyMatch(word -> word.contains("force-new-cluster")
+                        || (word.startsWith("/")
+                                && word.indexOf('\0') < 0
+                                && host.beginningOf(Path.of(word))
+                                        .filter(text -> text.contains("force-new-cluster"))
+                                        .isPresent()));
+        if (forces) {
+            warn(
+                    WarningReason.SCRIPT_FORCES_SWARM,
+                    key,
+                    "this script forces a new Swarm cluster, which destroys a healthy quorum that is electing a leader;"
+                            + " remove it, Holdfast heals the Swarm itself");
+        }
+    }
+
+    private void warn(WarningReason reason, String key, String text) {
+        warnings.add(
+                new ConfigWarning(reason, positions.of(key), positions.called().apply(key), text));
+    }
+}

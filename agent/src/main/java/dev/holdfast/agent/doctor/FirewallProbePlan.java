@@ -1,0 +1,145 @@
+package dev.holdfast.agent.doctor;
+
+import dev.holdfast.agent.config.HoldfastConfig;
+import dev.holdfast.swarm.ClusterFacts;
+import dev.holdfast.swarm.Endpoint;
+import dev.holdfast.swarm.Manager;
+import dev.holdfast.swarm.SwarmNode;
+import dev.holdfast.swarm.SwarmSnapshot;
+import dev.holdfast.vrrp.engine.ffi.Linux;
+import dev.holdfast.vrrp.engine.host.NetworkCard;
+import dev.holdfast.vrrp.engine.raw.ProbePacket;
+import dev.holdfast.vrrp.engine.spec.InstanceSpec;
+import dev.holdfast.vrrp.engine.spec.Transport;
+import dev.holdfast.vrrp.net.IpAddress;
+import dev.holdfast.vrrp.net.IpFamily;
+import java.io.IOException;
+import java.net.DatagramSocket;
+import java.net.Inet6Address;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
+import java.net.NetworkInterface;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.stream.Stream;
+
+/** Decides which test packets this host exchanges with another. Only this host's own settings count, never a request. */
+record FirewallProbePlan(HoldfastConfig config, Optional<SwarmSnapshot> swarm, List<NetworkCard> cards) {
+    /** The largest packet of an overlay network with Docker's default MTU. */
+    private static final int LARGEST = 1500;
+
+    /** Whether it is another host in one of this host's networks, a unicast peer, or a node of the Swarm. */
+    boolean allows(InetAddress remote) {
+        IpAddress address = ip(remote);
+        boolean own = cards.stream()
+                .flatMap(card -> card.addresses().stream())
+                .anyMatch(each -> each.address().equals(address));
+        Stream<String> nodes = swarm.stream()
+                .flatMap(seen -> Stream.concat(
+                        seen.nodes().stream().map(SwarmNode::address),
+                        seen.managers().stream()
+                                .map(Manager::endpoint)
+                                .filter(Objects::nonNull)
+                                .map(Endpoint::host)));
+        return !own
+                && !remote.isLoopbackAddress()
+                && (cards.stream().anyMatch(card -> isOn(card, remote))
+                        || config.vrrp().specs().stream()
+                                .anyMatch(spec -> peers(spec).contains(address))
+                        || nodes.anyMatch(address.toString()::equals));
+    }
+
+    /** The address that this host uses towards the other. */
+    InetAddress source(InetAddress remote) throws IOException {
+        for (InstanceSpec spec : config.vrrp().specs()) {
+            Optional<IpAddress> source = spec.transport().source();
+            if (source.isPresent() && peers(spec).contains(ip(remote))) {
+                return scoped(source.get(), ifindex(spec));
+            }
+        }
+        try (DatagramSocket route = new DatagramSocket()) {
+            // This sends nothing.
+            route.connect(new InetSocketAddress(remote, config.http().listen().getPort()));
+            return scoped(ip(route.getLocalAddress()), remote instanceof Inet6Address six ? six.getScopeId() : 0);
+        }
+    }
+
+    /** Each packet goes to the other host, or to a group on its link, to which it could send by itself. */
+    Map<Traffic, ProbePacket> packets(InetAddress local, InetAddress remote) throws IOException {
+        Map<Traffic, ProbePacket> packets = new LinkedHashMap<>();
+        for (InstanceSpec spec : config.vrrp().specs()) {
+            int ifindex = ifindex(spec);
+            Optional<IpAddress> source = spec.transport().source();
+            if (spec.transport() instanceof Transport.Multicast to
+                    && cards.stream().anyMatch(card -> card.index() == ifindex && isOn(card, remote))) {
+                IpAddress from = source.orElseGet(() -> new IpAddress(spec.family(), 0, 0));
+                packets.put(
+                        Traffic.adverts(spec),
+                        new ProbePacket(Linux.IPPROTO_VRRP, 0, 0, ifindex, from, to.group(spec.family())));
+            } else if (peers(spec).contains(ip(remote)) && source.stream().allMatch(ip(local)::equals)) {
+                packets.put(
+                        Traffic.adverts(spec),
+                        new ProbePacket(Linux.IPPROTO_VRRP, 0, 0, ifindex, ip(local), ip(remote)));
+            }
+        }
+        if (remote.isLinkLocalAddress()) {
+            return packets;
+        }
+        List<Traffic> ports =
+                new ArrayList<>(Traffic.ofAgents(config, at -> at.isAnyLocalAddress() || at.equals(local)));
+        String inSwarm = swarm.map(SwarmSnapshot::nodeAddress).orElse("");
+        if (config.swarm().enabled()
+                && (inSwarm.isEmpty() || inSwarm.equals(ip(local).toString()))) {
+            ports.addAll(swarmTraffic());
+        }
+        NetworkInterface card = NetworkInterface.getByInetAddress(local);
+        int large = card == null ? LARGEST : Math.min(LARGEST, card.getMTU());
+        for (Traffic each : ports) {
+            packets.put(
+                    each,
+                    new ProbePacket(each.protocol(), each.port(), each.large() ? large : 0, 0, ip(local), ip(remote)));
+        }
+        return packets;
+    }
+
+    List<Traffic> swarmTraffic() {
+        int port = swarm.map(SwarmSnapshot::cluster)
+                .map(ClusterFacts::dataPathPort)
+                .orElse(0);
+        return config.swarm().enabled() ? Traffic.ofSwarm(port == 0 ? Traffic.OVERLAY_PORT : port) : List.of();
+    }
+
+    /** 0 if the interface is missing. */
+    int ifindex(InstanceSpec spec) {
+        return cards.stream()
+                .filter(card -> card.name().equals(spec.interfaceName()))
+                .mapToInt(NetworkCard::index)
+                .findAny()
+                .orElse(0);
+    }
+
+    static List<IpAddress> peers(InstanceSpec spec) {
+        return spec.transport() instanceof Transport.Unicast unicast
+                ? unicast.peers().stream().map(Transport.Peer::address).toList()
+                : List.of();
+    }
+
+    private static boolean isOn(NetworkCard card, InetAddress remote) {
+        return (remote instanceof Inet6Address six && six.isLinkLocalAddress())
+                ? six.getScopeId() == card.index()
+                : card.addresses().stream().anyMatch(own -> own.networkContains(ip(remote)));
+    }
+
+    static InetAddress scoped(IpAddress address, int ifindex) {
+        boolean needsScope = address.family() == IpFamily.IPV6 && address.isLinkLocal();
+        return needsScope ? InetAddress.ofLiteral(address + "%" + ifindex) : address.toInetAddress();
+    }
+
+    static IpAddress ip(InetAddress address) {
+        return IpAddress.of(address.getAddress());
+    }
+}

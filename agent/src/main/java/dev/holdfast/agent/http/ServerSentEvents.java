@@ -1,0 +1,85 @@
+package dev.holdfast.agent.http;
+
+import java.io.IOException;
+import java.time.Duration;
+import java.util.EnumMap;
+import java.util.Map;
+import java.util.Optional;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Serves a {@link Feed} as server-sent events (WHATWG HTML, 9.2). A stream ends before the server's response timeout,
+ * and the client reconnects. That timeout disconnects slow clients, so no stream stays open forever. Only
+ * {@link HttpServer} limits the number of streams: with a separate limit, one client could take all of them.
+ */
+public final class ServerSentEvents {
+    private static final Logger LOG = LoggerFactory.getLogger(ServerSentEvents.class);
+
+    /** Below {@link HttpServer}'s limit of 30 s, with room for a last write. */
+    static final Duration LIFE = Duration.ofSeconds(25);
+
+    /** The longest time between two events. After 1.5 s without one, the page treats the host as unreachable. */
+    private static final Duration BEAT = Duration.ofSeconds(1);
+
+    private static final HttpExchange.Part BEGIN = new HttpExchange.Part("retry: 500\n\n");
+    private static final HttpExchange.Part ALL_IS_AS_BEFORE = new HttpExchange.Part("event: beat\ndata: 1\n\n");
+
+    private final Feed feed;
+    private final Map<HttpRefusal, Long> refusals = new EnumMap<>(HttpRefusal.class);
+    private HttpExchange.@Nullable Part latestPart;
+    private long latestNumber;
+
+    public ServerSentEvents(Feed feed) {
+        this.feed = feed;
+    }
+
+    /** How many clients were refused so far; absent is zero. */
+    public Map<HttpRefusal, Long> refusals() {
+        synchronized (refusals) {
+            return Map.copyOf(refusals);
+        }
+    }
+
+    /** Streams events until the stream's lifetime ends or the client disconnects. */
+    void serve(HttpExchange exchange) throws IOException {
+        long end = System.nanoTime() + LIFE.toNanos();
+        try {
+            exchange.begin(200);
+            exchange.part(BEGIN);
+            long told = 0;
+            for (long left = LIFE.toNanos(); left > 0; left = end - System.nanoTime()) {
+                Optional<Feed.Version> version = feed.next(told, Duration.ofNanos(Math.min(left, BEAT.toNanos())));
+                if (version.isPresent()) {
+                    told = version.get().number();
+                    exchange.part(shared(version.get()));
+                } else {
+                    exchange.part(ALL_IS_AS_BEFORE);
+                }
+            }
+            exchange.part(HttpExchange.Part.LAST);
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+        }
+    }
+
+    /** All readers of a version are sent the same bytes. */
+    private synchronized HttpExchange.Part shared(Feed.Version version) {
+        HttpExchange.Part part = latestPart;
+        if (part == null || version.number() != latestNumber) {
+            part = new HttpExchange.Part("event: cluster\ndata: " + version.json() + "\n\n");
+            latestPart = part;
+            latestNumber = version.number();
+        }
+        return part;
+    }
+
+    /** Counts a refused client. */
+    void refused(HttpRefusal reason) {
+        LOG.debug("HTTP refuses a client: {}: {}", reason.label(), reason.text());
+        synchronized (refusals) {
+            refusals.merge(reason, 1L, Long::sum);
+        }
+    }
+}

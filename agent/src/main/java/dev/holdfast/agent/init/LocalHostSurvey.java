@@ -1,0 +1,141 @@
+package dev.holdfast.agent.init;
+
+import dev.holdfast.agent.config.ConfigLoader;
+import dev.holdfast.swarm.ApiReply;
+import dev.holdfast.swarm.DefaultGateway;
+import dev.holdfast.swarm.EngineInfo;
+import dev.holdfast.swarm.SwarmNode;
+import dev.holdfast.swarm.SwarmObservation;
+import dev.holdfast.swarm.docker.DockerSwarmGateway;
+import dev.holdfast.vrrp.engine.advert.NetworkScan;
+import dev.holdfast.vrrp.engine.advert.ObservedAdvert;
+import dev.holdfast.vrrp.engine.ffi.SystemCallException;
+import dev.holdfast.vrrp.engine.host.NetworkCard;
+import dev.holdfast.vrrp.engine.neighbours.ArpPing;
+import dev.holdfast.vrrp.engine.spec.Transport;
+import dev.holdfast.vrrp.engine.status.EngineException;
+import dev.holdfast.vrrp.net.IpAddress;
+import dev.holdfast.vrrp.net.IpFamily;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.net.URI;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.stream.Stream;
+
+/** Gathers facts from this host, Docker and the network. Changes nothing. */
+public final class LocalHostSurvey {
+    /** Three adverts at keepalived's default of one each second, plus a margin. */
+    private static final Duration LISTEN = Duration.ofMillis(3_200);
+
+    /** Extra time if a host has the address but sent no advert: its interval may be longer. */
+    private static final Duration LISTEN_ON = Duration.ofSeconds(7);
+
+    private static final Duration ANSWER = Duration.ofMillis(500);
+
+    private static final Set<IpAddress> UNSPECIFIED = Set.of(IpAddress.parse("0.0.0.0"), IpAddress.parse("::"));
+
+    private LocalHostSurvey() {}
+
+    /**
+     * Reads this host's name, interfaces, default route and Swarm nodes.
+     *
+     * @param docker where the engine listens
+     * @throws EngineException if the kernel does not list its interfaces
+     */
+    public static HostSurvey look(URI docker) throws EngineException {
+        boolean reachable = !"unix".equals(docker.getScheme()) || Files.exists(Path.of(docker.getPath()));
+        List<SwarmNode> nodes = List.of();
+        boolean inSwarm = false;
+        if (reachable) {
+            try (DockerSwarmGateway gateway = new DockerSwarmGateway(docker)) {
+                SwarmObservation seen = gateway.observe();
+                nodes = nodes(seen);
+                inSwarm = seen.info() instanceof ApiReply.Ok<EngineInfo>(EngineInfo info)
+                        && !info.nodeId().isEmpty();
+            }
+        }
+        return new HostSurvey(
+                ConfigLoader.kernelHostName(),
+                NetworkScan.networkCards(),
+                DefaultGateway.defaultRoute(),
+                reachable,
+                nodes.stream().map(SwarmNode::hostname).distinct().toList(),
+                nodes.stream().flatMap(LocalHostSurvey::address).distinct().toList(),
+                inSwarm);
+    }
+
+    private static List<SwarmNode> nodes(SwarmObservation seen) {
+        return seen.nodes() instanceof ApiReply.Ok<List<SwarmNode>>(List<SwarmNode> nodes)
+                ? nodes.stream()
+                        .filter(node -> !node.hostname().isEmpty())
+                        .sorted(Comparator.comparing((SwarmNode node) -> !node.isManagerByRole())
+                                .thenComparing(SwarmNode::hostname))
+                        .toList()
+                : List.of();
+    }
+
+    /** A manager that was made with {@code --advertise-addr} unset may report 0.0.0.0, or nothing. */
+    private static Stream<IpAddress> address(SwarmNode node) {
+        try {
+            IpAddress address = IpAddress.parse(node.address());
+            return UNSPECIFIED.contains(address) ? Stream.empty() : Stream.of(address);
+        } catch (IllegalArgumentException e) {
+            return Stream.empty();
+        }
+    }
+
+    /**
+     * Finds out who has an address, here and on an interface's network; takes three seconds, or ten if somebody has it and does not advertise it.
+     *
+     * @throws InitRefusedException if this process may not listen
+     */
+    public static AddressSurvey find(IpAddress vip, NetworkCard card, HostSurvey host)
+            throws InitRefusedException, InterruptedException {
+        if (host.has(Set.of(vip))) {
+            return new AddressSurvey(holder(vip), Set.of(), false);
+        }
+        Set<ObservedAdvert> heard = routersOn(card, vip.family(), LISTEN);
+        if (heard.stream().anyMatch(router -> router.addresses().contains(vip)) || !answers(vip)) {
+            return new AddressSurvey(AddressSurvey.Here.NOTHING, heard, false);
+        }
+        return new AddressSurvey(AddressSurvey.Here.NOTHING, routersOn(card, vip.family(), LISTEN_ON), true);
+    }
+
+    private static AddressSurvey.Here holder(IpAddress own) throws InterruptedException {
+        if (OtherHost.knownTo(own).stream().anyMatch(host -> host.priority() > 0)) {
+            return AddressSurvey.Here.HOLDFAST;
+        }
+        boolean keepalived = ProcessHandle.allProcesses()
+                .flatMap(process -> process.info().command().stream())
+                .anyMatch(command -> command.endsWith("/keepalived"));
+        return keepalived ? AddressSurvey.Here.KEEPALIVED : AddressSurvey.Here.HOST;
+    }
+
+    private static Set<ObservedAdvert> routersOn(NetworkCard card, IpFamily family, Duration howLong)
+            throws InitRefusedException, InterruptedException {
+        Transport.Multicast usual = new Transport.Multicast(Optional.empty());
+        try {
+            return NetworkScan.overhear(card.index(), family, Set.of(usual.group(family)), howLong);
+        } catch (EngineException e) {
+            throw new InitRefusedException(
+                    InitRefusal.CAN_NOT_LISTEN,
+                    "can't check whether another host has the address: " + e.getMessage() + "; run it with sudo");
+        }
+    }
+
+    private static boolean answers(IpAddress vip) {
+        try {
+            return vip.family() == IpFamily.IPV4
+                    ? ArpPing.answers(vip, ANSWER)
+                    : vip.toInetAddress().isReachable((int) ANSWER.toMillis());
+        } catch (IOException | UncheckedIOException | SystemCallException e) {
+            return false;
+        }
+    }
+}

@@ -1,0 +1,108 @@
+package dev.holdfast.agent.notify;
+
+import java.nio.channels.ServerSocketChannel;
+import java.nio.file.Path;
+import java.time.Clock;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.atomic.LongAdder;
+import org.jspecify.annotations.Nullable;
+
+/** Publishes transitions, and priority changes if configured, to a FIFO and a Unix socket. */
+public final class EventPublisher implements AutoCloseable {
+    /** How many events may wait for one reader. */
+    public static final int WAITING_EVENTS = 1024;
+
+    private final int capacity;
+    private final Clock clock;
+    private final LongAdder fifoLost = new LongAdder();
+    private final LongAdder socketLost = new LongAdder();
+    private final Map<String, StampedEvent> last = new LinkedHashMap<>();
+    private final List<EventBacklog> readers = new ArrayList<>();
+    private @Nullable EventFifo fifo;
+    private @Nullable EventSocket socket;
+
+    /** A stream that nobody reads yet. */
+    public EventPublisher() {
+        this(WAITING_EVENTS, Clock.systemUTC());
+    }
+
+    EventPublisher(int capacity, Clock clock) {
+        this.capacity = capacity;
+        this.clock = clock;
+    }
+
+    /** Passes an event on. Never blocks; may be called on the event loop. */
+    public synchronized void publish(NotifyEvent event) {
+        StampedEvent stamped = new StampedEvent(clock.instant(), event);
+        if (event.state() == NotifyEvent.State.STOP) {
+            last.remove(event.subject());
+        } else if (event.state().isTransition()) {
+            last.put(event.subject(), stamped);
+        }
+        readers.forEach(reader -> reader.add(stamped));
+        if (fifo != null) {
+            fifo.backlog().add(stamped);
+        }
+    }
+
+    /** Sets the FIFO, or none, and creates it if needed. Does nothing if the path is unchanged. */
+    public void writeTo(Optional<Path> path) {
+        @Nullable EventFifo old;
+        synchronized (this) {
+            old = fifo;
+            if (Optional.ofNullable(old).map(EventFifo::path).equals(path)) {
+                return;
+            }
+            fifo = path.map(to ->
+                            new EventFifo(to, new EventBacklog(capacity, fifoLost::increment), fifoLost::increment))
+                    .orElse(null);
+        }
+        if (old != null) {
+            old.close();
+        }
+    }
+
+    /** Serves readers that connect to this socket, until {@link #close}. */
+    public synchronized void serve(ServerSocketChannel server) {
+        socket = new EventSocket(server, this::subscribe, this::unsubscribe);
+    }
+
+    /** The number of events that were dropped instead of written to the FIFO. */
+    public long fifoLost() {
+        return fifoLost.sum();
+    }
+
+    /** Events that a reader of the socket did not get, summed over the readers. */
+    public long socketLost() {
+        return socketLost.sum();
+    }
+
+    /** Waits briefly for pending events to be written, then stops. */
+    @Override
+    public void close() {
+        @Nullable EventSocket serving;
+        synchronized (this) {
+            serving = socket;
+            socket = null;
+        }
+        writeTo(Optional.empty());
+        if (serving != null) {
+            serving.close();
+        }
+    }
+
+    private synchronized EventBacklog subscribe() {
+        EventBacklog reader = new EventBacklog(capacity, socketLost::increment);
+        last.values().forEach(reader::add);
+        readers.add(reader);
+        return reader;
+    }
+
+    private synchronized void unsubscribe(EventBacklog reader) {
+        readers.remove(reader);
+    }
+}

@@ -1,0 +1,436 @@
+package dev.holdfast.agent.peers;
+
+import dev.holdfast.agent.config.PeersConfig;
+import dev.holdfast.agent.status.PeersStatus;
+import dev.holdfast.peer.AgentKeys;
+import dev.holdfast.peer.PeerAnswer;
+import dev.holdfast.peer.PeerChannel;
+import dev.holdfast.peer.PeerCounters;
+import dev.holdfast.peer.PeerLimits;
+import dev.holdfast.peer.PeerRefusal;
+import dev.holdfast.peer.PeerState;
+import dev.holdfast.swarm.Endpoint;
+import dev.holdfast.swarm.SwarmSnapshot;
+import dev.holdfast.swarm.peer.AgentReport;
+import dev.holdfast.swarm.peer.PeerAnswers;
+import dev.holdfast.swarm.peer.PeerReply;
+import dev.holdfast.swarm.peer.PeerRequest;
+import dev.holdfast.swarm.peer.Peers;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
+import java.nio.charset.StandardCharsets;
+import java.security.GeneralSecurityException;
+import java.time.Duration;
+import java.util.Collection;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.concurrent.Semaphore;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Supplier;
+import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Talks to the other agents: exchanges reports once a second, and sends and answers requests. Without a secret, the
+ * channel is not loaded and there are no peers.
+ */
+public final class PeerMessenger implements Peers, AutoCloseable {
+    /** The time between reports. */
+    public static final Duration REPORT_INTERVAL = Duration.ofSeconds(1);
+
+    private static final Duration REPORT_LIMIT = Duration.ofSeconds(2);
+
+    /** Short, because shutdown waits for it. */
+    private static final Duration GOODBYE_LIMIT = Duration.ofMillis(500);
+
+    private static final Logger LOG = LoggerFactory.getLogger(PeerMessenger.class);
+
+    private final PeerAnswers answers;
+    private final Supplier<AgentReport> own;
+    private final Supplier<Set<InetAddress>> local;
+    private final Supplier<Set<InetAddress>> swarm;
+    private final AgentKeys keys;
+    private final PeerCounters counters = new PeerCounters();
+    private final RequestCounts requests = new RequestCounts();
+    private final PeerReports heard = new PeerReports();
+    private final Set<InetSocketAddress> selves = ConcurrentHashMap.newKeySet();
+    private final Set<String> reporting = ConcurrentHashMap.newKeySet();
+    private final Semaphore wake = new Semaphore(0);
+    private volatile @Nullable Wanted wanted;
+    private volatile @Nullable PeerChannel channel;
+    private volatile PeerDirectory directory = PeerDirectory.EMPTY;
+    private volatile String fault = "";
+    private volatile boolean closed;
+    private @Nullable Thread thread;
+
+    /** The configured settings. */
+    private record Wanted(
+            String node, PeersConfig config, List<InetAddress> unicastPeers, Set<InetAddress> virtualAddresses) {
+        boolean sameChannelAs(@Nullable Wanted other) {
+            return other != null
+                    && node.equals(other.node)
+                    && config.listen().equals(other.config.listen())
+                    && config.secrets().equals(other.config.secrets());
+        }
+    }
+
+    /**
+     * A link that does nothing until the first {@link #apply}.
+     *
+     * @param answers answers the others, see {@link OwnAnswers}
+     * @param own this agent's report
+     * @param local this host's addresses
+     * @param swarm where the Swarm's nodes are, see {@link SwarmAddresses}
+     * @param keys the keys that identify agents
+     */
+    public PeerMessenger(
+            PeerAnswers answers,
+            Supplier<AgentReport> own,
+            Supplier<Set<InetAddress>> local,
+            Supplier<Set<InetAddress>> swarm,
+            AgentKeys keys) {
+        this.answers = answers;
+        this.own = own;
+        this.local = local;
+        this.swarm = swarm;
+        this.keys = keys;
+    }
+
+    /**
+     * Applies the configuration to the channel. Returns at once; a separate thread does the work.
+     *
+     * @param node this agent's name
+     * @param unicastPeers the peers of all instances; used as the agents if the configuration lists none
+     * @param virtualAddresses not used to reach a node, because they move between hosts
+     */
+    public synchronized void apply(
+            String node, PeersConfig config, Collection<InetAddress> unicastPeers, Set<InetAddress> virtualAddresses) {
+        if (closed) {
+            return;
+        }
+        wanted = new Wanted(node, config, List.copyOf(unicastPeers), Set.copyOf(virtualAddresses));
+        if (thread == null && config.isOn()) {
+            thread = Thread.ofPlatform().daemon().name("peers").start(this::run);
+        }
+        wake.release();
+    }
+
+    private void run() {
+        @Nullable Wanted running = null;
+        while (!closed) {
+            Wanted now = wanted;
+            try {
+                if (now != null && !now.sameChannelAs(running)) {
+                    reopen(now);
+                    running = now;
+                }
+                if (now != null) {
+                    round(now);
+                }
+            } catch (RuntimeException e) {
+                LOG.error("Peers: a round failed; trying again", e);
+            }
+            try {
+                if (wake.tryAcquire(REPORT_INTERVAL.toMillis(), TimeUnit.MILLISECONDS)) {
+                    wake.drainPermits();
+                }
+            } catch (InterruptedException e) {
+                Thread.currentThread().interrupt();
+                return;
+            }
+        }
+    }
+
+    private synchronized void reopen(Wanted now) {
+        closeChannel();
+        selves.clear();
+        if (closed || !now.config().isOn()) {
+            directory = PeerDirectory.EMPTY;
+            return;
+        }
+        try {
+            PeerChannel fresh = new PeerChannel(
+                    now.node(),
+                    now.config().listen(),
+                    now.config().secrets(),
+                    keys,
+                    this::answer,
+                    counters,
+                    PeerLimits.DEFAULT);
+            fresh.start();
+            channel = fresh;
+            fault = "";
+        } catch (GeneralSecurityException e) {
+            fault = "the channel can't be opened: " + e.getMessage();
+            LOG.error("Peers: {}", fault);
+        }
+    }
+
+    /** Updates the addresses to connect to, and sends a report to each connected agent. */
+    private void round(Wanted now) {
+        PeerChannel open = channel;
+        if (open == null) {
+            return;
+        }
+        List<PeerState> states = open.peers();
+        states.stream()
+                .filter(state -> state.refusal() == PeerRefusal.SELF)
+                .map(PeerState::address)
+                .forEach(selves::add);
+        heard.makeRoom(
+                states.stream().map(PeerState::name).filter(Objects::nonNull).collect(Collectors.toSet()));
+        Set<InetAddress> here = local.get();
+        int port = now.config().listen().getPort();
+        Set<InetAddress> others = new java.util.HashSet<>(swarm.get());
+        others.removeAll(now.virtualAddresses());
+        PeerDirectory next = PeerDirectory.of(
+                now.config(),
+                now.unicastPeers(),
+                others,
+                address ->
+                        selves.contains(address) || (address.getPort() == port && here.contains(address.getAddress())));
+        directory = next;
+        open.connect(next.all());
+        states.stream()
+                .filter(PeerState::connected)
+                .map(PeerState::name)
+                .filter(Objects::nonNull)
+                .distinct()
+                .filter(reporting::add)
+                .forEach(name -> Thread.startVirtualThread(() -> report(name)));
+    }
+
+    private void report(String name) {
+        try {
+            var _ = ask(name, new PeerRequest.Report(own.get()), REPORT_LIMIT);
+        } finally {
+            reporting.remove(name);
+        }
+    }
+
+    @Override
+    public int configured() {
+        return directory.configured();
+    }
+
+    @Override
+    public boolean counts(String agent) {
+        PeerChannel open = channel;
+        return open != null
+                && open.peers().stream()
+                        .anyMatch(state -> agent.equals(state.name())
+                                && directory.counting().contains(state.address()));
+    }
+
+    @Override
+    public Roster roster() {
+        PeerChannel open = channel;
+        Wanted now = wanted;
+        PeerDirectory known = directory;
+        if (open == null || now == null) {
+            return Roster.NONE;
+        }
+        List<String> silent = PeerTable.of(open.peers(), known.counting(), heard.all(), System.nanoTime()).stream()
+                .filter(peer -> peer.counts() && !isHeard(peer))
+                .map(peer -> (peer.name().isEmpty() ? peer.address() : peer.name())
+                        + (peer.reason().isEmpty() ? "" : " (" + peer.reason() + ")"))
+                .toList();
+        return new Roster(
+                now.node(),
+                known.own().map(own -> own.getAddress().getHostAddress()).orElse(""),
+                silent);
+    }
+
+    private static boolean isHeard(PeersStatus.Peer peer) {
+        return peer.heardSecondsAgo().orElse(Long.MAX_VALUE) <= SwarmSnapshot.MAX_AGE.toSeconds();
+    }
+
+    @Override
+    public String beside(Endpoint manager) {
+        PeerChannel open = channel;
+        if (open == null) {
+            return "";
+        }
+        String there = open.peers().stream()
+                .filter(state -> state.address().getAddress().equals(manager.address()))
+                .sorted(Comparator.comparing(state -> !state.connected()))
+                .map(PeerState::name)
+                .filter(Objects::nonNull)
+                .findFirst()
+                .orElse("");
+        if (!there.isEmpty()) {
+            return there;
+        }
+        // Agents may listen on a different network than the Swarm. Then accept an agent that reports this node address,
+        // if only one does.
+        List<String> claims = heard.all().stream()
+                .map(Heard::report)
+                .filter(report -> report.nodeAddress().equals(manager.host()) && counts(report.agent()))
+                .map(AgentReport::agent)
+                .toList();
+        return claims.size() == 1 ? claims.getFirst() : "";
+    }
+
+    @Override
+    public List<Heard> heard() {
+        return heard.all();
+    }
+
+    @Override
+    public Map<String, Long> left() {
+        return heard.left();
+    }
+
+    @Override
+    public Map<String, String> expectedBack(long lostNanos) {
+        return heard.expectedBack(lostNanos, System.nanoTime());
+    }
+
+    @Override
+    public PeerReply ask(String agent, PeerRequest request, Duration within) {
+        PeerReply reply;
+        try {
+            reply = exchange(agent, request, within);
+        } catch (RuntimeException e) {
+            LOG.error("Peers: a request to {} failed", agent, e);
+            reply = new PeerReply.NoAnswer("failed: " + e);
+        }
+        requests.count(PeerCodec.label(request), reply);
+        return reply;
+    }
+
+    private PeerReply exchange(String agent, PeerRequest request, Duration within) {
+        PeerChannel open = channel;
+        if (open == null) {
+            return new PeerReply.NoAnswer("the channel between the agents is not open");
+        }
+        return switch (open.ask(agent, PeerCodec.encode(request), within)) {
+            case PeerAnswer.None(PeerRefusal reason, String detail) ->
+                new PeerReply.NoAnswer(detail.isEmpty() ? reason.text() : reason.text() + ": " + detail);
+            case PeerAnswer.Answer(String body) -> understood(agent, body);
+        };
+    }
+
+    private PeerReply understood(String agent, String body) {
+        PeerReply reply;
+        try {
+            reply = PeerCodec.reply(body);
+        } catch (PeerCodec.UnreadableException e) {
+            counters.count(e.refusal());
+            return new PeerReply.NoAnswer(e.refusal().text() + ": " + e.getMessage());
+        }
+        if (reply instanceof PeerReply.Report(AgentReport theirs)) {
+            if (!theirs.agent().equals(agent)) {
+                counters.count(PeerRefusal.BAD_NAME);
+                return new PeerReply.NoAnswer("it reported for another agent");
+            }
+            heard.hear(theirs);
+        }
+        return reply;
+    }
+
+    /** Called on a thread of the channel. */
+    private String answer(String from, String text) {
+        PeerReply reply;
+        try {
+            PeerRequest request = PeerCodec.request(text);
+            if (request instanceof PeerRequest.Report(AgentReport mine)) {
+                if (!mine.agent().equals(from)) {
+                    return PeerCodec.encode(refused(PeerRefusal.BAD_NAME, "a report for another agent"));
+                }
+                heard.hear(mine);
+            }
+            if (request instanceof PeerRequest.Leaving || request instanceof PeerRequest.HandedOver) {
+                heard.leave(from, request instanceof PeerRequest.Leaving);
+                return PeerCodec.encode(new PeerReply.Done(""));
+            }
+            reply = answers.answer(from, request);
+        } catch (PeerCodec.UnreadableException e) {
+            reply = refused(e.refusal(), String.valueOf(e.getMessage()));
+        } catch (RuntimeException e) {
+            LOG.error("Peers: a request from {} failed", from, e);
+            reply = new PeerReply.Refused("failed", "the request could not be carried out");
+        }
+        String answer = PeerCodec.encode(
+                reply instanceof PeerReply.NoAnswer(String detail)
+                        ? new PeerReply.Refused("no-answer", detail)
+                        : reply);
+        int bytes = answer.getBytes(StandardCharsets.UTF_8).length;
+        return bytes <= PeerLimits.DEFAULT.frameBytes()
+                ? answer
+                : PeerCodec.encode(refused(PeerRefusal.TOO_LARGE, "the answer has " + bytes + " bytes"));
+    }
+
+    private PeerReply refused(PeerRefusal refusal, String detail) {
+        counters.count(refusal);
+        return new PeerReply.Refused(refusal.label(), detail);
+    }
+
+    /** {@return the status of the channel and of the other agents} */
+    public PeersStatus status() {
+        PeerChannel open = channel;
+        Wanted now = wanted;
+        if (now == null || !now.config().isOn()) {
+            return PeersStatus.OFF;
+        }
+        String trouble = open == null ? fault : open.fault();
+        PeerDirectory known = directory;
+        return new PeersStatus(
+                true,
+                trouble.isEmpty()
+                        ? "listening at " + PeerTable.text(now.config().listen())
+                        : trouble,
+                // Before the first round, use the number of configured agents.
+                known.equals(PeerDirectory.EMPTY) ? now.config().agents().size() : known.configured(),
+                PeerTable.of(open == null ? List.of() : open.peers(), known.counting(), heard.all(), System.nanoTime()),
+                requests.all(),
+                counters.all());
+    }
+
+    private void closeChannel() {
+        announce(new PeerRequest.Leaving());
+        PeerChannel open = channel;
+        channel = null;
+        if (open != null) {
+            open.close();
+        }
+    }
+
+    /**
+     * Tells the other agents that this host is going into maintenance, so they expect it back. Blocks for up to
+     * {@link #GOODBYE_LIMIT}.
+     */
+    public void announceHandOver() {
+        announce(new PeerRequest.HandedOver());
+    }
+
+    private void announce(PeerRequest news) {
+        PeerChannel open = channel;
+        if (open == null) {
+            return;
+        }
+        try (ExecutorService each = Executors.newVirtualThreadPerTaskExecutor()) {
+            open.peers().stream()
+                    .filter(PeerState::connected)
+                    .map(PeerState::name)
+                    .filter(Objects::nonNull)
+                    .distinct()
+                    .forEach(name -> each.execute(() -> ask(name, news, GOODBYE_LIMIT)));
+        }
+    }
+
+    @Override
+    public synchronized void close() {
+        closed = true;
+        wake.release();
+        closeChannel();
+    }
+}

@@ -1,0 +1,87 @@
+package dev.holdfast.agent.peers;
+
+import dev.holdfast.swarm.SwarmSnapshot;
+import dev.holdfast.swarm.SwarmState;
+import dev.holdfast.swarm.peer.AgentReport;
+import dev.holdfast.swarm.peer.Peers.Heard;
+import java.time.Duration;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import org.jspecify.annotations.Nullable;
+
+/** Keeps the latest report of each agent, and which agents are temporarily away. */
+final class PeerReports {
+    /** More agents than any cluster has. Anyone with the secret could invent unlimited names. */
+    private static final int MOST = 256;
+
+    private static final Duration ON_ITS_WAY = Duration.ofSeconds(1);
+
+    /** A host can take several minutes to shut down, mainly because of its Docker engine. */
+    private static final Duration GOODBYE_LASTS = Duration.ofMinutes(5);
+
+    /** An engine is usually back within this time after an upgrade or restart. */
+    private static final Duration ENGINE_RETURNS = Duration.ofMinutes(3);
+
+    private final SortedMap<String, Heard> reports = new TreeMap<>();
+    private final Map<String, Long> left = new HashMap<>();
+    private final Map<String, Long> handedOver = new HashMap<>();
+
+    synchronized void hear(AgentReport report) {
+        String agent = report.agent();
+        // A report that was in transit when the agent announced its shutdown does not mean that it is back.
+        left.computeIfPresent(agent, (_, at) -> System.nanoTime() - at < ON_ITS_WAY.toNanos() ? at : null);
+        if (reports.containsKey(agent) || reports.size() < MOST) {
+            reports.put(agent, new Heard(report, System.nanoTime()));
+        }
+    }
+
+    /** Drops unexpected agents when the table is full, so that invented names can't keep out real agents. */
+    synchronized void makeRoom(Set<String> expected) {
+        if (reports.size() >= MOST) {
+            reports.keySet().retainAll(expected);
+            left.keySet().retainAll(expected);
+            handedOver.keySet().retainAll(expected);
+        }
+    }
+
+    /** Records that an agent is shutting down, or that it has handed over its address at an operator's request. */
+    synchronized void leave(String agent, boolean ends) {
+        if (reports.containsKey(agent)) {
+            (ends ? left : handedOver).put(agent, System.nanoTime());
+        }
+    }
+
+    /** When each agent announced its shutdown. */
+    synchronized Map<String, Long> left() {
+        return Map.copyOf(left);
+    }
+
+    /** {@link dev.holdfast.swarm.peer.Peers#expectedBack}. */
+    synchronized Map<String, String> expectedBack(long lostNanos, long nowNanos) {
+        Map<String, String> expected = new HashMap<>();
+        reports.forEach((agent, last) -> {
+            if (isLate(left.get(agent), lostNanos)) {
+                expected.put(agent, "was shut down");
+            } else if (isLate(handedOver.get(agent), lostNanos)) {
+                expected.put(agent, "has handed its address over");
+            } else if (last.report().state() == SwarmState.DOCKER_DOWN
+                    && last.report().stateMillis() < ENGINE_RETURNS.toMillis()
+                    && nowNanos - last.atNanos() <= SwarmSnapshot.MAX_AGE.toNanos()) {
+                expected.put(agent, "restarts its engine");
+            }
+        });
+        return expected;
+    }
+
+    private static boolean isLate(@Nullable Long at, long lostNanos) {
+        return at != null && lostNanos - at <= GOODBYE_LASTS.toNanos();
+    }
+
+    synchronized List<Heard> all() {
+        return List.copyOf(reports.values());
+    }
+}

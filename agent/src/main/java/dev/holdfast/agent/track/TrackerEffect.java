@@ -1,0 +1,33 @@
+package dev.holdfast.agent.track;
+
+import dev.holdfast.agent.config.TrackerKind;
+import dev.holdfast.agent.config.TrackerReference;
+import dev.holdfast.vrrp.policy.RiseFall;
+import dev.holdfast.vrrp.policy.TrackerState;
+
+/**
+ * The current effect of one tracker on one instance.
+ *
+ * @param tracker the tracker's status
+ * @param weight the weight for this instance, -254..254; 0 means that a failure is a fault
+ * @param points what it adds to the priority now, -254..254, before the sum is cut to 1..254
+ * @param fault whether this tracker keeps the instance in FAULT
+ */
+public record TrackerEffect(TrackerStatus tracker, int weight, int points, boolean fault) {
+    /** Computes the effect. A tracker in state UNKNOWN has none. */
+    static TrackerEffect of(TrackerReference tracked, TrackerStatus tracker) {
+        if (tracker.state() == RiseFall.State.UNKNOWN) {
+            return new TrackerEffect(tracker, tracked.weight(), 0, false);
+        }
+        TrackerState state = state(tracked, tracker);
+        return new TrackerEffect(tracker, tracked.weight(), state.contribution(), state.isFault());
+    }
+
+    /** Converts the status for the priority calculation. */
+    static TrackerState state(TrackerReference tracked, TrackerStatus tracker) {
+        String name = tracker.kind().label() + " " + tracked.name();
+        return tracker.kind() == TrackerKind.FILE
+                ? FileWeight.state(name, tracked, tracker.value())
+                : new TrackerState(name, tracked.weight(), tracked.reverse(), tracker.state() == RiseFall.State.UP);
+    }
+}

@@ -1,0 +1,180 @@
+package dev.holdfast.agent.doctor;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.holdfast.agent.Fixtures;
+import dev.holdfast.agent.config.ScriptWriters;
+import dev.holdfast.agent.config.UnsafeScriptPath;
+import dev.holdfast.agent.status.Problem;
+import dev.holdfast.vrrp.engine.advert.ObservedAdvert;
+import dev.holdfast.vrrp.engine.host.NetworkCard;
+import dev.holdfast.vrrp.engine.spec.InstanceSpec;
+import dev.holdfast.vrrp.engine.spec.VipAddress;
+import dev.holdfast.vrrp.net.IpAddress;
+import java.nio.file.Path;
+import java.util.Arrays;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
+
+class DoctorChecksTest {
+    /** Holds 10.0.0.70/24 on eth0 with id 51. */
+    private static final InstanceSpec SPEC = Fixtures.spec("VI_1", 51, 100);
+
+    private static final FixCommand SETTING = new FixCommand(Path.of("/etc/holdfast/holdfast.conf"), true);
+
+    private static List<String> labels(List<Problem> findings) {
+        return findings.stream().map(each -> each.kind().label()).toList();
+    }
+
+    private static ObservedAdvert advert(String source, int id, int priority, String... addresses) {
+        return new ObservedAdvert(
+                IpAddress.parse(source),
+                id,
+                priority,
+                Set.copyOf(Arrays.stream(addresses).map(IpAddress::parse).toList()));
+    }
+
+    @ParameterizedTest
+    @CsvSource(textBlock = """
+            eth1, true,  true,  10.0.0.60/24,              interface-missing
+            eth0, false, false, 10.0.0.60/24,              interface-down
+            eth0, true,  false, 10.0.0.60/24,              no-carrier
+            eth0, true,  true,  10.0.1.60/24,              no-address-in-prefix
+            eth0, true,  true,  10.0.0.70/24,              no-address-in-prefix
+            eth0, true,  true,  10.0.0.60/16,              prefix-mismatch
+            eth0, true,  true,  10.0.0.60/24,              ''
+            eth0, true,  true,  10.0.0.60/24 10.0.0.70/24, ''
+            """)
+    void interfaces(String name, boolean up, boolean carrier, String addresses, String expected) {
+        NetworkCard card = new NetworkCard(
+                2,
+                name,
+                up,
+                carrier,
+                Stream.of(addresses.split(" ", -1)).map(VipAddress::parse).toList());
+        Set<IpAddress> virtual = Set.of(IpAddress.parse("10.0.0.70"));
+        assertThat(String.join(" ", labels(NetworkCheck.card(SPEC, List.of(card), virtual, SETTING))))
+                .isEqualTo(expected);
+    }
+
+    @Test
+    void anInterfaceThatIsAPortOfABridge() {
+        assertThat(SystemCheck.port(SPEC, _ -> Optional.empty(), SETTING)).isEmpty();
+        List<Problem> port =
+                SystemCheck.port(SPEC, name -> name.equals("eth0") ? Optional.of("br0") : Optional.empty(), SETTING);
+        assertThat(labels(port)).containsExactly("interface-is-port");
+        assertThat(port.getFirst().remedy()).contains("write br0 as interface of VI_1");
+    }
+
+    @Test
+    void anIdIsTakenWhereAnotherRouterAdvertisesOtherAddressesWithIt() {
+        assertThat(NetworkCheck.wire(SPEC, List.of(advert("10.0.0.61", 51, 90, "10.0.0.70")), SETTING))
+                .isEmpty();
+        assertThat(NetworkCheck.wire(SPEC, List.of(advert("10.0.0.1", 50, 90, "10.0.0.99")), SETTING))
+                .isEmpty();
+        List<Problem> taken = NetworkCheck.wire(
+                SPEC,
+                List.of(advert("10.0.0.1", 51, 90, "10.0.0.99"), advert("10.0.0.1", 52, 90, "10.0.0.98")),
+                SETTING);
+        assertThat(labels(taken)).containsExactly("vrid-in-use");
+        assertThat(taken.getFirst().text()).contains("10.0.0.1 uses", "10.0.0.99");
+        assertThat(taken.getFirst().remedy())
+                .isEqualTo("echo 'holdfast.vrrp.instances.VI_1.virtual-router-id = 53' >> /etc/holdfast/holdfast.conf"
+                        + " && systemctl reload holdfast   # on all hosts");
+    }
+
+    @Test
+    void twoWhoAdvertiseTheSameAddressesAreTwoMastersUnlessOneResigns() {
+        ObservedAdvert one = advert("10.0.0.61", 51, 90, "10.0.0.70");
+        assertThat(labels(NetworkCheck.wire(SPEC, List.of(one, advert("10.0.0.62", 51, 80, "10.0.0.70")), SETTING)))
+                .containsExactly("two-masters");
+        assertThat(NetworkCheck.wire(SPEC, List.of(one, advert("10.0.0.62", 51, 0, "10.0.0.70")), SETTING))
+                .isEmpty();
+    }
+
+    @ParameterizedTest
+    @CsvSource(textBlock = """
+            ffffffffffffffff, true,  ''
+            803000,           true,  ''
+            3000,             true,  real-time-refused
+            3000,             false, ''
+            2000,             false, capability-missing
+            0,                true,  capability-missing capability-missing real-time-refused
+            """)
+    void capabilities(String set, boolean realTime, String expected) {
+        long effective = Long.parseUnsignedLong(set, 16);
+        assertThat(String.join(" ", labels(SystemCheck.capabilities(effective, realTime))))
+                .isEqualTo(expected);
+    }
+
+    @Test
+    void arpThatIsNeverAnsweredIsComplainedOf() {
+        Map<String, String> kernel = Map.of("net.ipv4.conf.all.arp_ignore", "8", "net.ipv4.conf.eth0.arp_ignore", "1");
+        assertThat(SystemCheck.kernel(SPEC, key -> Optional.ofNullable(kernel.get(key))))
+                .extracting(Problem::remedy)
+                .containsExactly("sysctl -w net.ipv4.conf.all.arp_ignore=0");
+        assertThat(SystemCheck.kernel(SPEC, _ -> Optional.of("1"))).isEmpty();
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"KeepConfiguration=static", " KeepConfiguration = yes "})
+    void networkdThatKeepsAddressesIsLeftAlone(String line) {
+        String link = "ADMIN_STATE=configured\nNETWORK_FILE=/etc/systemd/network/10-lan.network\n";
+        assertThat(SystemCheck.networkd("eth0", link, "[Network]\n" + line + "\n"))
+                .isEmpty();
+        assertThat(SystemCheck.networkd("eth0", link, "[Network]\nDHCP=yes\n# " + line + "\n"))
+                .extracting(Problem::remedy)
+                .containsExactly("mkdir -p /etc/systemd/network/10-lan.network.d && printf"
+                        + " '[Network]\\nKeepConfiguration=static\\n' >"
+                        + " /etc/systemd/network/10-lan.network.d/holdfast.conf && networkctl reload");
+        assertThat(SystemCheck.networkd("eth0", "ADMIN_STATE=unmanaged\n", "")).isEmpty();
+    }
+
+    @Test
+    void aKeepalivedBesideUsIsComplainedOfWhereItHasOurRouter() {
+        assertThat(labels(SystemCheck.keepalived(SPEC, List.of(Fixtures.spec("other", 51, 1)))))
+                .containsExactly("keepalived-beside");
+        assertThat(SystemCheck.keepalived(SPEC, List.of(Fixtures.spec("other", 52, 1))))
+                .isEmpty();
+    }
+
+    @ParameterizedTest
+    @CsvSource(textBlock = """
+            keepalived,                      /etc/keepalived/keepalived.conf
+            keepalived -n -f /a.conf,        /a.conf
+            keepalived --use-file=/a.conf,   /a.conf
+            keepalived --use-file /a.conf,   /a.conf
+            """)
+    void keepalivedsConfiguration(String commandLine, Path expected) {
+        assertThat(HostFacts.configuration(commandLine.replace(' ', '\0'))).isEqualTo(expected);
+    }
+
+    @ParameterizedTest
+    @CsvSource(textBlock = """
+            false, false, false, script-missing
+            true,  false, false, script-not-executable
+            true,  true,  true,  script-writable-by-others
+            true,  true,  false, ''
+            """)
+    void programs(boolean exists, boolean executable, boolean writable, String expected) {
+        assertThat(String.join(
+                        " ",
+                        labels(ProgramCheck.judge(new ProgramCheck.Program(
+                                Path.of("/x"),
+                                exists,
+                                executable,
+                                writable
+                                        ? Optional.of(new UnsafeScriptPath(
+                                                Path.of("/x"), ScriptWriters.GROUP, "any user can change /x", "chmod"))
+                                        : Optional.empty(),
+                                ScriptWriters.GROUP)))))
+                .isEqualTo(expected);
+    }
+}

@@ -1,0 +1,67 @@
+package dev.holdfast.agent.peers;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.holdfast.swarm.SwarmState;
+import dev.holdfast.swarm.peer.AgentReport;
+import dev.holdfast.swarm.peer.StateVersion;
+import java.time.Duration;
+import java.util.Map;
+import java.util.Set;
+import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.Test;
+
+class PeerReportsTest {
+    private final PeerReports heard = new PeerReports();
+    private final long now = System.nanoTime();
+
+    private void hear(@Nullable SwarmState state, Duration forHowLong, String node) {
+        heard.hear(new AgentReport(
+                "b", false, state, forHowLong.toMillis(), node, "", "", "", StateVersion.NONE, true, null));
+    }
+
+    private Map<String, String> expectedBack() {
+        return heard.expectedBack(now, System.nanoTime());
+    }
+
+    /** An agent stops watching its engine first, and may report once more before it says that it ends. */
+    @Test
+    void whoEndsIsExpectedBack() {
+        hear(SwarmState.HAS_LEADER, Duration.ZERO, "n2");
+        assertThat(expectedBack()).isEmpty();
+        hear(null, Duration.ZERO, "");
+        heard.leave("b", true);
+        hear(null, Duration.ZERO, "");
+        assertThat(heard.left()).containsOnlyKeys("b");
+        assertThat(expectedBack()).containsEntry("b", "was shut down");
+    }
+
+    @Test
+    void whoHandsItsAddressOverIsStillThereAndExpectedBackIfItGoes() {
+        hear(SwarmState.HAS_LEADER, Duration.ZERO, "n2");
+        heard.leave("b", false);
+        assertThat(heard.left()).isEmpty();
+        assertThat(expectedBack()).containsEntry("b", "has handed its address over");
+        assertThat(heard.expectedBack(now + Duration.ofMinutes(6).toNanos(), now))
+                .isEmpty();
+    }
+
+    @Test
+    void anEngineThatIsDownForAWhileIsBeingRestarted() {
+        hear(SwarmState.HAS_LEADER, Duration.ofHours(1), "n2");
+        hear(SwarmState.DOCKER_DOWN, Duration.ofSeconds(40), "");
+        assertThat(expectedBack()).containsEntry("b", "restarts its engine");
+        hear(SwarmState.DOCKER_DOWN, Duration.ofMinutes(3), "");
+        assertThat(expectedBack()).isEmpty();
+    }
+
+    @Test
+    void whoeverMakesUpNamesKeepsNobodyOut() {
+        for (int i = 0; i < 300; i++) {
+            heard.hear(new AgentReport("liar" + i, false, null, 0, "", "", "", "", StateVersion.NONE, true, null));
+        }
+        heard.makeRoom(Set.of("b"));
+        hear(SwarmState.HAS_LEADER, Duration.ZERO, "n2");
+        assertThat(heard.all()).extracting(one -> one.report().agent()).containsExactly("b");
+    }
+}

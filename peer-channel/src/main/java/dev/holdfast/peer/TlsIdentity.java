@@ -1,0 +1,162 @@
+package dev.holdfast.peer;
+
+import java.math.BigInteger;
+import java.net.InetAddress;
+import java.net.Socket;
+import java.nio.charset.StandardCharsets;
+import java.security.GeneralSecurityException;
+import java.security.KeyPair;
+import java.security.Principal;
+import java.security.PrivateKey;
+import java.security.SecureRandom;
+import java.security.cert.CertificateFactory;
+import java.security.cert.X509Certificate;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.Date;
+import java.util.List;
+import javax.net.ssl.KeyManager;
+import javax.net.ssl.SNIHostName;
+import javax.net.ssl.SNIServerName;
+import javax.net.ssl.SSLContext;
+import javax.net.ssl.SSLEngine;
+import javax.net.ssl.TrustManager;
+import javax.net.ssl.X509ExtendedKeyManager;
+import org.bouncycastle.asn1.x500.X500Name;
+import org.bouncycastle.cert.jcajce.JcaX509v3CertificateBuilder;
+import org.bouncycastle.operator.OperatorCreationException;
+import org.bouncycastle.operator.jcajce.JcaContentSignerBuilder;
+
+/** This agent on the channel: its key, a certificate made at its start, and whom it trusts. */
+final class TlsIdentity {
+    /** This issuer name means that the agent's key survives a restart. The signature identifies the real issuer. */
+    static final String KEEPS_KEY = "CN=holdfast kept key";
+
+    private static final String ISSUER = "CN=holdfast";
+    private static final String ALIAS = "agent";
+    private static final int SERIAL_BITS = 127;
+
+    /** Longer than a session ticket may live (RFC 8446, 4.6.1), so none are given out: each connection proves the secret. */
+    private static final int NO_TICKETS_SECONDS = 8 * 24 * 3600;
+
+    private final String name;
+    private final BigInteger serial = new BigInteger(SERIAL_BITS, new SecureRandom()).setBit(0);
+    private final List<ClusterSecret> secrets;
+    private final PeerTrustManager trust;
+    private final SSLContext context;
+
+    /** @param secrets the first signs; all are accepted */
+    TlsIdentity(String name, List<ClusterSecret> secrets, AgentKeys keys) throws GeneralSecurityException {
+        this.name = name;
+        this.secrets = List.copyOf(secrets);
+        List<KeyPair> authorities = new ArrayList<>();
+        for (ClusterSecret secret : secrets) {
+            authorities.add(CertificateAuthority.of(secret));
+        }
+        AgentKeys.Own own = keys.own();
+        this.trust = new PeerTrustManager(
+                authorities.stream().map(KeyPair::getPublic).toList());
+        X509Certificate certificate = certificate(own, authorities.getFirst().getPrivate());
+        this.context = SSLContext.getInstance("TLSv1.3");
+        context.init(
+                new KeyManager[] {new OneKey(own.pair().getPrivate(), certificate)}, new TrustManager[] {trust}, null);
+        context.getServerSessionContext().setSessionTimeout(NO_TICKETS_SECONDS);
+    }
+
+    /** Never expires, because clocks may be wrong. Each process creates a new one. */
+    private X509Certificate certificate(AgentKeys.Own own, PrivateKey authority) throws GeneralSecurityException {
+        try {
+            var holder = new JcaX509v3CertificateBuilder(
+                            new X500Name(own.kept() ? KEEPS_KEY : ISSUER),
+                            serial,
+                            Date.from(Instant.EPOCH),
+                            Date.from(Instant.parse("9999-12-31T23:59:59Z")),
+                            new X500Name("CN=" + name),
+                            own.pair().getPublic())
+                    .build(new JcaContentSignerBuilder("SHA256withECDSA").build(authority));
+            return (X509Certificate) CertificateFactory.getInstance("X.509")
+                    .generateCertificate(new java.io.ByteArrayInputStream(holder.getEncoded()));
+        } catch (OperatorCreationException | java.io.IOException e) {
+            throw new GeneralSecurityException("cannot create a certificate", e);
+        }
+    }
+
+    String name() {
+        return name;
+    }
+
+    /** {@return the server name to send to that address, see {@link CertificateAuthority#knock}} */
+    SNIServerName knock(InetAddress at) {
+        return new SNIHostName(CertificateAuthority.knock(secrets.getFirst(), at));
+    }
+
+    /** {@return whether a message contains the knock of one of our secrets} */
+    boolean hasKnock(byte[] message, InetAddress here) {
+        String text = new String(message, StandardCharsets.ISO_8859_1);
+        return secrets.stream().anyMatch(secret -> text.contains(CertificateAuthority.knock(secret, here)));
+    }
+
+    PeerTrustManager trust() {
+        return trust;
+    }
+
+    SSLContext context() {
+        return context;
+    }
+
+    /** {@return whether the certificate belongs to this process} A cloned host has the same key. */
+    boolean isSelf(PeerTrustManager.Proven peer) {
+        return peer.serial().equals(serial);
+    }
+
+    /** Always offers the same key. */
+    private static final class OneKey extends X509ExtendedKeyManager {
+        private final PrivateKey key;
+        private final X509Certificate certificate;
+
+        OneKey(PrivateKey key, X509Certificate certificate) {
+            this.key = key;
+            this.certificate = certificate;
+        }
+
+        @Override
+        public String[] getClientAliases(String type, Principal[] issuers) {
+            return new String[] {ALIAS};
+        }
+
+        @Override
+        public String chooseClientAlias(String[] types, Principal[] issuers, Socket socket) {
+            return ALIAS;
+        }
+
+        @Override
+        public String chooseEngineClientAlias(String[] types, Principal[] issuers, SSLEngine engine) {
+            return ALIAS;
+        }
+
+        @Override
+        public String[] getServerAliases(String type, Principal[] issuers) {
+            return new String[] {ALIAS};
+        }
+
+        @Override
+        public String chooseServerAlias(String type, Principal[] issuers, Socket socket) {
+            return ALIAS;
+        }
+
+        @Override
+        public String chooseEngineServerAlias(String type, Principal[] issuers, SSLEngine engine) {
+            return ALIAS;
+        }
+
+        @Override
+        public X509Certificate[] getCertificateChain(String alias) {
+            return new X509Certificate[] {certificate};
+        }
+
+        @Override
+        public PrivateKey getPrivateKey(String alias) {
+            return key;
+        }
+    }
+}

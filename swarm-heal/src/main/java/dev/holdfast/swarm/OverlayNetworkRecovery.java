@@ -1,0 +1,130 @@
+package dev.holdfast.swarm;
+
+import dev.holdfast.swarm.services.ServiceWatcher;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.net.InetAddress;
+import java.time.Duration;
+import java.util.function.BooleanSupplier;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Restores this node's overlay network after a force, by stopping the node and forcing again. Without that network no
+ * name resolves and no task starts. Healer thread only.
+ */
+final class OverlayNetworkRecovery {
+
+    /** A working network opens its port within 12 s of a force. */
+    private static final Duration NETWORK_WITHIN = Duration.ofSeconds(25);
+
+    /** After this time a node that did not return is left to the operator. */
+    private static final Duration REVIVAL_WITHIN = Duration.ofMinutes(10);
+
+    /**
+     * A node that was stopped, until it leads again.
+     *
+     * @param id of the line in the journal
+     * @param answer what the engine said to it
+     * @param index the last raft index on disk; 0 if unknown
+     */
+    private record Ended(String id, SwarmGateway.ForceRequest request, String answer, long index, long untilNanos) {}
+
+    private final HealPorts ports;
+    private final HealClock clock;
+    private final EngineWatcher engine;
+    private final Journal journal;
+    private @Nullable Ended ended;
+
+    OverlayNetworkRecovery(HealPorts ports, EngineWatcher engine, Journal journal) {
+        this.ports = ports;
+        this.clock = ports.clock();
+        this.engine = engine;
+        this.journal = journal;
+    }
+
+    /**
+     * Checks the network after a successful force, and restores it if needed.
+     *
+     * @param mayAct whether the configuration is still the one of the force
+     * @return whether the network is there in the end
+     */
+    boolean ensure(SwarmGateway.ForceRequest request, BooleanSupplier mayAct) {
+        // An interrupted check does not prove that the network is dead.
+        if (isAlive(request) || Thread.currentThread().isInterrupted()) {
+            return true;
+        }
+        // Half a minute has passed: another manager may have joined, which a second force would throw out.
+        if (!engine.isLeaderNow() || engine.managers().size() > 1 || !mayAct.getAsBoolean()) {
+            return false;
+        }
+        String id = journal.begin(new Plan.Act(
+                Action.REVIVE_NETWORK,
+                new Endpoint(request.advertiseAddress().getHostAddress(), request.port()).toString(),
+                Reason.NETWORK_DEAD,
+                "port " + ServiceWatcher.NETWORK_PORT,
+                false));
+        if (id == null) {
+            return false;
+        }
+        long index = ports.gateway().lastIndex();
+        String answer = HealRecorder.describe(ports.gateway().reviveNetwork(request));
+        ended = new Ended(id, request, answer, index, clock.nanos() + REVIVAL_WITHIN.toNanos());
+        boolean over = clock.await(
+                () -> {
+                    engine.poll();
+                    finish();
+                    return ended == null;
+                },
+                HealCycle.VERIFY_WITHIN);
+        return over && isAlive(request);
+    }
+
+    private boolean isAlive(SwarmGateway.ForceRequest request) {
+        Endpoint network = new Endpoint(request.advertiseAddress().getHostAddress(), ServiceWatcher.NETWORK_PORT);
+        return clock.await(() -> ports.managers().listensHere(network), NETWORK_WITHIN);
+    }
+
+    /** Continues a revival that an agent restart interrupted. */
+    void resume() {
+        Journal.Begun before;
+        try {
+            before = journal.unfinished(Action.REVIVE_NETWORK);
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
+        Endpoint node = before == null ? null : Endpoint.parse(before.subject(), Endpoint.SWARM_PORT);
+        InetAddress address = node == null ? null : node.address();
+        if (before != null && node != null && address != null && before.age().compareTo(REVIVAL_WITHIN) < 0) {
+            ended = new Ended(
+                    before.id(),
+                    new SwarmGateway.ForceRequest(address, node.port(), engine.dataPathPortBefore()),
+                    "the agent stopped meanwhile",
+                    ports.gateway().lastIndex(),
+                    clock.nanos() + REVIVAL_WITHIN.toNanos());
+        }
+    }
+
+    /** Repeats the force until the stopped node leads again. Its state is still on disk. */
+    void finish() {
+        Ended node = ended;
+        SwarmSnapshot seen = engine.snapshot();
+        if (node == null || seen == null) {
+            return;
+        }
+        String answer = node.answer();
+        // If the data is gone, somebody made the node leave, and a force would make an empty Swarm.
+        boolean left = node.index() > 0 && ports.gateway().lastIndex() == 0;
+        boolean elsewhere = ports.peers().heardWithin(SwarmSnapshot.MAX_AGE, clock.nanos()).stream()
+                .anyMatch(report -> report.state() == SwarmState.HAS_LEADER);
+        boolean leads = seen.selfIsLeader();
+        if (seen.state() == SwarmState.INACTIVE && !left && !elsewhere) {
+            answer = HealRecorder.describe(ports.gateway().forceNewCluster(node.request()));
+            leads = engine.isLeaderNow();
+        }
+        if (leads || left || node.untilNanos() - clock.nanos() <= 0) {
+            journal.end(
+                    node.id(), Action.REVIVE_NETWORK, leads, (leads ? "this node leads again; " : "failed; ") + answer);
+            ended = null;
+        }
+    }
+}

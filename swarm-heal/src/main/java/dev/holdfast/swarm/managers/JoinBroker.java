@@ -1,0 +1,206 @@
+package dev.holdfast.swarm.managers;
+
+import dev.holdfast.swarm.Action;
+import dev.holdfast.swarm.ApiReply;
+import dev.holdfast.swarm.Endpoint;
+import dev.holdfast.swarm.Inventory;
+import dev.holdfast.swarm.Manager;
+import dev.holdfast.swarm.Plan;
+import dev.holdfast.swarm.Reason;
+import dev.holdfast.swarm.StateFolder;
+import dev.holdfast.swarm.SwarmAdministration;
+import dev.holdfast.swarm.SwarmNode;
+import dev.holdfast.swarm.SwarmSnapshot;
+import dev.holdfast.swarm.SwarmState;
+import dev.holdfast.swarm.peer.NodeStatus;
+import dev.holdfast.swarm.peer.PeerReply;
+import dev.holdfast.swarm.peer.PeerRequest;
+import dev.holdfast.swarm.peer.Peers;
+import java.time.Duration;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Objects;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** Answers other agents' requests for a node's status, the Swarm's inventory and join tokens. */
+final class JoinBroker {
+
+    /** Time for a fresh host to become a manager after it gets the token. */
+    private static final Duration JOINING = Duration.ofSeconds(60);
+
+    private static final Logger LOG = LoggerFactory.getLogger(Keepers.class);
+
+    private final KeeperPorts ports;
+    private final Repairs repairs;
+    private final RoleMemory roles;
+    private volatile ManagersConfig config = ManagersConfig.defaults();
+    private volatile @Nullable SwarmSnapshot latest;
+    private @Nullable LetIn last;
+
+    /** A fresh host that was given the token for managers. */
+    private record LetIn(String agent, long atNanos) {}
+
+    JoinBroker(KeeperPorts ports, StateFolder folder, Repairs repairs) {
+        this.ports = ports;
+        this.roles = new RoleMemory(folder);
+        this.repairs = repairs;
+    }
+
+    /** Remembers a poll. Healer thread only. */
+    synchronized void polled(SwarmSnapshot seen, ManagersConfig now) {
+        config = now;
+        latest = seen;
+        roles.polled(seen.nodes());
+    }
+
+    PeerReply answer(String from, PeerRequest request) {
+        SwarmSnapshot seen = latest;
+        if (seen == null
+                || seen.state() != SwarmState.HAS_LEADER
+                || seen.cluster() == null
+                || seen.isStale(ports.clock().nanos())) {
+            return PeerReply.refused(Reason.NO_LEADER, "");
+        }
+        String cluster = seen.cluster().id();
+        return switch (request) {
+            case PeerRequest.Standing(String nodeId) -> new PeerReply.Standing(cluster, standing(nodeId, seen));
+            case PeerRequest.Inventory() ->
+                switch (ports.administration().inventory()) {
+                    case ApiReply.Ok<Inventory>(Inventory inventory) -> new PeerReply.Inventory(cluster, inventory);
+                    default -> PeerReply.refused(Reason.INVENTORY_UNKNOWN, "");
+                };
+            case PeerRequest.Tokens(String wanted, String formerNodeId) -> {
+                if (!wanted.equals(cluster)) {
+                    yield PeerReply.refused(Reason.NO_TOKEN, "this is another cluster");
+                }
+                if (!ports.peers().counts(from)) {
+                    yield PeerReply.refused(Reason.NO_TOKEN, from + " is not among the configured agents");
+                }
+                yield formerNodeId.isEmpty() ? letIn(from, seen) : letBack(from, formerNodeId, seen);
+            }
+            default -> PeerReply.refused(Reason.NO_TOKEN, "unsupported request");
+        };
+    }
+
+    private NodeStatus standing(String nodeId, SwarmSnapshot seen) {
+        return new NodeStatus(kind(nodeId, seen), roles.roleOf(nodeId).equals("worker"));
+    }
+
+    private NodeStatus.Kind kind(String nodeId, SwarmSnapshot seen) {
+        SwarmNode node = seen.node(nodeId).orElse(null);
+        if (node == null) {
+            return NodeStatus.Kind.ABSENT;
+        }
+        if (!node.isManagerByRole()) {
+            return roles.returns(nodeId) ? NodeStatus.Kind.LIMBO : NodeStatus.Kind.WORKER;
+        }
+        Manager raft = node.manager();
+        if (raft == null) {
+            return NodeStatus.Kind.LIMBO;
+        }
+        return raft.isReached() ? NodeStatus.Kind.REACHABLE : NodeStatus.Kind.UNREACHABLE;
+    }
+
+    /** Handles the token request of a manager that dropped out or was demoted. */
+    private PeerReply letBack(String from, String formerNodeId, SwarmSnapshot seen) {
+        String role = roleOf(formerNodeId, seen);
+        if (role.isEmpty()) {
+            return PeerReply.refused(Reason.NO_TOKEN, "that node has not dropped out");
+        }
+        String there = agentOf(formerNodeId, seen);
+        if (!there.isEmpty() && !there.equals(from)) {
+            return PeerReply.refused(Reason.NO_TOKEN, "that node belongs to " + there);
+        }
+        boolean manager = role.equals("manager");
+        int members = seen.managers().size();
+        int reached = seen.reachedManagers().size();
+        boolean stillMember =
+                seen.managers().stream().anyMatch(member -> member.id().equals(formerNodeId));
+        // Its old entry still counts in raft: if the newcomer failed at once, there must still be a quorum. So of three
+        // managers the one that dropped out leaves raft first.
+        if (manager && stillMember && reached < RedundancyPolicy.quorum(members + 1)) {
+            String numbers = "%d of %d managers reached".formatted(reached, members);
+            return config.rejoin() != RejoinMode.OFF && !repairs.isObserving() && makeRoom(formerNodeId, numbers)
+                    ? PeerReply.refused(Reason.CHANGE_UNDER_WAY, "the former entry leaves raft first")
+                    : PeerReply.refused(
+                            Reason.WOULD_LOSE_QUORUM, numbers + "; docker node demote " + formerNodeId + " first");
+        }
+        LOG.warn("Swarm: {} asks for the {} token, to rejoin in the place of node {}", from, role, formerNodeId);
+        return token(manager, seen);
+    }
+
+    /** {@return the agent at a node's address; empty if unknown} */
+    private String agentOf(String nodeId, SwarmSnapshot seen) {
+        return seen.node(nodeId)
+                .map(node -> Endpoint.parse(node.reachedAt(), Endpoint.SWARM_PORT))
+                .map(ports.peers()::beside)
+                .orElse("");
+    }
+
+    /** Admits a fresh host. Only the leader's agent does this, so that it knows who else is joining. */
+    private synchronized PeerReply letIn(String from, SwarmSnapshot seen) {
+        if (!config.bootstrap()) {
+            return PeerReply.refused(Reason.BOOTSTRAP_OFF, "");
+        }
+        if (!seen.selfIsLeader()) {
+            return PeerReply.refused(Reason.NO_LEADER, "this host does not lead the swarm");
+        }
+        LetIn other = last != null && isUnderWay(last, from, seen) ? last : null;
+        BootstrapPolicy.Entry entry =
+                BootstrapPolicy.entry(seen, config.target(), ports.peers().configured(), other != null);
+        if (entry == BootstrapPolicy.Entry.LATER) {
+            return PeerReply.refused(Reason.ONE_AT_A_TIME, other == null ? "" : other.agent());
+        }
+        boolean manager = entry == BootstrapPolicy.Entry.MANAGER;
+        PeerReply reply = token(manager, seen);
+        if (reply instanceof PeerReply.Tokens) {
+            LOG.warn("Swarm: {} is in no swarm and may join this one as {}", from, manager ? "manager" : "worker");
+            last = manager ? new LetIn(from, ports.clock().nanos()) : last;
+        }
+        return reply;
+    }
+
+    /** Whether another host was given the token and has not become a manager yet. */
+    private boolean isUnderWay(LetIn other, String from, SwarmSnapshot seen) {
+        if (other.agent().equals(from) || ports.clock().nanos() - other.atNanos() > JOINING.toNanos()) {
+            return false;
+        }
+        return ports.peers().heard().stream()
+                .map(Peers.Heard::report)
+                .filter(report -> report.agent().equals(other.agent()))
+                .noneMatch(report -> seen.reachedManagers().stream()
+                        .anyMatch(member -> member.id().equals(report.nodeId())));
+    }
+
+    private PeerReply token(boolean manager, SwarmSnapshot seen) {
+        List<Endpoint> managers = seen.reachedManagers().stream()
+                .sorted(Comparator.comparing(member -> !member.leader()))
+                .map(Manager::endpoint)
+                .filter(Objects::nonNull)
+                .toList();
+        return switch (ports.administration().tokens()) {
+            case ApiReply.Ok<SwarmAdministration.JoinTokens>(var tokens) ->
+                new PeerReply.Tokens(manager ? tokens.manager() : tokens.worker(), manager, managers);
+            default -> PeerReply.refused(Reason.NO_TOKEN, "the engine did not return it");
+        };
+    }
+
+    /** Demotes an unreachable node, and records that it may return as a manager. */
+    private boolean makeRoom(String nodeId, String numbers) {
+        Plan.Act demotion = new Plan.Act(Action.DEMOTE, nodeId, Reason.REJOINING, numbers, false);
+        return roles.letReturn(nodeId) && repairs.perform(demotion, swarm -> swarm.setRole(nodeId, "worker")) == null;
+    }
+
+    /** {@return the role in which the node may rejoin; empty if it is reachable or unknown} */
+    private String roleOf(String nodeId, SwarmSnapshot seen) {
+        return switch (kind(nodeId, seen)) {
+            case LIMBO, UNREACHABLE -> "manager";
+            // It was demoted while away, so it returns as a worker.
+            case WORKER -> "worker";
+            case ABSENT -> roles.roleOf(nodeId);
+            case REACHABLE -> "";
+        };
+    }
+}

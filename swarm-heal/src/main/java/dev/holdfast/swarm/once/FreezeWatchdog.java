@@ -1,0 +1,99 @@
+package dev.holdfast.swarm.once;
+
+import java.io.File;
+import java.io.IOException;
+import java.io.Writer;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** A separate process that freezes containers at their deadline, even if the agent hangs or is killed. */
+final class FreezeWatchdog implements AutoCloseable {
+    private static final Logger LOG = LoggerFactory.getLogger(FreezeWatchdog.class);
+
+    /** Each line it reads is {@code UNTIL CGROUP...}, with hundredths of a second since boot, or {@code end}. */
+    static final String SCRIPT = """
+            set -f
+            trap '' HUP INT TERM PIPE
+            if [[ $INVOCATION_ID ]]; then
+              # systemd kills what a service leaves behind, and this must outlive the agent.
+              for tree in /sys/fs/cgroup /sys/fs/cgroup/systemd /sys/fs/cgroup/unified; do
+                [[ -e $tree/cgroup.procs ]] && mkdir -p $tree/holdfast-once && echo $$ >$tree/holdfast-once/cgroup.procs
+              done
+            fi
+            agent=1 until=0 groups=() line=
+            while [[ $agent || ${#groups[@]} != 0 ]]; do
+              if [[ $agent ]]; then
+                IFS= read -r -t 0.2 part
+                ended=$?
+                # A time-out can cut a line in two.
+                line+=$part
+                case $ended in
+                  0) [[ $line == end ]] && exit
+                     words=($line) until=${words[0]} groups=("${words[@]:1}") line= ;;
+                  1) agent= ;;
+                esac
+              else
+                sleep 0.2
+              fi
+              read -r now rest </proc/uptime
+              if ((10#${now/./} >= until)); then
+                for group in "${groups[@]}"; do
+                  [[ -e $group/cgroup.freeze ]] && echo 1 >$group/cgroup.freeze || echo FROZEN >$group/freezer.state
+                done
+                groups=()
+              fi
+            done
+            """;
+
+    private @Nullable Process process;
+    private @Nullable Writer lines;
+
+    /**
+     * Sets the deadline, replacing the previous one.
+     *
+     * @param untilMillis since the host booted; they are frozen at once if that has passed
+     * @param groups their control groups
+     */
+    void setDeadline(long untilMillis, List<Path> groups) {
+        if (groups.isEmpty() && process == null) {
+            return;
+        }
+        try {
+            if (process == null || !process.isAlive()) {
+                // Use a new session, so that signals to the agent's session do not reach it.
+                process = new ProcessBuilder("setsid", "bash", "-c", SCRIPT, "holdfast-once")
+                        .directory(new File("/"))
+                        .redirectOutput(ProcessBuilder.Redirect.DISCARD)
+                        .redirectError(ProcessBuilder.Redirect.DISCARD)
+                        .start();
+                lines = process.outputWriter(StandardCharsets.UTF_8);
+            }
+            say(untilMillis / 10 + groups.stream().map(group -> " " + group).collect(Collectors.joining()));
+        } catch (IOException e) {
+            LOG.warn("Cannot guard the tasks that must not run twice: {}", e.toString());
+        }
+    }
+
+    private void say(String line) throws IOException {
+        if (lines != null) {
+            lines.write(line + "\n");
+            lines.flush();
+        }
+    }
+
+    /** Cancels pending freezes. Frozen containers stay frozen. */
+    @Override
+    public void close() {
+        try {
+            say("end");
+        } catch (IOException e) {
+            LOG.debug("The guard has ended before: {}", e.toString());
+        }
+        process = null;
+    }
+}

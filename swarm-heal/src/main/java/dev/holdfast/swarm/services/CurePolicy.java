@@ -1,0 +1,177 @@
+package dev.holdfast.swarm.services;
+
+import dev.holdfast.swarm.Action;
+import dev.holdfast.swarm.HealMode;
+import dev.holdfast.swarm.Manager;
+import dev.holdfast.swarm.Plan;
+import dev.holdfast.swarm.Reason;
+import dev.holdfast.swarm.SwarmSnapshot;
+import dev.holdfast.swarm.SwarmState;
+import java.time.Duration;
+import java.util.Comparator;
+import java.util.List;
+import java.util.function.ToIntFunction;
+import java.util.function.UnaryOperator;
+import java.util.stream.Stream;
+
+/**
+ * Chooses the least disruptive fix for an unreachable service. Pure.
+ *
+ * <p>A fix stops running tasks, so it is used only for faults that a firewall does not explain: a name that resolves to
+ * old tasks, a published port that answers only on other nodes, a task that local containers no longer reach, or a dead
+ * overlay network on this engine.
+ */
+public final class CurePolicy {
+
+    /**
+     * Wait this long after the last change of the nodes and of the service: a host that returns was seen to need up to
+     * 77 s.
+     */
+    static final Duration PERSISTS = Duration.ofSeconds(90);
+
+    /** An engine's own port is open within 12 s of its start, or stays closed. */
+    static final Duration NETWORK_PERSISTS = Duration.ofSeconds(30);
+
+    /**
+     * Delay between the engine restarts of two agents. They check every 10 s, so they notice an engine that is down.
+     */
+    static final Duration ENGINE_TURN = Duration.ofSeconds(30);
+
+    /** Delay between two agents that see the same fault. Longer than the longest check interval. */
+    static final Duration SERVICE_TURN = Duration.ofSeconds(75);
+
+    /** An older result must be checked again before acting. */
+    static final Duration FRESH = Duration.ofSeconds(5);
+
+    /** Limit per hour for each kind of fix. For engine restarts the limit is one. */
+    static final int MOST = 3;
+
+    private CurePolicy() {}
+
+    /**
+     * Decides from this node's view; each agent fixes what it sees.
+     *
+     * @param seen a poll of a Swarm with a leader
+     * @param canRestart whether there is a command that restarts the engine
+     * @param begun how many fixes of a kind were begun within the last hour
+     * @param risk {@link ServiceGateway#restartRisk} by the id of a service
+     */
+    public static Plan decide(
+            ServiceHealth health,
+            SwarmSnapshot seen,
+            HealMode mode,
+            boolean canRestart,
+            ToIntFunction<Action> begun,
+            UnaryOperator<String> risk,
+            long nowNanos) {
+        List<Plan> plans = health.faults().stream()
+                .filter(fault -> isCurable(fault.check(), seen.nodeId()))
+                // A worker knows the tasks only from another agent, and stops none on its word.
+                .filter(fault ->
+                        seen.state() != SwarmState.WORKER || fault.check().kind() == Check.Kind.NETWORK)
+                // Without the engine's network no name is right, so nothing else is tried.
+                .filter(fault -> health.networkUp() || fault.check().kind() == Check.Kind.NETWORK)
+                .sorted(Comparator.comparing((ServiceHealth.Fault fault) -> !fault.worked())
+                        .thenComparing(fault -> cure(fault.check())))
+                .map(fault -> {
+                    Plan plan = plan(fault, seen, turn(seen, health), mode, canRestart, begun, nowNanos);
+                    if (plan instanceof Plan.Act act && act.action() != Action.RESTART_ENGINE) {
+                        plan = ifSafe(act, fault.check().subject(), health, risk);
+                    }
+                    // Last, so that a refusal stays in the status between two checks.
+                    boolean stale = nowNanos - fault.seenNanos() > FRESH.toNanos();
+                    return plan instanceof Plan.Act && stale
+                            ? new Plan.Wait(Reason.SETTLING, plan.detail(), nowNanos)
+                            : plan;
+                })
+                .toList();
+        return plans.stream()
+                .filter(Plan.Act.class::isInstance)
+                .findFirst()
+                .orElse(plans.isEmpty() ? Plan.allWell() : plans.getFirst());
+    }
+
+    private static Plan ifSafe(Plan.Act act, String serviceId, ServiceHealth health, UnaryOperator<String> risk) {
+        boolean lacksTasks = health.faults().stream()
+                .map(ServiceHealth.Fault::check)
+                .anyMatch(check ->
+                        check.kind() == Check.Kind.TASKS && check.subject().equals(serviceId));
+        String why = lacksTasks ? "not all of its tasks start" : risk.apply(serviceId);
+        return why.isEmpty() ? act : new Plan.Refuse(Reason.RESTART_UNSAFE, act.detail() + "; " + why);
+    }
+
+    private static Action cure(Check check) {
+        return switch (check.kind()) {
+            case NETWORK -> Action.RESTART_ENGINE;
+            case LOCAL_TASK -> Action.RESTART_TASK;
+            default -> Action.REFRESH_SERVICE;
+        };
+    }
+
+    private static Plan plan(
+            ServiceHealth.Fault fault,
+            SwarmSnapshot seen,
+            long turn,
+            HealMode mode,
+            boolean canRestart,
+            ToIntFunction<Action> begun,
+            long nowNanos) {
+        Check check = fault.check();
+        Action action = cure(check);
+        boolean task = action == Action.RESTART_TASK;
+        boolean network = check.kind() == Check.Kind.NETWORK;
+        long until = fault.sinceNanos()
+                + (network ? NETWORK_PERSISTS : PERSISTS).toNanos()
+                + (task ? 0 : turn) * (network ? ENGINE_TURN : SERVICE_TURN).toNanos();
+        if (until - nowNanos > 0) {
+            return new Plan.Wait(Reason.SETTLING, check.text(), until);
+        }
+        if (!network && !fault.worked()) {
+            return new Plan.Refuse(Reason.NO_CURE, check.text());
+        }
+
+        if (network && !canRestart) {
+            return new Plan.Refuse(Reason.NETWORK_DEAD, "restart the engine: systemctl restart docker");
+        }
+        if (network && isNeeded(seen)) {
+            return new Plan.Refuse(Reason.WOULD_LOSE_QUORUM, "when this host's engine restarts");
+        }
+        if (begun.applyAsInt(action) >= (network ? 1 : MOST)) {
+            return new Plan.Refuse(Reason.CURED_LATELY, check.text());
+        }
+        Reason reason = network ? Reason.NETWORK_DEAD : Reason.NOT_REACHED;
+        return new Plan.Act(
+                action, task ? check.target() : check.subject(), reason, check.text(), mode == HealMode.OBSERVE);
+    }
+
+    private static boolean isCurable(Check check, String here) {
+        return switch (check.kind()) {
+            case NODE, OVERLAY, TASKS, PORT, CONTAINER, ADDRESS -> false;
+            case NETWORK, NAME, LOCAL_TASK -> true;
+            // Between this host and another there may be a firewall.
+            case MESH -> check.target().equals(here);
+        };
+    }
+
+    /** {@return how many nodes act before this one: the managers by id, then the workers} */
+    private static long turn(SwarmSnapshot seen, ServiceHealth health) {
+        List<String> managers = seen.managers().stream().map(Manager::id).toList();
+        boolean worker = seen.state() == SwarmState.WORKER;
+        Stream<String> sameRole =
+                worker ? health.readyNodes().stream().filter(id -> !managers.contains(id)) : managers.stream();
+        return (worker ? managers.size() : 0)
+                + sameRole.filter(id -> id.compareTo(seen.nodeId()) < 0).count();
+    }
+
+    /**
+     * {@return whether the managers would be no quorum without this one} False with two managers or fewer, where a
+     * restart always interrupts the quorum.
+     */
+    private static boolean isNeeded(SwarmSnapshot seen) {
+        long all = seen.managers().size();
+        long others = seen.managers().stream()
+                .filter(manager -> !manager.id().equals(seen.nodeId()) && manager.isReached())
+                .count();
+        return seen.state() != SwarmState.WORKER && all > 2 && others <= all / 2;
+    }
+}

@@ -1,0 +1,189 @@
+package dev.holdfast.swarm.services;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.holdfast.swarm.Action;
+import dev.holdfast.swarm.HealMode;
+import dev.holdfast.swarm.Manager;
+import dev.holdfast.swarm.Plan;
+import dev.holdfast.swarm.SwarmSnapshot;
+import dev.holdfast.swarm.SwarmState;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.List;
+import java.util.Set;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+class CurePolicyTest {
+
+    private static final long NOW = Duration.ofHours(1).toNanos();
+
+    /** This node is m1. */
+    private static SwarmSnapshot managers(String... reachability) {
+        List<Manager> managers = new ArrayList<>();
+        for (String each : reachability) {
+            managers.add(new Manager("m" + (managers.size() + 1), "", null, each, managers.isEmpty()));
+        }
+        return new SwarmSnapshot(SwarmState.HAS_LEADER, "", null, "m1", "10.0.0.1", managers, List.of(), null, 0);
+    }
+
+    private static ServiceHealth.Fault fault(String kind, int seconds, boolean worked) {
+        String[] where = kind.split("@", 2);
+        Check check = new Check(Check.Kind.valueOf(where[0]), "web", where[where.length - 1], false, kind);
+        return new ServiceHealth.Fault(check, NOW - Duration.ofSeconds(seconds).toNanos(), NOW, worked);
+    }
+
+    private static Plan decide(
+            HealMode mode, boolean canRestart, int begun, SwarmSnapshot seen, ServiceHealth.Fault... faults) {
+        return CurePolicy.decide(
+                new ServiceHealth(1, Arrays.asList(faults)), seen, mode, canRestart, _ -> begun, _ -> "", NOW);
+    }
+
+    @ParameterizedTest
+    @CsvSource(textBlock = """
+            # fault,   seconds, worked, begun, plan,                  subject or reason
+            TASKS,         600,   true,     0, nothing-to-do,         as-it-should-be
+            NODE,          600,   true,     0, nothing-to-do,         as-it-should-be
+            PORT,          600,   true,     0, nothing-to-do,         as-it-should-be
+            ADDRESS,       600,   true,     0, nothing-to-do,         as-it-should-be
+            CONTAINER,     600,   true,     0, nothing-to-do,         as-it-should-be
+            NAME,           89,   true,     0, wait,                  settling
+            NAME,           90,   true,     0, refresh-service,       web
+            MESH@m1,        90,   true,     2, refresh-service,       web
+            MESH@m1,        90,   true,     3, refuse,                cured-lately
+            MESH@m2,       600,   true,     0, nothing-to-do,         as-it-should-be
+            NAME,          600,  false,     0, refuse,                no-cure
+            LOCAL_TASK@c1,  89,   true,     0, wait,                  settling
+            LOCAL_TASK@c1,  90,   true,     0, restart-task,          c1
+            LOCAL_TASK@c1,  90,  false,     0, refuse,                no-cure
+            LOCAL_TASK@c1,  90,   true,     3, refuse,                cured-lately
+            NETWORK,        29,  false,     0, wait,                  settling
+            NETWORK,        30,  false,     0, restart-engine,        web
+            NETWORK,        30,  false,     1, refuse,                cured-lately
+            """)
+    void theMildestCureThatHelps(String kind, int seconds, boolean worked, int begun, String plan, String what) {
+        Plan decided = decide(
+                HealMode.GUARDED,
+                true,
+                begun,
+                managers("reachable", "reachable", "reachable"),
+                fault(kind, seconds, worked));
+        assertThat(decided.kind()).isEqualTo(plan);
+        assertThat(decided instanceof Plan.Act act ? act.subject() : decided.reasonLabel())
+                .isEqualTo(what);
+    }
+
+    @Test
+    void oneTaskIsRestartedBeforeAllAre() {
+        assertThat(decide(
+                                HealMode.GUARDED,
+                                true,
+                                0,
+                                managers("reachable"),
+                                fault("NAME", 90, true),
+                                fault("LOCAL_TASK@c1", 90, true))
+                        .kind())
+                .isEqualTo("restart-task");
+    }
+
+    @ParameterizedTest
+    @CsvSource({"NAME", "MESH@m1", "LOCAL_TASK@c1"})
+    void aRiskyRestartIsRefused(String kind) {
+        ServiceHealth health = new ServiceHealth(1, List.of(fault(kind, 90, true)));
+        Plan plan = CurePolicy.decide(
+                health, managers("reachable"), HealMode.GUARDED, true, _ -> 0, id -> id + " is a job", NOW);
+        assertThat(plan.reasonLabel()).isEqualTo("restart-unsafe");
+        assertThat(plan.detail()).endsWith("web is a job");
+    }
+
+    @Test
+    void underObserveItIsOnlySaid() {
+        assertThat(decide(HealMode.OBSERVE, true, 0, managers("reachable"), fault("NAME", 90, true))
+                        .kind())
+                .isEqualTo("would-refresh-service");
+    }
+
+    @Test
+    void withoutACommandTheEngineIsNotRestartedAndNothingElseIsDone() {
+        assertThat(decide(
+                                HealMode.GUARDED,
+                                false,
+                                0,
+                                managers("reachable"),
+                                fault("NAME", 90, true),
+                                fault("NETWORK", 90, false))
+                        .reasonLabel())
+                .isEqualTo("network-dead");
+    }
+
+    @Test
+    void aManagerThatTheQuorumNeedsIsNotRestarted() {
+        ServiceHealth.Fault dead = fault("NETWORK", 90, false);
+        assertThat(decide(HealMode.GUARDED, true, 0, managers("reachable", "reachable", "unreachable"), dead)
+                        .reasonLabel())
+                .isEqualTo("would-lose-quorum");
+        assertThat(decide(HealMode.GUARDED, true, 0, managers("reachable"), dead))
+                .isInstanceOf(Plan.Act.class);
+        assertThat(decide(HealMode.GUARDED, true, 0, managers("reachable", "reachable"), dead))
+                .isInstanceOf(Plan.Act.class);
+    }
+
+    @Test
+    void whatNeverWorkedDoesNotHideWhatCanBeHelped() {
+        Plan plan = decide(
+                HealMode.GUARDED, true, 0, managers("reachable"), fault("MESH@m1", 90, false), fault("NAME", 90, true));
+        assertThat(plan)
+                .isInstanceOfSatisfying(
+                        Plan.Act.class, act -> assertThat(act.action()).isEqualTo(Action.REFRESH_SERVICE));
+    }
+
+    @Test
+    void whatWasFoundAWhileAgoIsLookedAtAnewFirst() {
+        ServiceHealth.Fault now = fault("NAME", 600, true);
+        ServiceHealth.Fault before = new ServiceHealth.Fault(
+                now.check(), now.sinceNanos(), NOW - Duration.ofSeconds(10).toNanos(), true);
+        assertThat(decide(HealMode.GUARDED, true, 0, managers("reachable"), before)
+                        .reasonLabel())
+                .isEqualTo("settling");
+    }
+
+    @Test
+    void twoAgentsTakeTurns() {
+        SwarmSnapshot first = managers("reachable", "reachable", "reachable");
+        SwarmSnapshot third =
+                new SwarmSnapshot(first.state(), "", null, "m3", "10.0.0.3", first.managers(), List.of(), null, 0);
+        assertThat(decide(HealMode.GUARDED, true, 0, first, fault("NETWORK", 89, false)))
+                .isInstanceOf(Plan.Act.class);
+        assertThat(decide(HealMode.GUARDED, true, 0, third, fault("NETWORK", 89, false)))
+                .isInstanceOf(Plan.Wait.class);
+        assertThat(decide(HealMode.GUARDED, true, 0, third, fault("NETWORK", 90, false)))
+                .isInstanceOf(Plan.Act.class);
+    }
+
+    @Test
+    void aWorkerCuresOnlyWhatItSeesForItself() {
+        SwarmSnapshot worker = new SwarmSnapshot(
+                SwarmState.WORKER,
+                "",
+                null,
+                "w1",
+                "10.0.0.4",
+                managers("", "", "").managers(),
+                List.of(),
+                null,
+                0);
+        assertThat(decide(HealMode.GUARDED, true, 0, worker, fault("LOCAL_TASK", 600, true), fault("NAME", 600, true)))
+                .isEqualTo(Plan.allWell());
+        assertThat(decide(HealMode.GUARDED, true, 0, worker, fault("NETWORK", 120, true))
+                        .kind())
+                .isEqualTo("restart-engine");
+        ServiceHealth second = new ServiceHealth(1, List.of(fault("NETWORK", 120, true)), Set.of("m1", "w0", "w1"));
+        assertThat(CurePolicy.decide(second, worker, HealMode.GUARDED, true, _ -> 0, _ -> "", NOW)
+                        .kind())
+                .as("another worker goes first")
+                .isEqualTo("wait");
+    }
+}

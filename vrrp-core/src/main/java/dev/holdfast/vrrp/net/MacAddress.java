@@ -1,0 +1,43 @@
+package dev.holdfast.vrrp.net;
+
+import java.nio.ByteBuffer;
+import java.util.HexFormat;
+
+/** 48-bit hardware addresses in the lower bits of a long. */
+public final class MacAddress {
+    /** In bytes. */
+    public static final int LENGTH = 6;
+
+    private static final HexFormat COLONS = HexFormat.ofDelimiter(":");
+
+    private MacAddress() {}
+
+    /** Converts 6 bytes; any other length is an {@link IllegalArgumentException}. */
+    public static long toLong(byte[] mac) {
+        if (mac.length != LENGTH) {
+            throw new IllegalArgumentException("a MAC address has 6 bytes, not " + mac.length);
+        }
+        long value = 0;
+        for (byte b : mac) {
+            value = value << 8 | (b & 0xFF);
+        }
+        return value;
+    }
+
+    /** Writes 6 bytes to a big-endian buffer. */
+    public static void put(ByteBuffer out, long mac) {
+        out.putShort((short) (mac >>> 32)).putInt((int) mac);
+    }
+
+    /** Reads 6 bytes from a big-endian buffer. */
+    public static long read(ByteBuffer in, int offset) {
+        return (in.getShort(offset) & 0xFFFFL) << 32 | (in.getInt(offset + 2) & 0xFFFF_FFFFL);
+    }
+
+    /** Formats it in lower case, with colons. */
+    public static String toText(long mac) {
+        ByteBuffer bytes = ByteBuffer.allocate(LENGTH);
+        put(bytes, mac);
+        return COLONS.formatHex(bytes.array());
+    }
+}
