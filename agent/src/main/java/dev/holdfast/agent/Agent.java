@@ -244,6 +244,7 @@ public final class Agent {
                 request -> JsonNodeFactory.instance
                         .objectNode()
                         .put("known", hosts.get().forget(request.path("host").asText())));
+        commands.put("probe", _ -> probes.measure(statusOfAll(), this::askToProbe));
         commands.put("whatif", request -> whatIf(request.path("lose").asText()));
         commands.put("handover", new HandoverHandler(engine::handOver, peers::announceHandOver)::handle);
         control = ControlServer.open(runDir, commands);

@@ -71,9 +71,10 @@ final class Attacker implements AutoCloseable {
     void hostileClients(Host victim, int connections) {
         byte[] header = ("X: " + "x".repeat(370_000)).getBytes(StandardCharsets.US_ASCII);
         for (int i = 0; i < connections; i++) {
-            String path = List.of("/metrics", "/api/v1/status", "/api/v1/cluster", "/api/v1/events")
-                    .get(i % 4);
-            byte[] request = ("GET " + path + " HTTP/1.1\r\n").getBytes(StandardCharsets.US_ASCII);
+            String path = List.of("/metrics", "/api/v1/status", "/api/v1/cluster", "/api/v1/events", "/api/v1/probe")
+                    .get(i % 5);
+            byte[] request = ("GET " + path + " HTTP/1.1\r\nHoldfast-Probe: " + i + " 0\r\n")
+                    .getBytes(StandardCharsets.US_ASCII);
             boolean reads = i % 2 == 0;
             begin(() -> {
                 try (Socket socket = new Socket()) {

@@ -41,6 +41,7 @@ final class EngineWatcher {
     private boolean leaderSeen;
     private long leaderlessSince;
     private @Nullable Long pendingSince;
+    private boolean wasStopped;
 
     EngineWatcher(HealPorts ports, StateFolder store, StateVersionTracker versions, HealListener listener) {
         this.ports = ports;
@@ -115,13 +116,18 @@ final class EngineWatcher {
     private void watchBoot(SwarmObservation observation, SwarmSnapshot seen) {
 
         if (observation.info() instanceof ApiReply.Ok<EngineInfo>(EngineInfo info)) {
-            if (seen.state() == SwarmState.HAS_LEADER || !info.localNodeState().equalsIgnoreCase("pending")) {
+            // A node that restarts itself meanwhile says "error" from then on.
+            boolean starting = info.localNodeState().equalsIgnoreCase("pending")
+                    || (info.localNodeState().equalsIgnoreCase("error") && (wasStopped || pendingSince != null));
+            wasStopped = false;
+            if (seen.state() == SwarmState.HAS_LEADER || !starting) {
                 pendingSince = null;
             } else if (pendingSince == null || isWithoutAddress(info)) {
                 pendingSince = seen.observedNanos();
             }
         } else if (seen.fault() == EngineFault.NOT_RUNNING) {
             pendingSince = null;
+            wasStopped = true;
         }
     }
 

@@ -311,7 +311,7 @@ final class HealCycle {
             Authority mine, String nodeId, Function<Situation, Plan> decide, boolean promised) {
         for (int i = 0; i < FINAL_POLL_TRIES; i++) {
             // A slow engine alone can use up the time, so later tries poll it first.
-            // A leader that appears after that needs other managers, which the probes find.
+            // An election after that needs other managers, which the probes find.
             SwarmSnapshot seen = i == 0 ? null : poll(mine);
             long started = seen == null ? clock.nanos() : seen.observedNanos();
             Instant startedAt = clock.wall(started);

@@ -519,6 +519,22 @@ class SwarmHealerTest {
         assertThat(rig.forced).hasSize(1);
     }
 
+    @Test
+    void anErrorAfterTheEnginesStartDoesNotEndTheTimeForBooting() {
+        Rig rig = new Rig(stateDir.resolve("error"));
+        rig.newHealer(HealMode.GUARDED);
+        rig.master();
+        for (String state : List.of("pending", "error")) {
+            rig.engine = () -> new SwarmObservation(
+                    new ApiReply.Ok<>(Swarms.engine(state, true, Swarms.managers(2, 0))),
+                    Swarms.noLeader(2).nodes());
+            rig.runSeconds(40);
+        }
+        assertThat(rig.forced).isEmpty();
+        rig.runSeconds(600);
+        assertThat(rig.forced).hasSize(1);
+    }
+
     private record SlowDisk(StateFolder files, Runnable writes) implements StateFolder {
         @Override
         public byte @Nullable [] read(String name) throws IOException {

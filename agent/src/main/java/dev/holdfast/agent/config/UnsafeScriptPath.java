@@ -47,7 +47,7 @@ public record UnsafeScriptPath(Path path, ScriptWriters who, String text, String
 
     private static final int MOST_INTERPRETERS = 4;
 
-    private static final Pattern SHEBANG = Pattern.compile("#![ \\t]*(/[^\\n\\x00]*)");
+    private static final Pattern SHEBANG = Pattern.compile("#![ \\t]*/?([^\\s\\x00][^\\n\\x00]*)");
 
     // File types and permissions from stat(2).
     private static final int TYPE = 0170000;
@@ -97,7 +97,7 @@ public record UnsafeScriptPath(Path path, ScriptWriters who, String text, String
         return programs.stream();
     }
 
-    /** Returns a program and what its "#!" line runs. */
+    /** Returns a program and what its "#!" line runs. Scripts run in the root directory. */
     private static Stream<Path> withInterpreters(Path program, int depth) {
         if (depth == 0 || !Files.isRegularFile(program)) {
             return Stream.of(program);
@@ -105,7 +105,7 @@ public record UnsafeScriptPath(Path path, ScriptWriters who, String text, String
         try (var in = Files.newInputStream(program)) {
             Matcher line = SHEBANG.matcher(new String(in.readNBytes(LONGEST_SHEBANG), StandardCharsets.UTF_8));
             Stream<Path> named = line.lookingAt()
-                    ? programs(new Command(List.of(line.group(1).strip().split("\\s+", 2))))
+                    ? programs(new Command(List.of(("/" + line.group(1)).strip().split("\\s+", 2))))
                     : Stream.empty();
             return Stream.concat(
                     Stream.of(program), named.distinct().flatMap(next -> withInterpreters(next, depth - 1)));

@@ -19,6 +19,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
 import java.util.regex.Matcher;
@@ -43,6 +44,9 @@ public final class FirewallProbes {
     /** A session counts for its whole lifetime, so the limit is also a rate. */
     private final Map<Key, FirewallProbeSession> sessions = new HashMap<>();
 
+    /** A request that waits for its turn keeps its memory, even after the server has disconnected its client. */
+    private final Semaphore waiting = new Semaphore(MOST_SESSIONS);
+
     private record Key(InetAddress client, int token) {}
 
     /** Asks another agent over HTTP. */
@@ -63,7 +67,18 @@ public final class FirewallProbes {
     }
 
     /** Answers a client, who may be anybody: with {@code packets}, or with the reason in {@code refused}. */
-    public synchronized ObjectNode answer(InetAddress local, InetAddress client, String request) {
+    public ObjectNode answer(InetAddress local, InetAddress client, String request) {
+        if (!waiting.tryAcquire()) {
+            return JsonNodeFactory.instance.objectNode().put("refused", "too-many-measurements");
+        }
+        try {
+            return answerInTurn(local, client, request);
+        } finally {
+            waiting.release();
+        }
+    }
+
+    private synchronized ObjectNode answerInTurn(InetAddress local, InetAddress client, String request) {
         ObjectNode answer =
                 JsonNodeFactory.instance.objectNode().put("node", config.get().node());
         Matcher words = REQUEST.matcher(request);

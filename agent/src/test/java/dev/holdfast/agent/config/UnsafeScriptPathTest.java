@@ -124,7 +124,7 @@ class UnsafeScriptPathTest {
     void theInterpreterOfAScriptCounts() throws IOException {
         Path python = Files.writeString(folder.resolve("python"), "");
         mode(python, "rwxrwxrwx");
-        for (String line : List.of("#!%s", "#! %s -u", "#!/usr/bin/env %s")) {
+        for (String line : List.of("#!%s", "#! %s -u", "#!.%s", "#!/usr/bin/env %s")) {
             Files.writeString(script, line.formatted(python) + "\n");
             assertWritable(script, ScriptWriters.EVERYBODY, python);
         }

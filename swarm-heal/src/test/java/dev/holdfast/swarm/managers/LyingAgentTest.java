@@ -202,6 +202,10 @@ class LyingAgentTest {
 
     @Test
     void oneThatFellOutLeavesOnlyIfAllSaySo() {
+        assertLeavesOnlyIfAllSaySo();
+    }
+
+    private void assertLeavesOnlyIfAllSaySo() {
         provenCa = Looks.TRUST_ROOT;
         handedOut = Looks.tokens(Looks.TRUST_ROOT);
         // The liar says that it is on the leader's host, as b truly is.
@@ -249,7 +253,7 @@ class LyingAgentTest {
     @ParameterizedTest
     @MethodSource("laterLies")
     void aLiarWithTheNewestCopyDoesNotKeepOutANodeThatHasLeft(PeerReply lie) {
-        oneThatFellOutLeavesOnlyIfAllSaySo();
+        assertLeavesOnlyIfAllSaySo();
         laterLie = lie;
         engine.answer =
                 call -> call.contains("wrong") ? new ApiReply.Refused<>(400, "invalid token") : new ApiReply.Ok<>("");
@@ -262,7 +266,7 @@ class LyingAgentTest {
 
     @Test
     void aNodeThatHasLeftNeverJoinsAnOlderCopyWithOneManager() {
-        oneThatFellOutLeavesOnlyIfAllSaySo();
+        assertLeavesOnlyIfAllSaySo();
         others.removeFirst();
         Keepers keepers = keepers();
         for (int round = 0; round < 600; round++) {

@@ -59,7 +59,7 @@ public final class HmacAuthentication {
     private boolean hasDoubts;
 
     /** The highest question of each run of another host. */
-    private final ReplayGuard questions = new ReplayGuard();
+    private ReplayGuard questions = new ReplayGuard();
 
     private boolean isNewQuestion;
 
@@ -107,6 +107,10 @@ public final class HmacAuthentication {
         HmacAuthentication next = new HmacAuthentication(changed, family, changedVersion, virtualRouterId, replays);
         next.hasSigned = hasSigned;
         next.lastSequence = lastSequence;
+        next.questions = questions;
+        next.asked = asked;
+        next.isAsking = isAsking;
+        next.hasDoubts = hasDoubts;
         return next;
     }
 
