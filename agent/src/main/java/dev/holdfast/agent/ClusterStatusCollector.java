@@ -135,7 +135,7 @@ final class ClusterStatusCollector {
                         .append(' ')
                         .append(instance.path("since").asText()));
         // A forged copy of an agent's status with other Swarm fields must not hide the real status.
-        for (String field : List.of("state", "master", "nodeId", "clusterId", "lineage")) {
+        for (String field : List.of("state", "master", "nodeId", "clusterId", "lineage", "policy", "runningServices")) {
             identity.append(' ').append(status.path("swarm").path(field));
         }
         return identity.toString();

@@ -1,6 +1,7 @@
 package dev.holdfast.agent;
 
 import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import dev.holdfast.swarm.Endpoint;
 import dev.holdfast.swarm.HealMode;
@@ -170,7 +171,10 @@ final class HttpStatusProbe implements OpenStatusProbe {
                         Math.max(0, lineage.path("epoch").asLong()),
                         Math.max(0, lineage.path("index").asLong())),
                 true,
-                swarm.path("policy").asText().equals(HealMode.OBSERVE.label()));
+                swarm.path("policy").asText().equals(HealMode.OBSERVE.label()),
+                swarm.path("runningServices") instanceof ArrayNode ids
+                        ? ids.valueStream().map(JsonNode::asText).collect(Collectors.toSet())
+                        : null);
     }
 
     private static @Nullable SwarmState state(String name) {

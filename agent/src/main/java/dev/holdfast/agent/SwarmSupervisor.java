@@ -15,6 +15,7 @@ import dev.holdfast.swarm.LocalAddresses;
 import dev.holdfast.swarm.OpenStatusProbe;
 import dev.holdfast.swarm.RaftReconnector;
 import dev.holdfast.swarm.Reason;
+import dev.holdfast.swarm.StaleVxlanCleaner;
 import dev.holdfast.swarm.StateFolder;
 import dev.holdfast.swarm.SwarmConfig;
 import dev.holdfast.swarm.SwarmHealer;
@@ -35,6 +36,7 @@ import dev.holdfast.swarm.peer.Peers;
 import dev.holdfast.swarm.peer.StateVersion;
 import dev.holdfast.vrrp.engine.ffi.SystemCallException;
 import dev.holdfast.vrrp.engine.neighbours.ArpPing;
+import dev.holdfast.vrrp.engine.netlink.NetlinkClient;
 import dev.holdfast.vrrp.engine.netlink.StalledSockets;
 import dev.holdfast.vrrp.net.IpAddress;
 import java.io.UncheckedIOException;
@@ -42,7 +44,9 @@ import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.Executors;
 import java.util.concurrent.atomic.AtomicReference;
@@ -149,7 +153,7 @@ final class SwarmSupervisor implements AutoCloseable {
                 }
             });
             fresh.start();
-            fresh.startReconnecting(new KernelConnections());
+            fresh.startNetworkRepairs(new KernelConnections(), new KernelLinks());
             guardian.start();
         }
     }
@@ -253,6 +257,29 @@ final class SwarmSupervisor implements AutoCloseable {
                 return new ApiReply.Failed<>(
                         EngineFault.NO_ANSWER, e.getMessage() + "; TCP tries again within two minutes");
             }
+        }
+    }
+
+    private static final class KernelLinks implements StaleVxlanCleaner.Links {
+        @Override
+        public Map<Integer, String> down() {
+            Map<Integer, String> down = new HashMap<>();
+            NetlinkClient.once(kernel -> kernel.links(link -> {
+                if (!link.isUp()) {
+                    down.put(link.index(), link.name());
+                }
+            }));
+            return down;
+        }
+
+        @Override
+        public ApiReply<String> remove(int index) {
+            return NetlinkClient.once(kernel -> {
+                int result = kernel.removeLink(index);
+                return result == 0
+                        ? new ApiReply.Ok<>("deleted")
+                        : new ApiReply.Failed<>(EngineFault.NO_ANSWER, kernel.describe(result));
+            });
         }
     }
 

@@ -86,7 +86,8 @@ class HttpStatusProbeTest {
                         "c",
                         new StateVersion(1, 7),
                         true,
-                        false));
+                        false,
+                        null));
     }
 
     @Test

@@ -2,6 +2,7 @@ package dev.holdfast.lab;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import com.fasterxml.jackson.databind.JsonNode;
 import dev.holdfast.lab.SwarmTrial.Setup;
 import java.net.DatagramSocket;
 import java.time.Duration;
@@ -81,6 +82,63 @@ class CuresSoakTest {
                     assertThat(agent.command("test")).contains("this host: name api", "The services are whole");
                     startWithoutOverlayNetwork(trial, worker);
                     assertCured(trial, agent, "restart-engine");
+                });
+    }
+
+    @Test
+    void aVxlanLinkThatTheEngineLeftBehindIsRemovedAndNoOther(Lab lab) throws Exception {
+        SwarmTrial.run("an engine leaves a VXLAN link behind", lab, Setup.of(1).withClient(), trial -> {
+            Dockerd engine = trial.manager(1);
+            Host host = engine.host();
+            JsonNode network = engine.get("/networks/backend");
+            int vni = network.at("/Options/com.docker.network.driver.overlay.vxlanid_list")
+                    .asInt();
+            String name = "vx-%06x-%.5s".formatted(vni, network.path("Id").asText());
+            trial.agent(engine).terminate();
+            engine.stop();
+            // The kernel frees the engine's own link a moment after the engine has ended.
+            String add = "ip link add %s type vxlan id %d dstport 4789; ip -o link".formatted(name, vni);
+            Await.until(
+                    "the link " + name,
+                    SwarmTrial.SOON,
+                    () -> host.exec("sh", "-c", add).contains(name));
+            host.exec("ip", "link", "add", "vx-office", "type", "vxlan", "id", "7", "dstport", "4789");
+            engine.restart(lab);
+            engine.process().awaitLine("error creating vxlan interface: file exists", CURE);
+
+            trial.agent(engine).restart();
+
+            assertCured(trial, "remove-link");
+            assertThat(host.exec("ip", "-o", "link")).contains("vx-office");
+        });
+    }
+
+    /** The worker answers, but only a leader can start its task again. */
+    @Test
+    void aTaskThatCrashesOnAnotherHostEndsThePatience(Lab lab) throws Exception {
+        SwarmTrial.run(
+                "a task crashes without a leader", lab, Setup.of(2).withWorkers(1).withPromises().withClient(),
+                trial -> {
+                    Dockerd master = trial.manager(1);
+                    Dockerd worker = trial.cluster().workers().getFirst();
+                    trial.configure(master, "heal.patience = 10m");
+                    Swarm.createWebService(master, "db", List.of("--constraint", "node.role==worker"));
+                    Await.until(
+                            "db to run",
+                            SwarmTrial.RAFT,
+                            () -> !containers(worker, "db").isEmpty());
+                    awaitChecked(trial);
+                    SwarmTrial.pass(SwarmTrial.SOON);
+                    trial.manager(2).host().link().cut();
+                    trial.agent(master).process().awaitLine("[services-run]", CURE);
+
+                    worker.docker("rm", "--force", containers(worker, "db").getFirst());
+
+                    Await.until(
+                            "db to run again",
+                            CURE,
+                            () -> !containers(worker, "db").isEmpty());
+                    trial.assertForces(1);
                 });
     }
 

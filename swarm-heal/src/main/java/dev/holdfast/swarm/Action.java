@@ -12,6 +12,8 @@ public enum Action implements Labelled {
     REVIVE_NETWORK,
     /** The engine's stalled connections to a manager are reset, so that it connects again. */
     RECONNECT,
+    /** A VXLAN link that the engine left behind is deleted. */
+    REMOVE_LINK,
     /** One task on this host is stopped, and the Swarm replaces it. */
     RESTART_TASK,
     /** The Swarm replaces the tasks of a service, one after the other. */

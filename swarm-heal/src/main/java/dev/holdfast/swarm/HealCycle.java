@@ -116,7 +116,7 @@ final class HealCycle {
             return Conditions.decide(situation(mine));
         }
         load(mine.config());
-        poll(mine);
+        SwarmSnapshot seen = poll(mine);
         revival.finish();
         ask(mine);
         Plan plan = Conditions.decide(situation(mine));
@@ -127,6 +127,7 @@ final class HealCycle {
             plan = obstacle == null ? Conditions.decide(situation(mine)) : obstacle;
         }
         proposer.release();
+        services.refreshRunningHere(seen.state());
         cures.run(engine.snapshot(), mine.config().heal(), mine.configLasts());
         return plan;
     }
@@ -216,7 +217,7 @@ final class HealCycle {
         long hold = mine.config().heal().hold().toNanos();
         outage = seen == null
                 ? Outage.unknown(lost, 0)
-                : services.outage(seen, peers.latest().nodes(), expectedBack(lost), lost, hold);
+                : services.outage(seen, peers.services(), expectedBack(lost), lost, hold);
     }
 
     /** {@return the managers whose agents announced a temporary absence: the reason by node id} */

@@ -7,6 +7,7 @@ import java.time.Instant;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -38,6 +39,7 @@ import org.jspecify.annotations.Nullable;
  * @param diagnosis a known problem of this node and its fix, or null
  * @param conditions the conditions for a force and their results; empty while there is a leader
  * @param lastForce the latest force call, also of an earlier run; null if there is none on record
+ * @param runningServices the ids of the services that have a container here; null on a manager with a leader, and if unknown
  */
 public record HealStatus(
         @Nullable SwarmState state,
@@ -65,7 +67,8 @@ public record HealStatus(
         Plan cure,
         Map<Action, Long> cures,
         @Nullable Diagnosis diagnosis,
-        List<Conditions.Checked> conditions) {
+        List<Conditions.Checked> conditions,
+        @Nullable Set<String> runningServices) {
 
     /**
      * A force call.
@@ -107,7 +110,8 @@ public record HealStatus(
                         cure,
                         cures,
                         diagnosis,
-                        conditions);
+                        conditions,
+                        runningServices);
     }
 
     public HealStatus {

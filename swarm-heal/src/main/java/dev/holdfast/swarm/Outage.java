@@ -7,13 +7,20 @@ import java.util.List;
  *
  * @param sinceNanos since when there has been no leader, as far as it was watched, on the healer's clock
  * @param known whether this agent knows what ran where before
- * @param missing services of which no task runs any more, by name: only a leader can start them again
+ * @param missing services of which no task runs any more, by name
  * @param running how many services still have a running task
  * @param here how many service containers run on this host, or {@link #NOT_KNOWN}: a force stops them for half a minute
  * @param expectedBack silent managers that are temporarily away, with the reason
+ * @param unschedulable the missing services that may run only on lost nodes, so that a leader would not help
  */
 public record Outage(
-        long sinceNanos, boolean known, List<String> missing, int running, int here, List<String> expectedBack) {
+        long sinceNanos,
+        boolean known,
+        List<String> missing,
+        int running,
+        int here,
+        List<String> expectedBack,
+        List<String> unschedulable) {
 
     /** The engine did not say. */
     public static final int NOT_KNOWN = -1;
@@ -25,7 +32,12 @@ public record Outage(
 
     /** {@return an outage for which the earlier task placement is unknown} */
     public static Outage unknown(long sinceNanos, int here) {
-        return new Outage(sinceNanos, false, List.of(), 0, here, List.of());
+        return new Outage(sinceNanos, false, List.of(), 0, here, List.of(), List.of());
+    }
+
+    /** {@return whether a leader could start a service that has stopped} */
+    public boolean needsLeader() {
+        return missing.size() > unschedulable.size();
     }
 
     /** {@return what runs, what does not, and what a force would cost as text} */
@@ -35,7 +47,8 @@ public record Outage(
                 : "without a running task: " + String.join(", ", missing) + "; other services that run: " + running;
         String containers =
                 here == NOT_KNOWN ? "the service containers" : here == 1 ? "1 container" : here + " containers";
-        return (known ? services : "not known what ran where") + "; a force would stop " + containers
-                + " here for half a minute";
+        return (known ? services : "not known what ran where")
+                + (unschedulable.isEmpty() ? "" : "; no living node may run " + String.join(", ", unschedulable))
+                + "; a force would stop " + containers + " here for half a minute";
     }
 }

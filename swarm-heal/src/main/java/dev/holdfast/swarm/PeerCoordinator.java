@@ -7,6 +7,7 @@ import dev.holdfast.swarm.peer.Peers;
 import dev.holdfast.swarm.peer.StateVersion;
 import dev.holdfast.swarm.promise.PromiseStore;
 import dev.holdfast.swarm.promise.PromiserView;
+import dev.holdfast.swarm.services.ReportedServices;
 import java.time.Duration;
 import java.util.Comparator;
 import java.util.List;
@@ -14,7 +15,6 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
-import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -38,6 +38,7 @@ final class PeerCoordinator {
     private final PromiseStore promises;
     private final Executor executor;
     private PeerEvidence latest = PeerEvidence.NONE;
+    private ReportedServices services = ReportedServices.NONE;
 
     PeerCoordinator(
             HealPorts ports,
@@ -54,6 +55,10 @@ final class PeerCoordinator {
 
     PeerEvidence latest() {
         return latest;
+    }
+
+    ReportedServices services() {
+        return services;
     }
 
     /** {@return the agents that are there, by name} */
@@ -108,13 +113,12 @@ final class PeerCoordinator {
     void consult(HealConfig config, boolean asking, List<AgentReport> open) {
         List<AgentReport> heard = heardWithin(SwarmSnapshot.MAX_AGE);
         // An HTTP report without an address did not come from the manager that it names.
-        Set<String> nodes = Stream.concat(
-                        heard.stream().filter(this::isWhereItSays),
-                        open.stream()
-                                .filter(report -> !report.nodeAddress().isEmpty()
-                                        || besideManager(report).isEmpty()))
-                .map(AgentReport::nodeId)
-                .collect(Collectors.toSet());
+        services = ReportedServices.of(
+                heard.stream().filter(this::isWhereItSays).toList(),
+                open.stream()
+                        .filter(report -> !report.nodeAddress().isEmpty()
+                                || besideManager(report).isEmpty())
+                        .toList());
         // If an agent's HTTP and channel reports differ, both count.
         List<AgentReport> reports = Stream.concat(heard.stream(), open.stream())
                 .distinct()
@@ -128,7 +132,7 @@ final class PeerCoordinator {
                 promises.promisedTo(HEEDED),
                 versions.stateVersion(),
                 reports,
-                nodes);
+                services.heard());
     }
 
     /** {@return the agent with the newest copy, null if nobody's is newer than this node's} This node wins a tie. */

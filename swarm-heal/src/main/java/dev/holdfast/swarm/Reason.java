@@ -24,7 +24,7 @@ public enum Reason implements Labelled {
     RETURN_GRACE("another manager has come back; if it has a leader, this node rejoins by itself"),
     GONE_GRACE("another manager answered and is silent now; it may be joining a cluster that was healed elsewhere"),
     BETTER_CANDIDATE("another agent has the newer state and should heal"),
-    SERVICES_RUN("every service still runs, and a force would interrupt them; waiting for the other managers"),
+    SERVICES_RUN("a force would interrupt services and bring none back; waiting for the other managers"),
     EXPECTED_BACK("a manager left on purpose and is expected back"),
     NETWORK_DEAD("the overlay network of this node is dead: no name resolves, and no task starts"),
     BACKOFF("the last try did not help; pausing"),
@@ -107,6 +107,7 @@ public enum Reason implements Labelled {
     /** A check that used to pass fails while the tasks run. */
     NOT_REACHED("a service runs, and clients do not reach it"),
     CONNECTION_STALLED("a manager is reachable again, but the engine still waits on its old connection"),
+    STALE_VXLAN("the engine left a VXLAN link behind, so no task here can join that overlay network"),
 
     RESTART_UNSAFE("a service is not reached, but restarting its tasks could do harm; check it"),
     CURED_LATELY("the same fix was tried within the last hour and did not last; check the service"),

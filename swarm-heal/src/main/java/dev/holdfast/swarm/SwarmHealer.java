@@ -143,17 +143,16 @@ public final class SwarmHealer implements AutoCloseable {
         thread = Thread.ofPlatform().daemon().name("swarm-healer").start(this::run);
     }
 
-    /** Starts a thread for a {@link RaftReconnector}, which ends with the healer. Call once. */
-    public void startReconnecting(RaftReconnector.Connections connections) {
-        RaftReconnector reconnector = new RaftReconnector(
-                connections,
-                ports.managers(),
-                ports.statuses(),
-                journal,
-                clock,
-                () -> closed ? HealMode.OBSERVE : settings.mode());
-        Thread.ofPlatform().daemon().name("raft-reconnector").start(() -> {
+    /** Starts a thread that clears what blocks the engine in the kernel. It ends with the healer. Call once. */
+    public void startNetworkRepairs(RaftReconnector.Connections connections, StaleVxlanCleaner.Links links) {
+        Supplier<HealMode> policy = () -> closed ? HealMode.OBSERVE : settings.mode();
+        var reconnector = new RaftReconnector(connections, ports.managers(), ports.statuses(), journal, clock, policy);
+        var cleaner = new StaleVxlanCleaner(links, journal, clock, policy);
+        Thread.ofPlatform().daemon().name("network-repairs").start(() -> {
             while (!closed) {
+                if (!status.nodeId().isEmpty()) {
+                    HealRecorder.runSafely(cleaner::run);
+                }
                 HealRecorder.runSafely(
                         () -> reconnector.run(status.managers(), status.state() == SwarmState.HAS_LEADER));
                 LockSupport.parkNanos(RaftReconnector.EVERY.toNanos());
@@ -504,7 +503,8 @@ public final class SwarmHealer implements AutoCloseable {
                 cycle.cure(),
                 journal.made(),
                 now.enabled() ? cycle.diagnosis() : null,
-                leaderless ? Conditions.all(cycle.situation(authority(false))) : List.of());
+                leaderless ? Conditions.all(cycle.situation(authority(false))) : List.of(),
+                cycle.services().runningHere());
     }
 
     /** Without a leader nobody can tell who is reachable. */

@@ -74,7 +74,8 @@ final class Agents {
     private AgentReport report(Rig rig) {
         SwarmHealer.Poll poll = rig.healer.latest();
         if (poll == null) {
-            return new AgentReport(name(rig), false, null, 0, "", "", "", "", rig.healer.stateVersion(), false, null);
+            return new AgentReport(
+                    name(rig), false, null, 0, "", "", "", "", rig.healer.stateVersion(), false, null, null);
         }
         SwarmSnapshot seen = poll.snapshot();
         return new AgentReport(
@@ -88,6 +89,7 @@ final class Agents {
                 seen.leader().map(Manager::id).orElse(""),
                 rig.healer.stateVersion(),
                 true,
+                null,
                 null);
     }
 

@@ -67,7 +67,7 @@ class ConditionsTest {
         /** The agents beside the other managers answer, and none of them is MASTER. */
         PeerEvidence peers = evidence(0, null, "");
 
-        Outage outage = new Outage(now - 40 * SECOND, true, List.of("web"), 2, 3, List.of());
+        Outage outage = new Outage(now - 40 * SECOND, true, List.of("web"), 2, 3, List.of(), List.of());
         String nodeAddress = "10.0.0.1";
         ForceAttempts attempts = ForceAttempts.NONE;
 
@@ -182,6 +182,7 @@ class ConditionsTest {
                 "",
                 new StateVersion(0, index),
                 true,
+                null,
                 null);
     }
 
@@ -256,16 +257,16 @@ class ConditionsTest {
                 force("another MASTER's node comes later", agents(report(2, true, SwarmState.NO_LEADER, 5))),
                 force(
                         "no service is missing, but the patience is over",
-                        s -> s.outage = new Outage(s.now - 600 * SECOND, true, List.of(), 2, 3, List.of())),
+                        s -> s.outage = new Outage(s.now - 600 * SECOND, true, List.of(), 2, 3, List.of(), List.of())),
                 force("no service runs, so there is nothing to interrupt", s -> s.outage = Outage.unknown(s.now, 0)),
                 force("eager has no patience", s -> {
                     s.mode = HealMode.EAGER;
-                    s.outage = new Outage(s.now, true, List.of(), 2, 3, List.of());
+                    s.outage = new Outage(s.now, true, List.of(), 2, 3, List.of(), List.of());
                 }),
                 wait(
                         "every service runs",
                         Reason.SERVICES_RUN,
-                        s -> s.outage = new Outage(s.now - 599 * SECOND, true, List.of(), 2, 3, List.of())),
+                        s -> s.outage = new Outage(s.now - 599 * SECOND, true, List.of(), 2, 3, List.of(), List.of())),
                 wait(
                         "nobody knows what ran",
                         Reason.SERVICES_RUN,
@@ -273,7 +274,8 @@ class ConditionsTest {
                 wait(
                         "a host left on purpose",
                         Reason.EXPECTED_BACK,
-                        s -> s.outage = new Outage(s.now - 599 * SECOND, true, List.of("web"), 2, 3, List.of("host2"))),
+                        s -> s.outage = new Outage(
+                                s.now - 599 * SECOND, true, List.of("web"), 2, 3, List.of("host2"), List.of())),
                 refuse(
                         "another MASTER has a newer copy",
                         Reason.OTHER_MASTER,
@@ -290,6 +292,7 @@ class ConditionsTest {
                                     "",
                                     new StateVersion(0, 5),
                                     true,
+                                    null,
                                     null))
                             .accept(s);
                 }),
@@ -308,6 +311,7 @@ class ConditionsTest {
                                 "",
                                 new StateVersion(0, 5),
                                 true,
+                                null,
                                 null))),
                 refuse(
                         "the witness is on another network",
@@ -536,7 +540,7 @@ class ConditionsTest {
                     null,
                     new Evidence(100 * SECOND, Map.of(Swarms.endpoint(2), Evidence.Sighting.NEVER), Set.of(), answers),
                     PeerEvidence.NONE,
-                    new Outage(0, true, List.of("web"), 0, 0, List.of()),
+                    new Outage(0, true, List.of("web"), 0, 0, List.of(), List.of()),
                     new AdvertiseAddress.Usable(Swarms.ip("10.0.0.1")),
                     ForceAttempts.NONE,
                     100 * SECOND));

@@ -291,7 +291,8 @@ final class HealerOnHost implements Agent, SwarmGateway, Peers, HealListener, He
                 seen == null ? "" : seen.leader().map(Manager::id).orElse(""),
                 healer.stateVersion(),
                 true,
-                null);
+                null,
+                healer.status().runningServices());
     }
 
     @Override

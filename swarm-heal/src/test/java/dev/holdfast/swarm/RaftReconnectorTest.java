@@ -82,6 +82,6 @@ class RaftReconnectorTest implements RaftReconnector.Connections {
 
     private static AgentReport report(int host, SwarmState state) {
         return new AgentReport(
-                "", false, state, 0, "n" + host, "10.0.0." + host, "", "", StateVersion.NONE, true, false);
+                "", false, state, 0, "n" + host, "10.0.0." + host, "", "", StateVersion.NONE, true, false, null);
     }
 }

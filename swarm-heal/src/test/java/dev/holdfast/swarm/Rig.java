@@ -50,7 +50,18 @@ final class Rig implements HealListener {
 
     /** What the agents beside living managers tell everybody: that they are no MASTER, unless a test says otherwise. */
     Function<Manager, AgentReport> told = manager -> new AgentReport(
-            manager.id(), false, SwarmState.NO_LEADER, 0, manager.id(), "at", "", "", StateVersion.NONE, true, null);
+            manager.id(),
+            false,
+            SwarmState.NO_LEADER,
+            0,
+            manager.id(),
+            "at",
+            "",
+            "",
+            StateVersion.NONE,
+            true,
+            null,
+            null);
 
     /** Whether the node's part of the overlay networks is alive. */
     boolean networkAlive = true;

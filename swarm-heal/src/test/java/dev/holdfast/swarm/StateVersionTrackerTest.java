@@ -28,6 +28,7 @@ class StateVersionTrackerTest {
                         "m2",
                         new StateVersion(epoch, 0),
                         true,
+                        null,
                         null),
                 0);
     }

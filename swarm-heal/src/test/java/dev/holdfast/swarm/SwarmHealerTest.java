@@ -328,15 +328,15 @@ class SwarmHealerTest {
         rig.engine = () -> Swarms.noLeader(5);
         rig.answering.add(Swarms.endpoint(2));
         AgentReport leader = new AgentReport(
-                "b", false, SwarmState.HAS_LEADER, 0, "m2", "", "cluster1", "m3", StateVersion.NONE, true, null);
+                "b", false, SwarmState.HAS_LEADER, 0, "m2", "", "cluster1", "m3", StateVersion.NONE, true, null, null);
         rig.told = _ -> leader;
         rig.master();
         rig.runSeconds(600);
         assertThat(rig.forced).isEmpty();
         assertThat(rig.healer.status().plan().reasonLabel()).isEqualTo("peer-sees-leader");
         // Two of five are left, so a force would be right, were it known what the other one's agent does.
-        rig.told = _ ->
-                new AgentReport("b", false, SwarmState.NO_LEADER, 0, "m2", "", "", "", StateVersion.NONE, true, null);
+        rig.told = _ -> new AgentReport(
+                "b", false, SwarmState.NO_LEADER, 0, "m2", "", "", "", StateVersion.NONE, true, null, null);
         rig.runSeconds(600);
         assertThat(rig.forced).isEmpty();
         assertThat(rig.healer.status().plan().reasonLabel()).isEqualTo("agent-not-asked");
@@ -367,6 +367,7 @@ class SwarmHealerTest {
                     "",
                     other.healer.stateVersion(),
                     true,
+                    null,
                     null);
             rig.master();
         }

@@ -74,6 +74,18 @@ class SwarmSimulationTest {
                 address network=1 first=1
                 SLOW_DISK at=0 lasts=99999 host=1
                 POWER at=30 lasts=75 host=2
+                """),
+        /** A task moves while the later MASTER has no power. */
+        TASK_MOVED_UNSEEN("""
+                world seed=30066 managers=4 workers=1 networks=1 swarm=1 gateway=1 witness=0 channel=0 promises=0
+                address network=1 first=2
+                address network=1 first=5
+                service hosts=3
+                SLOW_DISK at=0 lasts=99999 host=4
+                SUSPEND at=20 lasts=68 host=5
+                POWER at=40 lasts=86 host=3
+                POWER at=64 lasts=99999 host=4
+                SPLIT at=89 lasts=99999 hosts=2 network=1
                 """);
 
         private final String world;

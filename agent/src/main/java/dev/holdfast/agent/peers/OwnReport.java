@@ -32,7 +32,7 @@ public final class OwnReport {
             StateVersion lineage,
             long nowNanos) {
         if (poll.isEmpty()) {
-            return new AgentReport(node, master, null, 0, "", "", "", "", lineage, false, null);
+            return new AgentReport(node, master, null, 0, "", "", "", "", lineage, false, null, null);
         }
         SwarmSnapshot seen = poll.get().snapshot();
         long watched = seen.observedNanos() - poll.get().stateSinceNanos();
@@ -50,6 +50,7 @@ public final class OwnReport {
                 fresh ? seen.leader().map(Manager::id).orElse("") : "",
                 lineage,
                 poll.get().everInSwarm(),
-                status.map(HealStatus::mode).orElse(HealMode.OBSERVE) == HealMode.OBSERVE);
+                status.map(HealStatus::mode).orElse(HealMode.OBSERVE) == HealMode.OBSERVE,
+                fresh ? status.map(HealStatus::runningServices).orElse(null) : null);
     }
 }

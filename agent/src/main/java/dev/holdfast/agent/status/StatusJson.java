@@ -26,6 +26,7 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.Set;
 
 /** The status as JSON: the answer of {@code /api/v1/status} and of {@code holdfast status --json}. Holds no secrets. */
 public final class StatusJson {
@@ -223,6 +224,10 @@ public final class StatusJson {
         node.putObject("lineage")
                 .put("epoch", heal.stateVersion().epoch())
                 .put("index", heal.stateVersion().index());
+        Set<String> running = heal.runningServices();
+        if (running != null) {
+            strings(node.putArray("runningServices"), running.stream().sorted().toList());
+        }
         Outage outage = heal.outage();
         if (outage != null) {
             ObjectNode services = node.putObject("services")

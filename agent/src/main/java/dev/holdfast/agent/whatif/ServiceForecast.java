@@ -31,7 +31,7 @@ record ServiceForecast(String name, String outcome, String text) {
             int tasks = service.nodeIds().size();
             long left =
                     service.nodeIds().stream().filter(node -> !loss.has(node)).count();
-            if (left > 0) {
+            if (left > 0 || tasks == 0) {
                 if (left < tasks) {
                     forecasts.add(new ServiceForecast(
                             name, "runs", name + " keeps running, with " + left + " of its " + tasks + " tasks."));

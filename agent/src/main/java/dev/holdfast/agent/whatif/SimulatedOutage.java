@@ -166,7 +166,8 @@ record SimulatedOutage(
                         "",
                         StateVersion.NONE,
                         true,
-                        mode(other) == HealMode.OBSERVE))
+                        mode(other) == HealMode.OBSERVE,
+                        null))
                 .toList();
         Set<String> nodes = reports.stream().map(AgentReport::nodeId).collect(Collectors.toSet());
         return new PeerEvidence(status.at("/peers/configured").asInt(), null, "", StateVersion.NONE, reports, nodes);
@@ -179,7 +180,7 @@ record SimulatedOutage(
         String id = nodeId(status);
         List<TaskMap.Placement> places = new ArrayList<>();
         List<TaskContainer> here = new ArrayList<>();
-        Set<String> alive = new HashSet<>();
+        Set<String> elsewhere = new HashSet<>();
         for (Placements.Service service : placements.services()) {
             SwarmService spec = service.spec();
             places.add(new TaskMap.Placement(spec.id(), spec.name(), Set.copyOf(service.nodeIds())));
@@ -188,11 +189,16 @@ record SimulatedOutage(
                 if (node.equals(id) && !spec.once()) {
                     here.add(new TaskContainer("", "", spec.id(), spec.name(), id, false, false));
                 } else if (!node.equals(id) && !loss.has(node)) {
-                    alive.add(node);
+                    elsewhere.add(spec.id());
                 }
             }
         }
-        return new TaskMap(id, places, Map.of(), Map.of()).outage(0, alive, here, List.of());
+        Set<String> alive = placements.nodes().stream()
+                .filter(node -> node.takesTasks() && !loss.has(node.id()))
+                .map(Placements.Node::id)
+                .collect(Collectors.toSet());
+        return new TaskMap(id, places, Map.of(), Map.of(), placements.eligibleNodes())
+                .outage(0, elsewhere, alive, here, List.of());
     }
 
     private static AdvertiseAddress advertiseAddress(JsonNode setup) {

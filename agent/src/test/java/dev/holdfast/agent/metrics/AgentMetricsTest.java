@@ -244,7 +244,8 @@ class AgentMetricsTest {
                 new Plan.Nothing(Reason.AS_IT_SHOULD_BE, ""),
                 Map.of(Action.REFRESH_SERVICE, 1L),
                 null,
-                List.of());
+                List.of(),
+                null);
         return new AgentStatus(
                 "cube01",
                 "1.2.3",

@@ -74,6 +74,7 @@ class PeerMessengerTest {
                 "",
                 StateVersion.NONE,
                 true,
+                null,
                 null);
     }
 

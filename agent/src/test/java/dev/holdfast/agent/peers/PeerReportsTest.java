@@ -17,7 +17,7 @@ class PeerReportsTest {
 
     private void hear(@Nullable SwarmState state, Duration forHowLong, String node) {
         heard.hear(new AgentReport(
-                "b", false, state, forHowLong.toMillis(), node, "", "", "", StateVersion.NONE, true, null));
+                "b", false, state, forHowLong.toMillis(), node, "", "", "", StateVersion.NONE, true, null, null));
     }
 
     private Map<String, String> expectedBack() {
@@ -58,7 +58,8 @@ class PeerReportsTest {
     @Test
     void whoeverMakesUpNamesKeepsNobodyOut() {
         for (int i = 0; i < 300; i++) {
-            heard.hear(new AgentReport("liar" + i, false, null, 0, "", "", "", "", StateVersion.NONE, true, null));
+            heard.hear(
+                    new AgentReport("liar" + i, false, null, 0, "", "", "", "", StateVersion.NONE, true, null, null));
         }
         heard.makeRoom(Set.of("b"));
         hear(SwarmState.HAS_LEADER, Duration.ZERO, "n2");

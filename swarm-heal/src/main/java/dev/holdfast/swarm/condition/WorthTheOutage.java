@@ -27,7 +27,7 @@ final class WorthTheOutage implements OverridableCondition {
         if (!now.hasNoLeader()
                 || now.config().mode() == HealMode.EAGER
                 || until - now.nowNanos() <= 0
-                || ((nothingRuns || !outage.missing().isEmpty()) && !comesBack)) {
+                || ((nothingRuns || outage.needsLeader()) && !comesBack)) {
             return null;
         }
         return comesBack

@@ -25,10 +25,14 @@ public final class DockerPlacements {
     public static ApiReply<Placements> read(URI dockerHost) {
         try (DockerApi api = new DockerApi(dockerHost, TIMEOUT)) {
             return api.get("/tasks" + DockerApi.filter("desired-state", "running"), DockerPlacements::nodesByService)
-                    .then(tasks -> api.get("/services", list -> services(list, tasks)))
-                    .then(services ->
-                            api.get("/nodes", list -> new Placements(items(list, DockerPlacements::node), services)));
+                    .then(tasks -> read(api, tasks));
         }
+    }
+
+    static ApiReply<Placements> read(DockerApi api, Map<String, List<String>> nodesByService) {
+        return api.get("/services", list -> services(list, nodesByService))
+                .then(services ->
+                        api.get("/nodes", list -> new Placements(items(list, DockerPlacements::node), services)));
     }
 
     private static Map<String, List<String>> nodesByService(JsonNode tasks) {
@@ -41,8 +45,7 @@ public final class DockerPlacements {
 
     private static List<Placements.Service> services(JsonNode list, Map<String, List<String>> tasks) {
         return items(list, service -> service(service, tasks.getOrDefault(text(service, "ID"), List.of()))).stream()
-                .filter(service ->
-                        service.spec().wantsTasks() && !service.nodeIds().isEmpty())
+                .filter(service -> service.spec().wantsTasks())
                 .sorted(Comparator.comparing(service -> service.spec().name()))
                 .toList();
     }

@@ -9,6 +9,7 @@ import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import dev.holdfast.swarm.ApiReply;
 import dev.holdfast.swarm.EngineFault;
+import dev.holdfast.swarm.services.Placements;
 import dev.holdfast.swarm.services.ServiceGateway;
 import dev.holdfast.swarm.services.SwarmService;
 import dev.holdfast.swarm.services.SwarmTask;
@@ -59,6 +60,11 @@ public final class DockerServiceGateway implements ServiceGateway {
     @Override
     public ApiReply<List<SwarmService>> services() {
         return api.get("/services", list -> items(list, DockerServiceGateway::service));
+    }
+
+    @Override
+    public ApiReply<Placements> placements() {
+        return DockerPlacements.read(api, Map.of());
     }
 
     @Override

@@ -1,6 +1,7 @@
 package dev.holdfast.swarm.peer;
 
 import dev.holdfast.swarm.SwarmState;
+import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -18,6 +19,7 @@ import org.jspecify.annotations.Nullable;
  * @param lineage how new its copy of the cluster is
  * @param everInSwarm whether it has ever seen its engine in a Swarm, also before a restart
  * @param observes whether it only says what it would do; null from an older agent, which does not say
+ * @param runningServices the ids of the services that have a container on its host; null if it does not say, as a manager with a leader
  */
 public record AgentReport(
         String agent,
@@ -30,7 +32,15 @@ public record AgentReport(
         String leaderId,
         StateVersion lineage,
         boolean everInSwarm,
-        @Nullable Boolean observes) {
+        @Nullable Boolean observes,
+        @Nullable Set<String> runningServices) {
+
+    /** A host with more services does not list them. */
+    public static final int MOST_SERVICES = 200;
+
+    public AgentReport {
+        runningServices = runningServices == null || runningServices.size() > MOST_SERVICES ? null : runningServices;
+    }
 
     /** {@return whether its manager runs and has no leader, or can't tell for a moment} */
     public boolean runsWithoutLeader() {

@@ -1,19 +1,22 @@
 package dev.holdfast.swarm.services;
 
+import java.util.HashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.function.ToLongFunction;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
  * Where the tasks of a Swarm run, and where else its scheduler could start them. It follows the filters that Docker documents under "Control
  * service placement": constraints, platforms, reservations and ports in host mode. Pure.
  *
- * @param services those that have a running task
+ * @param services those that want tasks
  */
 public record Placements(List<Node> nodes, List<Service> services) {
 
@@ -54,6 +57,25 @@ public record Placements(List<Node> nodes, List<Service> services) {
         if (!node.takesTasks()) {
             return Optional.of("a node that is ready and active");
         }
+        return mismatch(service, node).or(() -> shortage(service, node));
+    }
+
+    /** {@return for each service that can't run everywhere, the nodes that its constraints and its image allow; all by id} */
+    public Map<String, Set<String>> eligibleNodes() {
+        Map<String, Set<String>> eligible = new HashMap<>();
+        for (Service service : services) {
+            Set<String> ids = nodes.stream()
+                    .filter(node -> mismatch(service, node).isEmpty())
+                    .map(Node::id)
+                    .collect(Collectors.toSet());
+            if (ids.size() < nodes.size()) {
+                eligible.put(service.spec().id(), ids);
+            }
+        }
+        return eligible;
+    }
+
+    private static Optional<String> mismatch(Service service, Node node) {
         for (String constraint : service.constraints()) {
             if (!holds(constraint, node)) {
                 return Optional.of(constraint);
@@ -64,6 +86,10 @@ public record Placements(List<Node> nodes, List<Service> services) {
                 && service.architectures().stream().map(Placements::goName).noneMatch(architecture::equals)) {
             return Optional.of("an image for " + architecture);
         }
+        return Optional.empty();
+    }
+
+    private Optional<String> shortage(Service service, Node node) {
         List<Service> tasks = services.stream()
                 .flatMap(other ->
                         other.nodeIds().stream().filter(node.id()::equals).map(_ -> other))

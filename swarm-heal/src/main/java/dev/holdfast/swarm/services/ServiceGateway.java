@@ -12,6 +12,9 @@ public interface ServiceGateway extends AutoCloseable {
     /** Every service; only a manager with a leader answers. */
     ApiReply<List<SwarmService>> services();
 
+    /** Where the services may run, without their tasks; only a manager with a leader answers. */
+    ApiReply<Placements> placements();
+
     /** Every task, old ones too; only a manager with a leader answers. */
     ApiReply<List<SwarmTask>> tasks();
 

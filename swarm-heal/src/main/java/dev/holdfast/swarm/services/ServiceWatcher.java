@@ -22,6 +22,7 @@ import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -59,6 +60,10 @@ public final class ServiceWatcher {
     /** Checked at every poll. The Swarm itself handles missing tasks and nodes. */
     private static final Set<Check.Kind> SWARMS_OWN = Set.of(Check.Kind.TASKS, Check.Kind.NODE, Check.Kind.NETWORK);
 
+    /** In these states the engine lists its containers, but no tasks. */
+    private static final Set<SwarmState> WITHOUT_TASK_LIST =
+            Set.of(SwarmState.WORKER, SwarmState.STARTING, SwarmState.ELECTING, SwarmState.NO_LEADER);
+
     private static final Logger LOG = LoggerFactory.getLogger(ServiceWatcher.class);
 
     private final ServiceGateway gateway;
@@ -67,7 +72,10 @@ public final class ServiceWatcher {
     private final StateFolder folder;
     private final HealClock clock;
     private final Executor executor;
+
+    /** When each node last answered, and each service was last reported running, by id. One lost packet must not start a force. */
     private final Map<String, Long> answered = new HashMap<>();
+
     private final FaultTracker tracker;
     private Set<String> ready = Set.of();
     private Map<String, String> told = Map.of();
@@ -75,8 +83,12 @@ public final class ServiceWatcher {
     private boolean trying;
     private long eventNanos;
     private long nextNanos;
+    private long listedNanos;
     private @Nullable List<TaskContainer> here;
     private @Nullable TaskMap map;
+    private @Nullable Set<String> runningHere;
+    private Set<String> versionsOfEligible = Set.of();
+    private Map<String, Set<String>> eligible = Map.of();
     private volatile @Nullable Long refreshedNanos;
     private volatile @Nullable ServiceHealth health;
     private volatile @Nullable ServiceList forWorkers;
@@ -107,6 +119,7 @@ public final class ServiceWatcher {
     /** Handles a poll. With a leader it reads the services periodically, and checks them as a client after an event. */
     public void polled(SwarmSnapshot seen) {
         boolean worker = seen.state() == SwarmState.WORKER;
+
         if (!worker && seen.state() != SwarmState.HAS_LEADER) {
             forget();
             refreshedNanos = null;
@@ -160,6 +173,29 @@ public final class ServiceWatcher {
                 .toList();
         health = new ServiceHealth(
                 (int) services.stream().filter(SwarmService::wantsTasks).count(), faults, list.readyNodes());
+    }
+
+    /** {@return the ids of the services that had a container here at the last poll; null on a manager with a leader, and if unknown} */
+    public @Nullable Set<String> runningHere() {
+        return runningHere;
+    }
+
+    /** Updates {@link #runningHere}, unless {@link #outage} has just done so. */
+    public void refreshRunningHere(SwarmState state) {
+        if (!WITHOUT_TASK_LIST.contains(state)) {
+            runningHere = null;
+        } else if (runningHere == null || clock.nanos() - listedNanos >= EVERY.toNanos() / 2) {
+            listContainers();
+        }
+    }
+
+    private void listContainers() {
+        runningHere = null;
+        if (gateway.containers() instanceof ApiReply.Ok<List<TaskContainer>>(List<TaskContainer> running)) {
+            here = running;
+            runningHere = running.stream().map(TaskContainer::serviceId).collect(Collectors.toSet());
+            listedNanos = clock.nanos();
+        }
     }
 
     private void forget() {
@@ -241,12 +277,26 @@ public final class ServiceWatcher {
                 .collect(Collectors.toMap(
                         SwarmNode::id,
                         node -> before == null ? now : before.drained().getOrDefault(node.id(), now)));
-        TaskMap current = TaskMap.of(seen.nodeId(), services, tasks, addresses, drained);
+        TaskMap current = TaskMap.of(seen.nodeId(), services, tasks, addresses, drained, eligibleNodes(seen, services));
         TaskMap latest = before == null ? current : current.keeping(before, seen.readyNodes());
         if (!latest.equals(map)) {
             map = latest;
             folder.keep(FILE, latest);
         }
+    }
+
+    /** Asks the engine only after a node or a service has changed. */
+    private Map<String, Set<String>> eligibleNodes(SwarmSnapshot seen, List<SwarmService> services) {
+        Set<String> versions = Stream.concat(
+                        seen.nodes().stream().map(node -> node.id() + node.version()),
+                        services.stream().map(service -> service.id() + service.version()))
+                .collect(Collectors.toSet());
+        if (!versions.equals(versionsOfEligible)
+                && gateway.placements() instanceof ApiReply.Ok<Placements>(Placements now)) {
+            versionsOfEligible = versions;
+            eligible = now.eligibleNodes();
+        }
+        return eligible;
     }
 
     /**
@@ -276,16 +326,18 @@ public final class ServiceWatcher {
     /**
      * Reports which services still run. Takes as long as the slowest probe, about two seconds.
      *
-     * @param heard nodes whose agents answer, by id: they run even where their network port can't be reached
+     * @param reported by agents that answer, perhaps on another network than the Swarm's
      * @param away nodes that are temporarily away, by id, each with the reason
      * @param sinceNanos since when there is no leader
      * @param withinNanos a node that answered within that time is alive
      */
     public Outage outage(
-            SwarmSnapshot seen, Set<String> heard, Map<String, String> away, long sinceNanos, long withinNanos) {
-        if (gateway.containers() instanceof ApiReply.Ok<List<TaskContainer>>(List<TaskContainer> running)) {
-            here = running;
-        }
+            SwarmSnapshot seen,
+            ReportedServices reported,
+            Map<String, String> away,
+            long sinceNanos,
+            long withinNanos) {
+        listContainers();
         List<TaskContainer> containers = here;
         TaskMap known = map;
         if (containers == null || known == null || !known.nodeId().equals(seen.nodeId())) {
@@ -307,9 +359,22 @@ public final class ServiceWatcher {
                 .map(node -> known.addresses().getOrDefault(node.getKey(), node.getKey()) + " " + node.getValue())
                 .sorted()
                 .toList();
-        Set<String> alive = new HashSet<>(heard);
+        Set<String> alive = new HashSet<>(reported.heard());
         alive.addAll(answering);
-        return known.outage(sinceNanos, alive, containers, expectedBack);
+        Set<String> running = new HashSet<>();
+        for (TaskMap.Placement service : known.services()) {
+            String id = service.serviceId();
+            if (reported.running().contains(id)) {
+                answered.put(id, clock.nanos());
+            }
+            boolean byMap = service.nodes().stream()
+                    .anyMatch(node -> reported.unlisted().contains(node)
+                            || (answering.contains(node) && !reported.trusted().contains(node)));
+            if (byMap || (answered.containsKey(id) && clock.nanos() - answered.get(id) < withinNanos)) {
+                running.add(id);
+            }
+        }
+        return known.outage(sinceNanos, running, alive, containers, expectedBack);
     }
 
     private Set<String> alive(TaskMap known, Set<String> away, long withinNanos) {
@@ -317,6 +382,7 @@ public final class ServiceWatcher {
                 .flatMap(service -> service.nodes().stream())
                 .collect(Collectors.toCollection(HashSet::new));
         others.addAll(away);
+        known.eligible().values().forEach(others::addAll);
         others.addAll(known.drained().keySet());
         others.remove(known.nodeId());
         long now = clock.nanos();

@@ -2,6 +2,7 @@ package dev.holdfast.swarm.services;
 
 import dev.holdfast.swarm.Outage;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -16,9 +17,14 @@ import java.util.TreeSet;
  * @param addresses of these nodes, by id; unknown ones are omitted
  * @param drained nodes that somebody has drained, by id, and when that was first seen, seconds since 1970: such a host
  *     is about to be worked on
+ * @param eligible {@link Placements#eligibleNodes}
  */
 public record TaskMap(
-        String nodeId, List<Placement> services, Map<String, String> addresses, Map<String, Long> drained) {
+        String nodeId,
+        List<Placement> services,
+        Map<String, String> addresses,
+        Map<String, Long> drained,
+        Map<String, Set<String>> eligible) {
 
     /** A service and the nodes on which it ran. */
     public record Placement(String serviceId, String name, Set<String> nodes) {
@@ -44,7 +50,8 @@ public record TaskMap(
             List<SwarmService> services,
             List<SwarmTask> tasks,
             Map<String, String> addresses,
-            Map<String, Long> drained) {
+            Map<String, Long> drained,
+            Map<String, Set<String>> eligible) {
         Map<String, Set<String>> nodes = new HashMap<>();
         tasks.stream()
                 .filter(SwarmTask::isRunning)
@@ -54,7 +61,7 @@ public record TaskMap(
                 .filter(SwarmService::wantsTasks)
                 .map(service -> new Placement(service.id(), service.name(), nodes.getOrDefault(service.id(), Set.of())))
                 .toList();
-        return new TaskMap(nodeId, placements, addresses, drained);
+        return new TaskMap(nodeId, placements, addresses, drained, eligible);
     }
 
     /**
@@ -77,29 +84,45 @@ public record TaskMap(
                         })
                         .toList(),
                 addresses,
-                drained);
+                drained,
+                eligible);
     }
 
     /**
      * Computes which services still run.
      *
      * @param sinceNanos since when there is no leader
+     * @param elsewhere the services that run on other nodes, by id
      * @param alive the other nodes that answer, by id
      * @param here the service containers that run on this host now
      * @param expectedBack silent managers that left on purpose, by name
      */
-    public Outage outage(long sinceNanos, Set<String> alive, List<TaskContainer> here, List<String> expectedBack) {
+    public Outage outage(
+            long sinceNanos,
+            Set<String> elsewhere,
+            Set<String> alive,
+            List<TaskContainer> here,
+            List<String> expectedBack) {
         List<String> missing = new ArrayList<>();
+        List<String> unschedulable = new ArrayList<>();
         int running = 0;
         for (Placement service : services) {
-            boolean runs = service.nodes().stream().anyMatch(alive::contains)
+            boolean runs = elsewhere.contains(service.serviceId())
                     || here.stream().anyMatch(container -> container.serviceId().equals(service.serviceId()));
             if (runs) {
                 running++;
             } else if (!service.nodes().isEmpty()) {
                 missing.add(service.name());
+                Set<String> nodes = eligible.get(service.serviceId());
+                // A service that ran outside of its eligible nodes has a constraint that was misread.
+                if (nodes != null
+                        && nodes.containsAll(service.nodes())
+                        && !nodes.contains(nodeId)
+                        && Collections.disjoint(nodes, alive)) {
+                    unschedulable.add(service.name());
+                }
             }
         }
-        return new Outage(sinceNanos, true, missing, running, here.size(), expectedBack);
+        return new Outage(sinceNanos, true, missing, running, here.size(), expectedBack, unschedulable);
     }
 }

@@ -334,6 +334,7 @@ class KeepersRealEngineTest {
                 seen.leader().map(Manager::id).orElse(""),
                 lineage,
                 true,
+                null,
                 null);
     }
 

@@ -50,7 +50,7 @@ class BootstrapPolicyTest {
     }
 
     private static AgentReport report(String agent, SwarmState state, String node, String cluster, boolean ever) {
-        return new AgentReport(agent, false, state, 0, node, "", cluster, "n1", StateVersion.NONE, ever, null);
+        return new AgentReport(agent, false, state, 0, node, "", cluster, "n1", StateVersion.NONE, ever, null, null);
     }
 
     private Plan plan() {

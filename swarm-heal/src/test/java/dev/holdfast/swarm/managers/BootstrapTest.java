@@ -150,6 +150,7 @@ class BootstrapTest {
                     seen.leader().map(Manager::id).orElse(""),
                     StateVersion.NONE,
                     ever,
+                    null,
                     null);
         }
 

@@ -129,6 +129,7 @@ class LyingAgentTest {
                 leader,
                 new StateVersion(epoch, 0),
                 true,
+                null,
                 null));
     }
 

@@ -70,6 +70,7 @@ class RejoinPolicyTest {
                     "n2",
                     new StateVersion(theirEpoch, 0),
                     true,
+                    null,
                     null);
             Plan plan = RejoinPolicy.decide(new RejoinPolicy.Inputs(
                     mode,

@@ -172,7 +172,18 @@ class OnceKeeperTest {
         private static Heard heard(String name, String node) {
             return new Heard(
                     new AgentReport(
-                            name, false, SwarmState.HAS_LEADER, 0, node, "", "", "m1", StateVersion.NONE, true, null),
+                            name,
+                            false,
+                            SwarmState.HAS_LEADER,
+                            0,
+                            node,
+                            "",
+                            "",
+                            "m1",
+                            StateVersion.NONE,
+                            true,
+                            null,
+                            null),
                     0);
         }
 

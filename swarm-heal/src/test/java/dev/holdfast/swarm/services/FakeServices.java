@@ -39,4 +39,9 @@ public class FakeServices implements ServiceGateway {
     public ApiReply<String> refresh(String serviceId) {
         return new ApiReply.NotAsked<>();
     }
+
+    @Override
+    public ApiReply<Placements> placements() {
+        return new ApiReply.NotAsked<>();
+    }
 }

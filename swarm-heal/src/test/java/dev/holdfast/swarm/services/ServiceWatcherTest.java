@@ -13,10 +13,12 @@ import dev.holdfast.swarm.StateFolder;
 import dev.holdfast.swarm.SwarmNode;
 import dev.holdfast.swarm.SwarmSnapshot;
 import dev.holdfast.swarm.SwarmState;
+import dev.holdfast.swarm.peer.AgentReport;
 import dev.holdfast.swarm.peer.NoPeers;
 import dev.holdfast.swarm.peer.PeerReply;
 import dev.holdfast.swarm.peer.PeerRequest;
 import dev.holdfast.swarm.peer.Peers;
+import dev.holdfast.swarm.peer.StateVersion;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
@@ -26,8 +28,11 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /** Three nodes, n1 being this one: web runs on n1 and n2, db on n3 alone. */
 class ServiceWatcherTest {
@@ -46,6 +51,7 @@ class ServiceWatcherTest {
     private final FakeClock clock = new FakeClock();
     private ServiceWatcher watcher;
     private Peers peers = NoPeers.NONE;
+    private String constraintOfDb = "node.id!=none";
 
     private static SwarmService service(String name, int replicas) {
         return new SwarmService(name, name, replicas, Map.of(), List.of(), 1, true, false);
@@ -79,6 +85,17 @@ class ServiceWatcherTest {
             }
 
             @Override
+            public ApiReply<Placements> placements() {
+                var none = new Placements.Resources(0, 0);
+                return new ApiReply.Ok<>(new Placements(
+                        Stream.of("n1", "n2", "n3")
+                                .map(id -> new Placements.Node(id, id, "", true, Map.of("node.id", id), none))
+                                .toList(),
+                        List.of(new Placements.Service(
+                                service("db", 1), List.of(constraintOfDb), List.of(), none, List.of()))));
+            }
+
+            @Override
             public ApiReply<List<TaskContainer>> containers() {
                 return containersAreListed
                         ? new ApiReply.Ok<>(
@@ -101,8 +118,8 @@ class ServiceWatcherTest {
         watcher().polled(poll(SwarmState.HAS_LEADER, ""));
         answering.retainAll(Set.of("10.0.0.1"));
         // Also after a restart of the agent.
-        Outage outage = watcher().outage(poll(SwarmState.NO_LEADER, ""), Set.of(), Map.of(), 5, HOLD);
-        assertThat(outage).isEqualTo(new Outage(5, true, List.of("db"), 1, 1, List.of()));
+        Outage outage = watcher().outage(poll(SwarmState.NO_LEADER, ""), heard(), Map.of(), 5, HOLD);
+        assertThat(outage).isEqualTo(new Outage(5, true, List.of("db"), 1, 1, List.of(), List.of()));
         assertThat(outage.text()).contains("without a running task: db", "stop 1 container here");
     }
 
@@ -110,7 +127,7 @@ class ServiceWatcherTest {
     void whatRunsOnAHostThatAnswersIsNotMissing() {
         watcher().polled(poll(SwarmState.HAS_LEADER, ""));
         answering.remove("10.0.0.2");
-        Outage outage = watcher.outage(poll(SwarmState.NO_LEADER, ""), Set.of(), Map.of(), 5, HOLD);
+        Outage outage = watcher.outage(poll(SwarmState.NO_LEADER, ""), heard(), Map.of(), 5, HOLD);
         assertThat(outage.missing()).isEmpty();
         assertThat(outage.running()).isEqualTo(2);
     }
@@ -119,7 +136,7 @@ class ServiceWatcherTest {
     void whatRunsOnAHostWhoseAgentIsHeardOnAnotherNetworkIsNotMissing() {
         watcher().polled(poll(SwarmState.HAS_LEADER, ""));
         answering.clear();
-        assertThat(watcher.outage(poll(SwarmState.NO_LEADER, ""), Set.of("n3"), Map.of(), 5, HOLD)
+        assertThat(watcher.outage(poll(SwarmState.NO_LEADER, ""), heard("n3"), Map.of(), 5, HOLD)
                         .missing())
                 .isEmpty();
     }
@@ -140,21 +157,87 @@ class ServiceWatcherTest {
                 null,
                 0);
         Map<String, String> away = Map.of("n3", "was shut down");
-        assertThat(watcher.outage(managers, Set.of(), away, 5, HOLD).expectedBack())
+        assertThat(watcher.outage(managers, heard(), away, 5, HOLD).expectedBack())
                 .containsExactly("10.0.0.2 was drained", "10.0.0.3 was shut down");
         // Who only says that he is there may be anybody.
-        assertThat(watcher.outage(managers, Set.of("n2", "n3"), away, 5, HOLD).expectedBack())
+        assertThat(watcher.outage(managers, heard("n2", "n3"), away, 5, HOLD).expectedBack())
                 .hasSize(2);
         answering.addAll(List.of("10.0.0.2", "10.0.0.3"));
-        assertThat(watcher.outage(managers, Set.of(), away, 5, HOLD).expectedBack())
+        assertThat(watcher.outage(managers, heard(), away, 5, HOLD).expectedBack())
                 .isEmpty();
         answering.clear();
         clock.advance(Duration.ofMinutes(59));
         watcher.polled(poll(SwarmState.HAS_LEADER, "n2"));
         clock.advance(Duration.ofMinutes(1));
-        assertThat(watcher.outage(managers, Set.of(), Map.of(), 5, HOLD).expectedBack())
+        assertThat(watcher.outage(managers, heard(), Map.of(), 5, HOLD).expectedBack())
                 .as("a manager that is drained for good")
                 .isEmpty();
+    }
+
+    private static ReportedServices heard(String... nodes) {
+        return ReportedServices.of(
+                Stream.of(nodes).map(node -> report(node, null)).toList(), List.of());
+    }
+
+    private static AgentReport report(String node, Set<String> running) {
+        return new AgentReport(
+                node, false, SwarmState.WORKER, 0, node, "", "", "", StateVersion.NONE, true, false, running);
+    }
+
+    private boolean needsLeader(ReportedServices reported) {
+        return watcher.outage(poll(SwarmState.NO_LEADER, ""), reported, Map.of(), 5, HOLD)
+                .needsLeader();
+    }
+
+    @ParameterizedTest(name = "{0}")
+    @CsvSource(textBlock = """
+            # case,                     who, says it runs, by channel, n3's port answers, db needs a leader
+            db has moved,               n2,  db,           false,      false,             false
+            its host has rebooted,      n3,  web,          false,      false,             true
+            it has crashed,             n3,  web,          true,       true,              true
+            a stranger says it crashed, n3,  web,          false,      true,              false
+            another host lacks it,      n2,  web,          true,       true,              false
+            """)
+    void agentsSayWhatRunsOnTheirHosts(
+            String name, String node, String runs, boolean channel, boolean answers, boolean expected) {
+        watcher().polled(poll(SwarmState.HAS_LEADER, ""));
+        answering.removeIf(_ -> !answers);
+        List<AgentReport> reports = List.of(report(node, Set.of(runs)));
+
+        assertThat(needsLeader(
+                        channel ? ReportedServices.of(reports, List.of()) : ReportedServices.of(List.of(), reports)))
+                .as(name)
+                .isEqualTo(expected);
+    }
+
+    @Test
+    void aReportCountsForTheWholeHold() {
+        watcher().polled(poll(SwarmState.HAS_LEADER, ""));
+        answering.clear();
+        needsLeader(ReportedServices.of(List.of(), List.of(report("n2", Set.of("db")))));
+
+        assertThat(needsLeader(heard())).isFalse();
+        clock.advance(Duration.ofNanos(HOLD));
+        assertThat(needsLeader(heard())).isTrue();
+    }
+
+    @ParameterizedTest
+    @CsvSource(textBlock = """
+            # constraint of db,  who answers, db needs a leader
+            node.id==n3,         10.0.0.2,    false
+            node.id!=n1,         nobody,      false
+            node.id!=n1,         10.0.0.2,    true
+            node.id!=n2,         nobody,      true
+            node.ip==10.0.0.0/8, nobody,      true
+            """)
+    void aServiceThatNoLivingNodeMayRunNeedsNoLeader(String constraint, String answers, boolean expected) {
+        constraintOfDb = constraint;
+        watcher().polled(poll(SwarmState.HAS_LEADER, ""));
+        answering.retainAll(Set.of(answers));
+        // Also after a restart of the agent.
+        watcher();
+
+        assertThat(needsLeader(heard())).isEqualTo(expected);
     }
 
     private static Manager manager(String id) {
@@ -163,7 +246,7 @@ class ServiceWatcherTest {
 
     @Test
     void withoutAMemoryOnlyThisHostIsKnown() {
-        Outage outage = watcher().outage(poll(SwarmState.NO_LEADER, ""), Set.of(), Map.of(), 5, HOLD);
+        Outage outage = watcher().outage(poll(SwarmState.NO_LEADER, ""), heard(), Map.of(), 5, HOLD);
         assertThat(outage.known()).isFalse();
         assertThat(outage.here()).isEqualTo(1);
     }
@@ -173,7 +256,7 @@ class ServiceWatcherTest {
         watcher().polled(poll(SwarmState.HAS_LEADER, ""));
         containersAreListed = false;
         answering.clear();
-        Outage outage = watcher.outage(poll(SwarmState.NO_LEADER, ""), Set.of(), Map.of(), 5, HOLD);
+        Outage outage = watcher.outage(poll(SwarmState.NO_LEADER, ""), heard(), Map.of(), 5, HOLD);
         assertThat(outage).isEqualTo(Outage.unknown(5, Outage.NOT_KNOWN));
         assertThat(outage.text()).contains("would stop the service containers here");
     }
@@ -196,7 +279,7 @@ class ServiceWatcherTest {
         engineAnswers = false;
         watcher().polled(poll(SwarmState.HAS_LEADER, ""));
         answering.clear();
-        assertThat(watcher.outage(poll(SwarmState.NO_LEADER, ""), Set.of(), Map.of(), 5, HOLD)
+        assertThat(watcher.outage(poll(SwarmState.NO_LEADER, ""), heard(), Map.of(), 5, HOLD)
                         .missing())
                 .containsExactly("db");
     }

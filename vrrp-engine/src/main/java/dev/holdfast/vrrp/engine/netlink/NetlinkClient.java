@@ -14,6 +14,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.function.Consumer;
+import java.util.function.Function;
 
 /**
  * Asks the kernel for links and addresses and changes them. The kernel answers while the request is being sent, so waiting
@@ -55,6 +56,14 @@ public final class NetlinkClient implements AutoCloseable {
         libc.setsockopt(fd, Linux.SOL_SOCKET, Linux.SO_RCVTIMEO, Layouts.timeval(arena, ANSWER_LIMIT_MICROS));
         // Old kernels lack it and then answer with only an error number.
         libc.setsockopt(fd, Linux.SOL_NETLINK, Linux.NETLINK_EXT_ACK, 1);
+    }
+
+    /** Runs requests on a socket of their own; for threads other than the event loop. */
+    public static <T> T once(Function<NetlinkClient, T> requests) {
+        try (Arena arena = Arena.ofConfined();
+                NetlinkClient client = new NetlinkClient(new Libc(arena), arena)) {
+            return requests.apply(client);
+        }
     }
 
     /** The netlink port that the kernel has given it, by which events name who caused them. */

@@ -1,0 +1,42 @@
+package dev.holdfast.swarm.services;
+
+import dev.holdfast.swarm.peer.AgentReport;
+import java.util.List;
+import java.util.Objects;
+import java.util.Set;
+import java.util.function.Predicate;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+
+/**
+ * What the other agents say runs on their hosts. The {@link TaskMap} can be out of date: a task moved while this host was away, or its host
+ * rebooted. Anybody can forge an answer over plain HTTP, so such an answer can only add running services.
+ *
+ * @param running the ids of the services that run somewhere
+ * @param heard the ids of the nodes whose agents answer
+ * @param unlisted those among them that list no services, so that the map applies
+ * @param trusted those that list their services over the channel, so that the map does not apply
+ */
+public record ReportedServices(Set<String> running, Set<String> heard, Set<String> unlisted, Set<String> trusted) {
+
+    /** No agent answers. */
+    public static final ReportedServices NONE = of(List.of(), List.of());
+
+    /** Combines the reports that came over the channel and over plain HTTP. */
+    public static ReportedServices of(List<AgentReport> channel, List<AgentReport> http) {
+        List<AgentReport> all = Stream.concat(channel.stream(), http.stream()).toList();
+        return new ReportedServices(
+                all.stream()
+                        .map(AgentReport::runningServices)
+                        .filter(Objects::nonNull)
+                        .flatMap(Set::stream)
+                        .collect(Collectors.toSet()),
+                nodes(all, _ -> true),
+                nodes(all, report -> report.runningServices() == null),
+                nodes(channel, report -> report.runningServices() != null));
+    }
+
+    private static Set<String> nodes(List<AgentReport> reports, Predicate<AgentReport> wanted) {
+        return reports.stream().filter(wanted).map(AgentReport::nodeId).collect(Collectors.toSet());
+    }
+}
