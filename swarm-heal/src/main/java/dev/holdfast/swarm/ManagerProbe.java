@@ -10,7 +10,7 @@ public interface ManagerProbe {
         /** Nobody listens there, or there is no such host. */
         SILENT,
         /**
-         * The host answers and its port times out: something in between drops packets, and the manager may be running.
+         * A firewall seems to drop or reject the connection, so the manager may be running.
          */
         HIDDEN
     }

@@ -1,10 +1,11 @@
 package dev.holdfast.swarm;
 
 import java.io.IOException;
+import java.net.BindException;
+import java.net.ConnectException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.Socket;
-import java.net.SocketTimeoutException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -49,10 +50,15 @@ public record TcpManagerProbe(Predicate<InetAddress> hosts) implements ManagerPr
         try {
             connect(manager, TIMEOUT);
             return Outcome.ANSWERS;
-        } catch (SocketTimeoutException e) {
-            return host.exceptionally(_ -> false).join() ? Outcome.HIDDEN : Outcome.SILENT;
-        } catch (IOException e) {
+        } catch (ConnectException e) {
+            // Refused: the engine is stopped. A firewall that sends a reset or "port unreachable" looks the same.
             return Outcome.SILENT;
+        } catch (BindException e) {
+            // The JDK's name for EACCES, which is "prohibited" over IPv6. A dead host does not cause it.
+            return Outcome.HIDDEN;
+        } catch (IOException e) {
+            // Both a firewall and a dead host cause a time-out or "no route to host".
+            return host.exceptionally(_ -> false).join() ? Outcome.HIDDEN : Outcome.SILENT;
         }
     }
 

@@ -9,7 +9,7 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * If a host answers but its raft port times out, a firewall (perhaps on this host) may hide a running manager. A
+ * If a host answers but its raft port is blocked, a firewall (perhaps on this host) may hide a running manager. A
  * stopped engine would refuse the connection.
  */
 final class NoManagerHidden implements OverridableCondition {
