@@ -1,8 +1,9 @@
 package dev.holdfast.swarm;
 
 import java.io.IOException;
+import java.net.Inet6Address;
 import java.net.InetAddress;
-import java.net.UnknownHostException;
+import java.net.NetworkInterface;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
 import java.nio.file.Files;
@@ -48,7 +49,7 @@ public final class DefaultGateway {
     }
 
     /**
-     * The IPv6 default route with the lowest metric, unless its gateway is link-local: such an address needs an interface too.
+     * The IPv6 default route with the lowest metric. A link-local gateway has the route's interface as its scope.
      *
      * @param table the text of {@code /proc/net/ipv6_route}
      */
@@ -58,16 +59,23 @@ public final class DefaultGateway {
                 .filter(f -> f.length >= 10 && f[0].matches("0{32}") && f[1].equals("00") && isGateway(f[8]))
                 .min(Comparator.comparingLong(f -> number(f[5], 16)))
                 .filter(f -> f[4].matches("[0-9A-Fa-f]{32}"))
-                .flatMap(f -> route(f[9], HexFormat.of().parseHex(f[4])))
-                .filter(route -> !route.gateway().isLinkLocalAddress());
+                .flatMap(f -> route(f[9], HexFormat.of().parseHex(f[4])));
     }
 
     /** {@return the route via a gateway in network byte order; empty if that is invalid} */
     private static Optional<DefaultRoute> route(String interfaceName, byte[] gateway) {
         try {
-            return Optional.of(new DefaultRoute(interfaceName, InetAddress.getByAddress(gateway)))
+            InetAddress address = InetAddress.getByAddress(gateway);
+            if (address instanceof Inet6Address && address.isLinkLocalAddress()) {
+                NetworkInterface link = NetworkInterface.getByName(interfaceName);
+                if (link == null) {
+                    return Optional.empty();
+                }
+                address = Inet6Address.getByAddress(null, gateway, link);
+            }
+            return Optional.of(new DefaultRoute(interfaceName, address))
                     .filter(route -> !route.gateway().isAnyLocalAddress());
-        } catch (UnknownHostException e) {
+        } catch (IOException e) {
             return Optional.empty();
         }
     }

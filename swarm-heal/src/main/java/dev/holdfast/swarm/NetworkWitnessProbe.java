@@ -1,6 +1,7 @@
 package dev.holdfast.swarm;
 
 import java.io.IOException;
+import java.net.Inet6Address;
 import java.net.InetAddress;
 import java.net.NetworkInterface;
 import java.net.SocketException;
@@ -23,8 +24,7 @@ public record NetworkWitnessProbe(LocalAddresses addresses, BiPredicate<InetAddr
     @Override
     public Answer ask(Witness witness, @Nullable InetAddress swarmAddress) {
         InetAddress address = addressOf(witness);
-        if (address != null
-                && (address.isLoopbackAddress() || addresses.current().contains(address))) {
+        if (address != null && isOwn(address)) {
             return new Answer(witness, Outcome.SELF, address.getHostAddress() + " is an address of this host");
         }
         Answer answer;
@@ -61,6 +61,20 @@ public record NetworkWitnessProbe(LocalAddresses addresses, BiPredicate<InetAddr
         };
     }
 
+    private boolean isOwn(InetAddress address) {
+        NetworkInterface link = linkOf(address);
+        return link != null
+                ? link.inetAddresses().anyMatch(address::equals)
+                : address.isLoopbackAddress() || addresses.current().contains(address);
+    }
+
+    /** {@return the interface of a link-local address, otherwise null} Several links can have the same address. */
+    private static @Nullable NetworkInterface linkOf(InetAddress address) {
+        return address instanceof Inet6Address scoped && scoped.isLinkLocalAddress()
+                ? scoped.getScopedInterface()
+                : null;
+    }
+
     private Answer askHost(Witness witness, InetAddress address) {
         String name = address.getHostAddress();
         if (neighbours.test(address, TIMEOUT)) {
@@ -80,6 +94,10 @@ public record NetworkWitnessProbe(LocalAddresses addresses, BiPredicate<InetAddr
      * unknown.
      */
     static boolean leadsTo(InetAddress target, InetAddress own) {
+        NetworkInterface link = linkOf(target);
+        if (link != null) {
+            return link.inetAddresses().anyMatch(own::equals);
+        }
         LocalAddresses.Source source = LocalAddresses.ofThisHost().towards(target);
         try {
             NetworkInterface home = NetworkInterface.getByInetAddress(own);

@@ -125,11 +125,11 @@ class SmallPartsTest {
     }
 
     @Test
-    void anIpv6GatewayIsFoundUnlessItIsLinkLocal() {
+    void anIpv6GatewayIsFoundUnlessItIsLinkLocalAndItsInterfaceIsGone() {
         String zeros = "0".repeat(32);
-        String rest = " 00 " + zeros + " 00 %s 00000400 00000001 00000000 00000003 eth0\n";
+        String rest = " 00 " + zeros + " 00 %s 00000400 00000001 00000000 00000003 gone0\n";
         assertThat(DefaultGateway.ipv6Default(zeros + rest.formatted("fd000000000000000000000000000001")))
-                .contains(new DefaultGateway.DefaultRoute("eth0", Swarms.ip("fd00::1")));
+                .contains(new DefaultGateway.DefaultRoute("gone0", Swarms.ip("fd00::1")));
         assertThat(DefaultGateway.ipv6Default(zeros + rest.formatted("fe800000000000000000000000000001")))
                 .isEmpty();
     }
