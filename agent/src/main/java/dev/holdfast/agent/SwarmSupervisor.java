@@ -106,11 +106,12 @@ final class SwarmSupervisor implements AutoCloseable {
                     new OnceKeeper(new DockerOnceEngine(wanted.dockerHost()), peers.get(), StateFolder.in(stateDir));
             once = guardian;
             AtomicReference<SwarmHealer> made = new AtomicReference<>();
+            DockerSwarmGateway engine = new DockerSwarmGateway(wanted.dockerHost());
             Keepers beside = new Keepers(
                     managers,
                     wanted,
                     new KeeperPorts(
-                            new DockerSwarmAdministration(wanted.dockerHost()),
+                            new DockerSwarmAdministration(wanted.dockerHost(), engine, StateFolder.in(stateDir)),
                             peers.get(),
                             () -> Optional.ofNullable(made.get())
                                     .map(SwarmHealer::stateVersion)
@@ -122,7 +123,7 @@ final class SwarmSupervisor implements AutoCloseable {
             SwarmHealer fresh = new SwarmHealer(
                     wanted,
                     HealPorts.ofThisHost(
-                            new DockerSwarmGateway(wanted.dockerHost()),
+                            engine,
                             new DockerServiceGateway(wanted.dockerHost(), guardian::isFrozen),
                             peers.get(),
                             statuses,

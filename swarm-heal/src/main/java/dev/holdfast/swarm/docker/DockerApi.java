@@ -10,14 +10,11 @@ import com.fasterxml.jackson.databind.node.ObjectNode;
 import com.github.dockerjava.httpclient5.ApacheDockerHttpClient;
 import com.github.dockerjava.transport.DockerHttpClient;
 import dev.holdfast.swarm.ApiReply;
-import dev.holdfast.swarm.Endpoint;
 import dev.holdfast.swarm.EngineFault;
 import dev.holdfast.swarm.services.TaskContainer;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.io.InputStream;
-import java.net.Inet6Address;
-import java.net.InetAddress;
 import java.net.SocketException;
 import java.net.SocketTimeoutException;
 import java.net.URI;
@@ -195,16 +192,6 @@ final class DockerApi implements AutoCloseable {
     /** {@return the query string for one filter} */
     static String filter(String name, String value) {
         return "?filters=" + URLEncoder.encode("{\"" + name + "\":[\"" + value + "\"]}", StandardCharsets.UTF_8);
-    }
-
-    /**
-     * {@return the address fields of an init or a join: the node listens on every address of the family that it
-     * advertises}
-     */
-    static ObjectNode nodeAddresses(InetAddress advertised, int port) {
-        return JSON.createObjectNode()
-                .put("ListenAddr", (advertised instanceof Inet6Address ? "[::]:" : "0.0.0.0:") + port)
-                .put("AdvertiseAddr", new Endpoint(advertised.getHostAddress(), port).toString());
     }
 
     static String text(JsonNode node, String field) {

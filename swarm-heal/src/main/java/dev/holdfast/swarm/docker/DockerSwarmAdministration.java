@@ -20,6 +20,7 @@ import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.stream.Stream;
 
 /** The engine's administrative calls. A join answers late: the engine tries for 20 s, and goes on in the background. */
@@ -27,21 +28,31 @@ public final class DockerSwarmAdministration implements SwarmAdministration {
 
     private static final Duration PATIENT = Duration.ofSeconds(60);
 
+    /** A leave deletes the engine's own record, and the agent may restart before the join. */
+    private static final String ADDRESSES = "node-addresses.json";
+
     private final DockerApi api;
+    private final DockerSwarmGateway engine;
+    private final StateFolder folder;
 
     /** Connects at the first call; {@code DOCKER_TLS_VERIFY} and {@code DOCKER_CERT_PATH} are honoured. */
-    public DockerSwarmAdministration(URI dockerHost) {
+    public DockerSwarmAdministration(URI dockerHost, DockerSwarmGateway engine, StateFolder folder) {
         this.api = new DockerApi(dockerHost, PATIENT);
+        this.engine = engine;
+        this.folder = folder;
     }
 
     @Override
     public ApiReply<String> leave() {
+        engine.nodeAddresses().ifPresent(addresses -> folder.keep(ADDRESSES, addresses));
         return api.command("POST", "/swarm/leave?force=true", null);
     }
 
     @Override
     public ApiReply<String> join(JoinRequest request) {
-        ObjectNode body = DockerApi.nodeAddresses(request.advertise(), request.port());
+        ObjectNode body = Objects.requireNonNullElse(
+                        folder.recall(ADDRESSES, NodeAddresses.class), NodeAddresses.DEFAULTS)
+                .request(request.advertise(), request.port());
         body.put("JoinToken", request.token().reveal());
         request.managers().forEach(manager -> body.withArray("/RemoteAddrs").add(manager.toString()));
         return hiding(request.token(), api.command("POST", "/swarm/join", body));
@@ -49,7 +60,7 @@ public final class DockerSwarmAdministration implements SwarmAdministration {
 
     @Override
     public ApiReply<String> init(InetAddress advertise, int port) {
-        ObjectNode body = DockerApi.nodeAddresses(advertise, port).put("ForceNewCluster", false);
+        ObjectNode body = NodeAddresses.DEFAULTS.request(advertise, port).put("ForceNewCluster", false);
         body.putObject("Spec");
         return api.post("/swarm/init", body, node -> "node " + node.asText());
     }

@@ -20,6 +20,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Locale;
+import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -41,6 +42,7 @@ public final class DockerSwarmGateway implements SwarmGateway {
     private final EngineLog log = new EngineLog();
     private final boolean here;
     private volatile String dataFolder = "";
+    private volatile NodeAddresses forcedWith = NodeAddresses.DEFAULTS;
 
     /**
      * A gateway that connects at the first poll; {@code DOCKER_TLS_VERIFY} and {@code DOCKER_CERT_PATH} are honoured.
@@ -97,10 +99,12 @@ public final class DockerSwarmGateway implements SwarmGateway {
 
     @Override
     public ApiReply<String> reviveNetwork(ForceRequest request) {
+        // Read the addresses only once: the first call overwrites them.
+        ObjectNode body = forceBody(request);
         // A node that can't listen ends before it has touched anything: its state stays on the disk.
         try (ServerSocket taken = new ServerSocket(0, 1, request.advertiseAddress())) {
             Endpoint listen = new Endpoint(request.advertiseAddress().getHostAddress(), taken.getLocalPort());
-            ApiReply<String> ended = init(forceBody(request).put("ListenAddr", listen.toString()));
+            ApiReply<String> ended = init(body.deepCopy().put("ListenAddr", listen.toString()));
             if (!(ended instanceof ApiReply.Refused<String>(int _, String message))
                     || !message.contains("address already in use")) {
                 return ended;
@@ -115,16 +119,21 @@ public final class DockerSwarmGateway implements SwarmGateway {
         } catch (InterruptedException e) {
             interrupted = true;
         }
-        ApiReply<String> reply = forceNewCluster(request);
+        ApiReply<String> reply = init(body);
         if (interrupted) {
             Thread.currentThread().interrupt();
         }
         return reply;
     }
 
-    private static ObjectNode forceBody(ForceRequest request) {
-        ObjectNode body = DockerApi.nodeAddresses(request.advertiseAddress(), request.port())
-                .put("ForceNewCluster", true);
+    Optional<NodeAddresses> nodeAddresses() {
+        return here ? NodeAddresses.read(dataFolder) : Optional.empty();
+    }
+
+    private ObjectNode forceBody(ForceRequest request) {
+        forcedWith = nodeAddresses().orElse(forcedWith);
+        ObjectNode body =
+                forcedWith.request(request.advertiseAddress(), request.port()).put("ForceNewCluster", true);
         if (request.dataPathPort() > 0) {
             body.put("DataPathPort", request.dataPathPort());
         }

@@ -8,6 +8,7 @@ import dev.holdfast.swarm.Endpoint;
 import dev.holdfast.swarm.EngineFault;
 import dev.holdfast.swarm.Inventory;
 import dev.holdfast.swarm.Secret;
+import dev.holdfast.swarm.StateFolder;
 import dev.holdfast.swarm.SwarmAdministration;
 import dev.holdfast.swarm.SwarmAdministration.JoinRequest;
 import dev.holdfast.swarm.services.PlacedService;
@@ -17,12 +18,16 @@ import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.URI;
 import java.nio.charset.StandardCharsets;
+import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CopyOnWriteArrayList;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /** The administrative calls against an engine made of canned answers, over loopback. */
 class DockerSwarmAdministrationTest {
@@ -34,11 +39,11 @@ class DockerSwarmAdministrationTest {
     private DockerSwarmAdministration administration;
 
     @BeforeEach
-    void start() throws IOException {
+    void start(@TempDir Path state) throws IOException {
         server = HttpServer.create(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), 0);
         server.start();
-        administration = new DockerSwarmAdministration(
-                URI.create("tcp://127.0.0.1:" + server.getAddress().getPort()));
+        URI uri = URI.create("tcp://127.0.0.1:" + server.getAddress().getPort());
+        administration = new DockerSwarmAdministration(uri, new DockerSwarmGateway(uri), StateFolder.in(state));
     }
 
     @AfterEach
@@ -158,6 +163,20 @@ class DockerSwarmAdministrationTest {
                 .contains("\"AdvertiseAddr\":\"10.0.0.1:2377\"")
                 .contains("\"JoinToken\":\"TOKEN-1\"")
                 .contains("\"RemoteAddrs\":[\"10.0.0.2:2377\",\"[fd00::3]:2377\"]");
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        "0.0.0.0:2377, 10.0.0.1:2377, '', 0.0.0.0:2377, ''",
+        "127.0.0.1:2377, 10.0.0.1:2377, 127.0.0.1, 127.0.0.1:2377, 127.0.0.1",
+        "127.0.0.1:2377, 127.0.0.1:2377, '', 10.0.0.1:2377, ''",
+        "203.0.113.1:2377, 10.0.0.1:2377, 203.0.113.2, 10.0.0.1:2377, ''"
+    })
+    void onlyAddressesThatStillFitAreRepeated(
+            String listen, String advertise, String dataPath, String newListen, String newDataPath) {
+        var body = new NodeAddresses(listen, advertise, dataPath).request(InetAddress.ofLiteral("10.0.0.1"), 2377);
+        assertThat(DockerApi.text(body, "ListenAddr")).isEqualTo(newListen);
+        assertThat(DockerApi.text(body, "DataPathAddr")).isEqualTo(newDataPath);
     }
 
     /** The transport repeats what was answered with 503, a second later, unless it can't. */

@@ -115,14 +115,20 @@ class KeepersRealEngineTest {
         LocalAddresses addresses = () -> Set.of(InetAddress.ofLiteral(Cluster.address(number)));
         // From the root namespace nobody here can be reached, and nothing is to be forced.
         ManagerProbe everybody = endpoint -> true;
+        DockerSwarmGateway gateway = new DockerSwarmGateway(engine.uri());
         Keepers keepers = new Keepers(
                 managers,
                 config,
                 new KeeperPorts(
-                        new DockerSwarmAdministration(engine.uri()), peers, () -> lineage, everybody, addresses, clock),
+                        new DockerSwarmAdministration(engine.uri(), gateway, StateFolder.in(stateDir)),
+                        peers,
+                        () -> lineage,
+                        everybody,
+                        addresses,
+                        clock),
                 StateFolder.in(stateDir));
         HealPorts ports = new HealPorts(
-                new DockerSwarmGateway(engine.uri()),
+                gateway,
                 new FakeServices(),
                 everybody,
                 (witness, _) -> new WitnessProbe.Answer(witness, WitnessProbe.Outcome.SILENT, "not asked"),

@@ -5,6 +5,7 @@ import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import dev.holdfast.swarm.ApiReply;
+import dev.holdfast.swarm.Endpoint;
 import dev.holdfast.swarm.EngineFault;
 import dev.holdfast.swarm.HealClock;
 import dev.holdfast.swarm.HealConfig;
@@ -13,9 +14,12 @@ import dev.holdfast.swarm.HealMode;
 import dev.holdfast.swarm.HealPorts;
 import dev.holdfast.swarm.HealStatus;
 import dev.holdfast.swarm.Manager;
+import dev.holdfast.swarm.Secret;
 import dev.holdfast.swarm.StateFolder;
+import dev.holdfast.swarm.SwarmAdministration.JoinRequest;
 import dev.holdfast.swarm.SwarmClassifier;
 import dev.holdfast.swarm.SwarmConfig;
+import dev.holdfast.swarm.SwarmGateway.ForceRequest;
 import dev.holdfast.swarm.SwarmHealer;
 import dev.holdfast.swarm.SwarmSnapshot;
 import dev.holdfast.swarm.SwarmState;
@@ -37,6 +41,7 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -192,6 +197,41 @@ class RealEngineTest {
                         .hasToString("10.99.0.1:2377");
             }
             assertThat(survivor.docker("network", "ls", "-q", "--no-trunc")).contains(network);
+        }
+    }
+
+    @Test
+    @Tag("soak")
+    void aNodeKeepsItsAddressesThroughAForceAndARejoin() throws Exception {
+        try (Engine engine = Engine.start(left, directory.resolve("a"));
+                Engine other = Engine.start(right, directory.resolve("b"));
+                DockerSwarmGateway gateway = new DockerSwarmGateway(engine.uri());
+                DockerSwarmGateway others = new DockerSwarmGateway(other.uri())) {
+            awaitState(engine, gateway, SwarmState.INACTIVE, new AtomicReference<>());
+            awaitState(other, others, SwarmState.INACTIVE, new AtomicReference<>());
+            // Only the loopback address is local both for the engine and for this test.
+            engine.docker(
+                    "swarm",
+                    "init",
+                    "--advertise-addr=10.99.0.1",
+                    "--listen-addr=10.99.0.1",
+                    "--data-path-addr=127.0.0.1");
+            NodeAddresses given = new NodeAddresses("10.99.0.1:2377", "10.99.0.1:2377", "127.0.0.1");
+            InetAddress own = InetAddress.ofLiteral("10.99.0.1");
+
+            assertThat(gateway.forceNewCluster(new ForceRequest(own, 2377, 0))).isInstanceOf(ApiReply.Ok.class);
+            assertThat(gateway.nodeAddresses()).contains(given);
+
+            other.docker("swarm", "init", "--advertise-addr", "10.99.0.2");
+            Secret token = new Secret(other.docker("swarm", "join-token", "-q", "manager"));
+            StateFolder state = StateFolder.in(directory.resolve("state"));
+            try (var before = new DockerSwarmAdministration(engine.uri(), gateway, state);
+                    var restarted = new DockerSwarmAdministration(engine.uri(), gateway, state)) {
+                assertThat(before.leave()).isInstanceOf(ApiReply.Ok.class);
+                assertThat(restarted.join(new JoinRequest(token, List.of(new Endpoint("10.99.0.2", 2377)), own, 2377)))
+                        .isInstanceOf(ApiReply.Ok.class);
+            }
+            assertThat(gateway.nodeAddresses()).contains(given);
         }
     }
 

@@ -1,0 +1,63 @@
+package dev.holdfast.swarm.docker;
+
+import static dev.holdfast.swarm.docker.DockerApi.text;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import dev.holdfast.swarm.Endpoint;
+import dev.holdfast.swarm.LocalAddresses;
+import java.io.IOException;
+import java.net.Inet6Address;
+import java.net.InetAddress;
+import java.nio.file.Path;
+import java.util.Optional;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * The addresses that a node was set up with; empty for Docker's default. A force or a join resets those that it does not
+ * repeat, and the engine's API does not report them.
+ */
+record NodeAddresses(String listen, String advertise, String dataPath) {
+
+    static final NodeAddresses DEFAULTS = new NodeAddresses("", "", "");
+
+    private static final Logger LOG = LoggerFactory.getLogger(NodeAddresses.class);
+
+    /** {@return the addresses in the engine's own file; empty if that can't be read} */
+    static Optional<NodeAddresses> read(String dataFolder) {
+        try {
+            JsonNode state = DockerApi.JSON.readTree(
+                    Path.of(dataFolder, "swarm/docker-state.json").toFile());
+            return Optional.of(new NodeAddresses(
+                    text(state, "ListenAddr"), text(state, "AdvertiseAddr"), text(state, "DataPathAddr")));
+        } catch (IOException e) {
+            LOG.warn(
+                    "Swarm: if this node has a --listen-addr or --data-path-addr, it may lose them: cannot read {}",
+                    e.getMessage());
+            return Optional.empty();
+        }
+    }
+
+    /** {@return the address fields of an init or a join} */
+    ObjectNode request(InetAddress advertised, int port) {
+        boolean unmoved = address(advertise).filter(advertised::equals).isPresent();
+        // A node that listened on one address never gets all: it follows the address that it advertises.
+        String host = address(listen)
+                .map(old -> (unmoved && isLocal(old) ? old : advertised).getHostAddress())
+                .orElse(advertised instanceof Inet6Address ? "::" : "0.0.0.0");
+        ObjectNode body = DockerApi.JSON
+                .createObjectNode()
+                .put("ListenAddr", new Endpoint(host, port).toString())
+                .put("AdvertiseAddr", new Endpoint(advertised.getHostAddress(), port).toString());
+        return address(dataPath).filter(NodeAddresses::isLocal).isPresent() ? body.put("DataPathAddr", dataPath) : body;
+    }
+
+    private static Optional<InetAddress> address(String text) {
+        return Optional.ofNullable(Endpoint.parse(text, Endpoint.SWARM_PORT)).map(Endpoint::address);
+    }
+
+    private static boolean isLocal(InetAddress address) {
+        return LocalAddresses.ofThisHost().current().contains(address);
+    }
+}
