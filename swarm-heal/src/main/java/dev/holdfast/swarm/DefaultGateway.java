@@ -26,7 +26,8 @@ public final class DefaultGateway {
         return ipv4Default(read("route")).or(() -> ipv6Default(read("ipv6_route")));
     }
 
-    private static String read(String table) {
+    /** {@return a table of {@code /proc/net}; empty if it is missing} */
+    static String read(String table) {
         try {
             return Files.readString(Path.of("/proc/net", table));
         } catch (IOException e) {

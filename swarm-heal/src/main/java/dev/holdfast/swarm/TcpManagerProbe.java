@@ -27,6 +27,9 @@ public record TcpManagerProbe(Predicate<InetAddress> hosts) implements ManagerPr
     /** The first handshake of a process loads all that TLS needs: 4 s on a busy host. */
     private static final Duration PROOF = Duration.ofSeconds(10);
 
+    /** Other traffic causes ICMP errors too, but hardly during this many refused connections in a row. */
+    private static final int REJECTIONS = 4;
+
     /** The state of a socket that listens, as the kernel lists it. */
     private static final String LISTENS = "0A";
 
@@ -48,11 +51,20 @@ public record TcpManagerProbe(Predicate<InetAddress> hosts) implements ManagerPr
                 () -> address != null && hosts.test(address),
                 task -> Thread.ofVirtual().start(task));
         try {
-            connect(manager, TIMEOUT);
-            return Outcome.ANSWERS;
-        } catch (ConnectException e) {
-            // Refused: the engine is stopped. A firewall that sends a reset or "port unreachable" looks the same.
-            return Outcome.SILENT;
+            for (int i = 0; i < REJECTIONS; i++) {
+                String before = unreachablesReceived();
+                try {
+                    connect(manager, TIMEOUT);
+                    return Outcome.ANSWERS;
+                } catch (ConnectException e) {
+                    // A stopped engine refuses with a reset, a firewall with ICMP. Only the kernel's counters tell them
+                    // apart.
+                    if (unreachablesReceived().equals(before)) {
+                        return Outcome.SILENT;
+                    }
+                }
+            }
+            return Outcome.HIDDEN;
         } catch (BindException e) {
             // The JDK's name for EACCES, which is "prohibited" over IPv6. A dead host does not cause it.
             return Outcome.HIDDEN;
@@ -60,6 +72,14 @@ public record TcpManagerProbe(Predicate<InetAddress> hosts) implements ManagerPr
             // Both a firewall and a dead host cause a time-out or "no route to host".
             return host.exceptionally(_ -> false).join() ? Outcome.HIDDEN : Outcome.SILENT;
         }
+    }
+
+    /** {@return the counters of received ICMP "destination unreachable" messages, of both families} */
+    private static String unreachablesReceived() {
+        List<String> words = List.of((DefaultGateway.read("snmp") + DefaultGateway.read("snmp6")).split("\\s+", -1));
+        // IPv4 has a line of names and a line of values; IPv6 has pairs.
+        int ipv4 = words.indexOf("InDestUnreachs") + words.lastIndexOf("Icmp:") - words.indexOf("Icmp:");
+        return words.get(Math.max(0, ipv4)) + " " + words.get(words.indexOf("Icmp6InDestUnreachs") + 1);
     }
 
     @Override

@@ -52,6 +52,15 @@ class RealNetworkTest {
     }
 
     @Test
+    void portUnreachableComesFromAFirewallToo() throws Exception {
+        assertThat(run("""
+                there nft add rule inet t in tcp dport 1 reject
+                nft add rule inet t out tcp dport 2 reject
+                ask 10.97.0.1:1 10.97.0.1:2 '[fd97::1]:1' '[fd97::1]:2'
+                """)).hasSize(4).containsOnly("HIDDEN");
+    }
+
+    @Test
     void overIpv6AProhibitionCountsWithoutAPing() throws Exception {
         assertThat(run("""
             there nft add rule inet t in icmpv6 type echo-request drop
