@@ -29,7 +29,8 @@ final class TestCommandHandler {
      *
      * @param all {@link ClusterStatusCollector#gather}
      * @param seen the latest snapshot of the Swarm; empty if it is not watched
-     * @return {@code whole}, and {@code checks}, each with {@code good}, {@code from} and {@code text}
+     * @return {@code whole} (no fault), {@code complete} (nothing left out), and {@code checks}, each with {@code good},
+     *     {@code checked}, {@code from} and {@code text}
      */
     static ObjectNode run(ObjectNode all, Optional<SwarmSnapshot> seen, URI dockerHost, Peers peers) {
         ObjectNode answer = JsonNodeFactory.instance.objectNode();
@@ -52,7 +53,8 @@ final class TestCommandHandler {
                     own.stream()
                             .filter(check -> !check.good()
                                     || (check.kind() != Check.Kind.CONTAINER && check.kind() != Check.Kind.LOCAL_TASK))
-                            .forEach(check -> add(checks, check.good(), "this host", check.text()));
+                            .forEach(check -> add(checks, check.good(), "this host", check.text())
+                                    .put("checked", check.kind() != Check.Kind.NOT_CHECKED));
                 }
             }
         } else {
@@ -60,8 +62,9 @@ final class TestCommandHandler {
         }
         boolean whole =
                 checks.valueStream().allMatch(check -> check.path("good").asBoolean());
-
-        return answer.put("known", known).put("whole", whole);
+        boolean complete = known
+                && checks.valueStream().allMatch(check -> check.path("checked").asBoolean());
+        return answer.put("known", known).put("complete", complete).put("whole", whole);
     }
 
     private static @Nullable List<Check> tryAll(
@@ -95,14 +98,22 @@ final class TestCommandHandler {
         if (services.isObject()) {
             boolean led = services.has("faults");
             add(
-                    checks,
-                    led && services.path("faults").isEmpty(),
-                    status.path("node").asText() + ", at its last check",
-                    (led ? "" : "no leader; ") + services.path("text").asText());
+                            checks,
+                            led && services.path("faults").isEmpty(),
+                            status.path("node").asText() + ", at its last check",
+                            (led ? "" : "no leader; ") + services.path("text").asText())
+                    .put("checked", services.path("notChecked").isEmpty());
+        } else {
+            add(checks, true, status.path("node").asText(), "not checked: its agent reports nothing about services")
+                    .put("checked", false);
         }
     }
 
-    private static void add(ArrayNode checks, boolean good, String from, String text) {
-        checks.addObject().put("good", good).put("from", from).put("text", text);
+    private static ObjectNode add(ArrayNode checks, boolean good, String from, String text) {
+        return checks.addObject()
+                .put("good", good)
+                .put("checked", true)
+                .put("from", from)
+                .put("text", text);
     }
 }

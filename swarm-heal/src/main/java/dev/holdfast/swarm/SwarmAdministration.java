@@ -54,6 +54,9 @@ public interface SwarmAdministration extends AutoCloseable {
     /** Reschedules the tasks of a service, as {@code docker service update --force} does: at the service's own pace. */
     ApiReply<String> placeAnew(String serviceId);
 
+    /** Why replacing the tasks of a service could do harm; empty if there is no known risk. */
+    ApiReply<String> restartRisk(String serviceId);
+
     /** Removes a node's entry. Without force the engine refuses for a node that is not down, and for a manager. */
     ApiReply<String> removeNode(String nodeId, boolean force);
 

@@ -137,13 +137,21 @@ class ServicesCuredTest {
     }
 
     @Test
-    void anEngineWhoseOverlayNetworkIsDeadIsRestartedOnceAnHour() {
+    void anEngineWhoseOverlayNetworkIsDeadIsRestartedAgainOnlyIfThatHelped() {
         rig.networkAlive = false;
         rig.runSeconds(20);
         assertThat(rig.commands).isEmpty();
         rig.runSeconds(3_000);
         assertThat(rig.commands).containsExactly(List.of("/bin/restart"));
+        rig.newHealer(HealMode.GUARDED);
+        rig.master();
         rig.runSeconds(1_000);
+        assertThat(rig.commands).hasSize(1);
+        assertThat(rig.healer.status().cure().detail()).contains("did not help");
+        rig.networkAlive = true;
+        rig.runSeconds(20);
+        rig.networkAlive = false;
+        rig.runSeconds(100);
         assertThat(rig.commands).hasSize(2);
     }
 
@@ -159,5 +167,11 @@ class ServicesCuredTest {
         assertThat(done).isEmpty();
         assertThat(rig.commands).isEmpty();
         assertThat(rig.healer.status().cure().kind()).isEqualTo("would-restart-engine");
+    }
+
+    @Test
+    void theStatusSaysWhatAnImageWithoutPingLeavesUnchecked() {
+        rig.runSeconds(60);
+        assertThat(rig.healer.status().services().text()).contains("not checked: tasks of web", "ping");
     }
 }

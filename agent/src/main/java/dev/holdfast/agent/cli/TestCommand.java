@@ -12,7 +12,8 @@ record TestCommand(Output output) implements Subcommand {
     @Override
     public CommandSpec spec() {
         return CommonOptions.command(
-                        "test", "Checks whether the services are whole: tasks, networks, published ports. Exit 0: yes.")
+                        "test",
+                        "Checks whether the services are whole: tasks, networks, published ports. Exit 0: no fault.")
                 .addOption(CommonOptions.flag("--json", "prints JSON"))
                 .addOption(CommonOptions.runDir());
     }
@@ -27,22 +28,35 @@ record TestCommand(Output output) implements Subcommand {
             } else {
                 StringBuilder text = new StringBuilder();
                 answer.path("checks")
-                        .forEach(check -> text.append(check.path("good").asBoolean() ? "ok    " : "FAULT ")
+                        .forEach(check -> text.append(mark(check))
                                 .append(check.path("from").asText())
                                 .append(": ")
                                 .append(check.path("text").asText())
                                 .append('\n'));
-                output.text(text.append(
-                                whole
-                                        ? "The services are whole.\n"
-                                        : answer.path("known").asBoolean()
-                                                ? "The services are not whole.\n"
-                                                : "This host can't tell: run it on a manager that has a leader.\n")
-                        .toString());
+                output.text(text.append(summary(answer)).append('\n').toString());
             }
             return whole ? ExitCode.DONE : ExitCode.FAILED;
         } catch (ControlException e) {
             return output.failed(String.valueOf(e.getMessage()));
         }
+    }
+
+    private static String mark(JsonNode check) {
+        if (!check.path("good").asBoolean()) {
+            return "FAULT ";
+        }
+        return check.path("checked").asBoolean(true) ? "ok    " : "?     ";
+    }
+
+    private static String summary(JsonNode answer) {
+        if (!answer.path("known").asBoolean()) {
+            return "This host can't tell: run it on a manager that has a leader.";
+        }
+        if (!answer.path("whole").asBoolean()) {
+            return "The services are not whole.";
+        }
+        return answer.path("complete").asBoolean(true)
+                ? "The services are whole."
+                : "No fault was found, but the lines with ? name what was not checked.";
     }
 }

@@ -241,6 +241,7 @@ public final class StatusJson {
                     .put("networkUp", health.networkUp())
                     .put("text", health.text());
             strings(services.putArray("missing"), health.missing());
+            strings(services.putArray("notChecked"), health.notChecked());
             strings(
                     services.putArray("faults"),
                     health.faults().stream().map(fault -> fault.check().text()).toList());

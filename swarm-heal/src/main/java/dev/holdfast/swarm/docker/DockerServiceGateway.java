@@ -164,7 +164,36 @@ public final class DockerServiceGateway implements ServiceGateway {
 
     @Override
     public ApiReply<String> restartRisk(String serviceId) {
-        return api.get("/services/" + serviceId, service -> riskOf(service.path("Spec")));
+        return restartRisk(api, serviceId);
+    }
+
+    static ApiReply<String> restartRisk(DockerApi api, String serviceId) {
+        return api.get("/services/" + serviceId, service -> service.path("Spec"))
+                .then(spec -> {
+                    String risk = riskOf(spec);
+                    return new ApiReply.Ok<>(
+                            risk.isEmpty() ? riskOfImage(api, spec.at("/TaskTemplate/ContainerSpec")) : risk);
+                });
+    }
+
+    /** Each new container gets a fresh volume for a VOLUME of its image, unless the service mounts something there. */
+    private static String riskOfImage(DockerApi api, JsonNode container) {
+        ApiReply<JsonNode> image =
+                api.get("/images/" + text(container, "Image") + "/json", found -> found.at("/Config/Volumes"));
+        if (!(image instanceof ApiReply.Ok<JsonNode>(JsonNode volumes))) {
+            return "the volumes of its image are unknown on this host (" + image.text() + ")";
+        }
+        List<String> mounted = container
+                .path("Mounts")
+                .valueStream()
+                .map(mount -> text(mount, "Target").replaceFirst("/$", ""))
+                .toList();
+        return volumes.propertyStream()
+                .map(volume -> volume.getKey().replaceFirst("/$", ""))
+                .filter(path -> !mounted.contains(path))
+                .findFirst()
+                .map(path -> "a new task would lose the data in " + path + ", a volume of its image")
+                .orElse("");
     }
 
     static String riskOf(JsonNode spec) {

@@ -117,6 +117,11 @@ public final class DockerSwarmAdministration implements SwarmAdministration {
     }
 
     @Override
+    public ApiReply<String> restartRisk(String serviceId) {
+        return DockerServiceGateway.restartRisk(api, serviceId);
+    }
+
+    @Override
     public ApiReply<String> placeAnew(String serviceId) {
         return api.replaceTasks(serviceId);
     }

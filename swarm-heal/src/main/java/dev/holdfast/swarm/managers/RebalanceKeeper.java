@@ -53,7 +53,8 @@ final class RebalanceKeeper implements Keeper {
                             services.stream()
                                     .filter(service -> !placed.containsKey(
                                             service.service().id()))
-                                    .toList())
+                                    .toList(),
+                            id -> administration.restartRisk(id).text())
                     : new Plan.Nothing(Reason.ENGINE_NOT_READY, "");
         }
         return latest;

@@ -9,6 +9,7 @@ import dev.holdfast.swarm.services.SwarmService;
 import java.time.Duration;
 import java.util.Collection;
 import java.util.List;
+import java.util.function.UnaryOperator;
 
 /**
  * Decides which service to move back to a host that has returned. Pure. Swarm moves tasks away from a lost host and
@@ -32,25 +33,34 @@ final class RebalancePolicy {
                                 node.isReady() && in.history().wellFor(node, in.nowNanos()) >= SETTLED.toNanos());
     }
 
-    /** Decides what to do now; all nodes are healthy. */
-    static Plan decide(List<SwarmNode> nodes, List<PlacedService> services) {
+    /**
+     * Decides what to do now; all nodes are healthy.
+     *
+     * @param risk why moving a service, by its id, could do harm; empty if it is safe
+     */
+    static Plan decide(List<SwarmNode> nodes, List<PlacedService> services, UnaryOperator<String> risk) {
         for (PlacedService placed : services) {
             if (placed.service().changing()) {
                 return new Plan.Nothing(
                         Reason.CHANGE_UNDER_WAY, placed.service().name());
             }
         }
+        Plan otherwise = Plan.allWell();
         for (PlacedService placed : services) {
             SwarmService service = placed.service();
             for (SwarmNode node : nodes) {
                 if (node.isActive() && lacks(node.id(), placed)) {
                     String detail = service.name() + ": none of " + service.replicas() + " tasks on "
                             + RedundancyPolicy.name(node);
-                    return new Plan.Act(Action.REBALANCE, service.id(), Reason.HOST_IDLE, detail, false);
+                    String why = risk.apply(service.id());
+                    if (why.isEmpty()) {
+                        return new Plan.Act(Action.REBALANCE, service.id(), Reason.HOST_IDLE, detail, false);
+                    }
+                    otherwise = new Plan.Nothing(Reason.HOST_IDLE, detail + "; not moved, because " + why);
                 }
             }
         }
-        return Plan.allWell();
+        return otherwise;
     }
 
     private static boolean lacks(String node, PlacedService placed) {

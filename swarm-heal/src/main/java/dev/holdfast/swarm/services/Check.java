@@ -4,7 +4,7 @@ package dev.holdfast.swarm.services;
  * The result of one check from a client's view.
  *
  * @param subject the id of the service or node
- * @param target where: a node's id for {@link Kind#PORT} and {@link Kind#MESH}, a container's for
+ * @param target where: {@code node-id:port} for {@link Kind#PORT} and {@link Kind#MESH}, a container's for
  *     {@link Kind#LOCAL_TASK}, else the same as the subject
  * @param good whether it passed
  * @param text a description for users
@@ -35,11 +35,17 @@ public record Check(Kind kind, String subject, String target, boolean good, Stri
          * Does a task on this host answer a local container that reaches other tasks. No firewall between hosts plays a
          * part.
          */
-        LOCAL_TASK
+        LOCAL_TASK,
+        /** Names what could not be checked. It is no fault, so it counts as good. */
+        NOT_CHECKED
     }
 
     static Check of(Kind kind, String subject, boolean good, String text) {
         return new Check(kind, subject, subject, good, text);
+    }
+
+    static Check notChecked(String text) {
+        return of(Kind.NOT_CHECKED, "", true, "not checked: " + text);
     }
 
     /** {@return a key that identifies the check across rounds} */

@@ -126,8 +126,11 @@ public final class CurePolicy {
         if (until - nowNanos > 0) {
             return new Plan.Wait(Reason.SETTLING, check.text(), until);
         }
-        if (!network && !fault.worked()) {
-            return new Plan.Refuse(Reason.NO_CURE, check.text());
+        if (!fault.worked()) {
+            return network
+                    ? new Plan.Refuse(
+                            Reason.NETWORK_DEAD, "restarting the engine did not help; see journalctl -u docker")
+                    : new Plan.Refuse(Reason.NO_CURE, check.text());
         }
 
         if (network && !canRestart) {
@@ -146,10 +149,10 @@ public final class CurePolicy {
 
     private static boolean isCurable(Check check, String here) {
         return switch (check.kind()) {
-            case NODE, OVERLAY, TASKS, PORT, CONTAINER, ADDRESS -> false;
+            case NODE, OVERLAY, TASKS, PORT, CONTAINER, ADDRESS, NOT_CHECKED -> false;
             case NETWORK, NAME, LOCAL_TASK -> true;
             // Between this host and another there may be a firewall.
-            case MESH -> check.target().equals(here);
+            case MESH -> check.target().startsWith(here + ":");
         };
     }
 

@@ -17,18 +17,24 @@ import java.util.stream.Collectors;
 final class FaultTracker {
 
     static final String FILE = "services-worked.json";
+    private static final String RESTART_FILE = "engine-restart.json";
     private final StateFolder folder;
     private final Map<String, ServiceHealth.Fault> faults = new LinkedHashMap<>();
     private Map<String, Long> versions = Map.of();
     private Set<String> worked = new HashSet<>();
+    private Restart restart;
 
     /** What is on disk: {@link Check#key} of each check that ever passed. */
     private record Worked(Set<String> checks) {}
+
+    /** @param inVain whether the engine's network port has stayed closed since the agent restarted the engine */
+    private record Restart(boolean inVain) {}
 
     FaultTracker(StateFolder folder) {
         this.folder = folder;
         Worked read = folder.recall(FILE, Worked.class);
         worked = new HashSet<>(read == null ? Set.of() : read.checks());
+        restart = Objects.requireNonNullElse(folder.recall(RESTART_FILE, Restart.class), new Restart(false));
     }
 
     /**
@@ -45,15 +51,20 @@ final class FaultTracker {
         Map<String, ServiceHealth.Fault> before = Map.copyOf(faults);
         faults.values().removeIf(fault -> kinds.contains(fault.check().kind()));
         Set<String> right = new HashSet<>(worked);
-        checks.stream().filter(Check::good).map(Check::key).forEach(right::add);
+        // Checks on several networks share a key. It has passed only if all of them have.
+        Set<String> failed =
+                checks.stream().filter(check -> !check.good()).map(Check::key).collect(Collectors.toSet());
+        checks.stream().map(Check::key).filter(key -> !failed.contains(key)).forEach(right::add);
         for (Check check : checks) {
+            boolean network = check.kind() == Check.Kind.NETWORK;
             if (!check.good()) {
                 ServiceHealth.Fault known = before.get(check.key());
                 long since = known == null || !known.check().target().equals(check.target()) ? now : known.sinceNanos();
-                faults.put(
-                        check.key(),
-                        new ServiceHealth.Fault(
-                                check, since, now, curable.contains(check.subject()) && right.contains(check.key())));
+                boolean passed =
+                        network ? !restart.inVain() : curable.contains(check.subject()) && right.contains(check.key());
+                faults.put(check.key(), new ServiceHealth.Fault(check, since, now, passed));
+            } else if (network && restart.inVain()) {
+                keep(new Restart(false));
             }
         }
         faults.replaceAll((_, fault) -> {
@@ -69,6 +80,16 @@ final class FaultTracker {
             worked = right;
             folder.keep(FILE, new Worked(worked));
         }
+    }
+
+    /** Allows no further restart of the engine until its network port is seen open. */
+    void restartingEngine() {
+        keep(new Restart(true));
+    }
+
+    private void keep(Restart latest) {
+        restart = latest;
+        folder.keep(RESTART_FILE, latest);
     }
 
     private static Set<String> ids(List<SwarmService> services, Predicate<SwarmService> wanted) {

@@ -45,7 +45,7 @@ final class InContainerCheck {
             """;
 
     static final String NOT_TRIED =
-            "names: not tried on every network, because no container there on this host could be asked (it needs a shell with nslookup or getent, and free memory)";
+            "names and tasks on some networks, because no container there on this host could be asked (it needs a shell with nslookup or getent, and free memory)";
 
     /** The most names, and the most addresses, checked from one container. */
     private static final int MOST_WORDS = 40;
@@ -84,7 +84,7 @@ final class InContainerCheck {
 
     static List<Check> run(ServiceGateway gateway, List<SwarmService> services, List<SwarmTask> tasks) {
         if (!(gateway.containers() instanceof ApiReply.Ok<List<TaskContainer>>(List<TaskContainer> running))) {
-            return List.of();
+            return List.of(Check.notChecked("names and tasks, because the engine does not list its containers"));
         }
         Map<String, Map<String, String>> addresses = tasks.stream()
                 .filter(SwarmTask::isRunning)
@@ -111,6 +111,7 @@ final class InContainerCheck {
             }
             asked.addAll(inside.networks());
             checks.addAll(evaluate(inside.container(), inside.networks(), services, tasks, answer));
+            checks.addAll(leftOut(inside, services, tasks, answer));
             for (String network : inside.networks()) {
                 if (reachesAnother(inside, network, tasks, answer)) {
                     checks.addAll(localTasks(inside, network, here, answer));
@@ -123,7 +124,36 @@ final class InContainerCheck {
             failures += done.containsAll(inside.networks()) ? 0 : 5;
         }
         if (here.stream().anyMatch(inside -> !asked.containsAll(inside.networks()))) {
-            checks.add(Check.of(Check.Kind.NAME, "", true, NOT_TRIED));
+            checks.add(Check.notChecked(NOT_TRIED));
+        }
+        return checks;
+    }
+
+    /** {@return one line for the names and one for the tasks that the script did not try, if there are any} */
+    private static List<Check> leftOut(
+            Inside inside, List<SwarmService> services, List<SwarmTask> tasks, Answer answer) {
+        Set<String> unresolved = new TreeSet<>();
+        Set<String> unpinged = new TreeSet<>();
+        for (SwarmService service : services) {
+            for (Set<String> each : addresses(service, tasks, inside.networks())) {
+                if (!answer.names().containsKey(service.name())) {
+                    unresolved.add(service.name());
+                }
+                if (!answer.names().containsKey(service.name())
+                        || !answer.addresses().containsAll(each)) {
+                    unpinged.add(service.name());
+                }
+            }
+        }
+        String from = ", asked in " + inside.container().service();
+        String limit = " (a check ends after " + MOST_WORDS + " of them or 8 s)";
+        List<Check> checks = new ArrayList<>();
+        if (!unresolved.isEmpty()) {
+            checks.add(Check.notChecked("names of " + String.join(", ", unresolved) + from + limit));
+        }
+        if (!unpinged.isEmpty()) {
+            String why = answer.addresses().isEmpty() ? " (it has no working ping, or time ran out)" : limit;
+            checks.add(Check.notChecked("tasks of " + String.join(", ", unpinged) + from + why));
         }
         return checks;
     }

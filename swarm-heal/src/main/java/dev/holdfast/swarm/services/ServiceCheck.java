@@ -15,6 +15,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
+import java.util.function.BinaryOperator;
 import java.util.stream.Collectors;
 
 /**
@@ -66,7 +67,7 @@ public final class ServiceCheck {
                         String what = service.name() + " at " + node.hostname() + ", port " + port.port();
                         Check.Kind kindOfPort = port.ingress() ? Check.Kind.MESH : Check.Kind.PORT;
                         ports.put(
-                                new Check(kindOfPort, service.id(), node.id(), true, what),
+                                new Check(kindOfPort, service.id(), node.id() + ":" + port.port(), true, what),
                                 new Endpoint(host, port.port()));
                     }
                 }
@@ -80,19 +81,24 @@ public final class ServiceCheck {
                         executor)));
         Set<String> reached = asked.entrySet().stream()
                 .filter(each -> each.getValue().exceptionally(_ -> false).join())
-                .map(each -> each.getKey().subject())
+                .map(each -> publishedPort(each.getKey()))
                 .collect(Collectors.toSet());
         asked.forEach((check, answer) -> {
             boolean good = answer.exceptionally(_ -> false).join();
             String text = check.text() + (good ? ": answers" : ": does not answer");
             // If the port answers nowhere, the mesh is not the cause.
-            Check.Kind kind = check.kind() == Check.Kind.MESH && !reached.contains(check.subject())
+            Check.Kind kind = check.kind() == Check.Kind.MESH && !reached.contains(publishedPort(check))
                     ? Check.Kind.PORT
                     : check.kind();
             checks.add(new Check(kind, check.subject(), check.target(), good, text));
         });
         checks.addAll(InContainerCheck.run(gateway, services, tasks));
         return checks;
+    }
+
+    /** {@return the service and the port of a check, without the node} */
+    private static String publishedPort(Check check) {
+        return check.subject() + check.target().replaceFirst("^[^:]*", "");
     }
 
     /** One failed check for each node that is not ready. */
@@ -117,7 +123,7 @@ public final class ServiceCheck {
     }
 
     /**
-     * A global service has a task for each node that may run it. A service whose tasks have completed passes. One whose
+     * A global service has a task for each node that may run it. A service whose newest tasks have completed passes. One whose
      * tasks keep failing does not, even if they run right now.
      */
     private static Check tasks(SwarmService service, List<SwarmTask> tasks, Instant now) {
@@ -129,9 +135,16 @@ public final class ServiceCheck {
         boolean job = service.replicas() == SwarmService.JOB;
         long wanted = job ? 0 : service.replicas() == SwarmService.GLOBAL ? ordered : service.replicas();
         SwarmTask latest = own.stream().max(Comparator.comparing(SwarmTask::at)).orElse(null);
-        boolean failed = job && ordered == 0 && latest != null && latest.hasFailedSince(Instant.EPOCH);
-        boolean done =
-                ordered == 0 && own.stream().anyMatch(task -> task.state().equals("complete"));
+        boolean failed = (job || service.replicas() == SwarmService.GLOBAL)
+                && ordered == 0
+                && latest != null
+                && latest.hasFailedSince(Instant.EPOCH);
+        Map<String, SwarmTask> newest = own.stream()
+                .collect(Collectors.toMap(
+                        SwarmTask::place, task -> task, BinaryOperator.maxBy(Comparator.comparing(SwarmTask::at))));
+        boolean done = ordered == 0
+                && !own.isEmpty()
+                && newest.values().stream().allMatch(task -> task.state().equals("complete"));
         boolean failing = ordered > 0
                 && own.stream()
                         .filter(task -> task.hasFailedSince(now.minus(LATELY)))

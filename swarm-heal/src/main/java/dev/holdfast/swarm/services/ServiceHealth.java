@@ -10,8 +10,9 @@ import java.util.stream.Collectors;
  * @param services how many should have tasks
  * @param faults the failed checks
  * @param readyNodes the ids of the nodes that the leader hears
+ * @param notChecked what the last round of checks had to leave out, and why
  */
-public record ServiceHealth(int services, List<Fault> faults, Set<String> readyNodes) {
+public record ServiceHealth(int services, List<Fault> faults, Set<String> readyNodes, List<String> notChecked) {
 
     /**
      * A check that failed.
@@ -19,7 +20,7 @@ public record ServiceHealth(int services, List<Fault> faults, Set<String> readyN
      * @param sinceNanos since when it has failed, while nobody changed the service and no node came or went; on the
      *     healer's clock
      * @param seenNanos when it last failed, on the same clock
-     * @param worked whether it ever passed on this host
+     * @param worked whether it ever passed on this host; for the engine's network, false only after a restart that did not help
      */
     public record Fault(Check check, long sinceNanos, long seenNanos, boolean worked) {}
 
@@ -28,10 +29,10 @@ public record ServiceHealth(int services, List<Fault> faults, Set<String> readyN
     }
 
     public ServiceHealth(int services, List<Fault> faults) {
-        this(services, faults, Set.of());
+        this(services, faults, Set.of(), List.of());
     }
 
-    /** {@return whether all checks passed} */
+    /** {@return whether no check failed} */
     public boolean isWhole() {
         return faults.isEmpty();
     }
@@ -64,8 +65,9 @@ public record ServiceHealth(int services, List<Fault> faults, Set<String> readyN
 
     /** {@return a summary for users} */
     public String text() {
-        return faults.isEmpty()
+        String found = faults.isEmpty()
                 ? services == 0 ? "there are none" : "all run as wanted: " + services
                 : faults.stream().map(fault -> fault.check().text()).distinct().collect(Collectors.joining("; "));
+        return notChecked.isEmpty() ? found : found + "; " + String.join("; ", notChecked);
     }
 }

@@ -72,6 +72,7 @@ public final class ServiceWatcher {
     private Set<String> ready = Set.of();
     private Map<String, String> told = Map.of();
     private Set<String> missing = Set.of();
+    private List<String> notChecked = List.of();
     private boolean trying;
     private long eventNanos;
     private long nextNanos;
@@ -159,7 +160,10 @@ public final class ServiceWatcher {
                         || fault.seenNanos() - fault.sinceNanos() > 0)
                 .toList();
         health = new ServiceHealth(
-                (int) services.stream().filter(SwarmService::wantsTasks).count(), faults, list.readyNodes());
+                (int) services.stream().filter(SwarmService::wantsTasks).count(),
+                faults,
+                list.readyNodes(),
+                notChecked);
     }
 
     private void forget() {
@@ -194,6 +198,7 @@ public final class ServiceWatcher {
         boolean wasTrying = trying;
         List<Check> checks = ServiceCheck.run(gateway, seen, list, probe, executor);
         tracker.enter(Set.of(Check.Kind.values()), checks, list.services(), clock.nanos());
+        reportNotChecked(checks);
         Duration since = Duration.ofNanos(clock.nanos() - eventNanos);
         trying = tracker.faults().stream()
                 .map(fault -> fault.check().kind())
@@ -202,11 +207,23 @@ public final class ServiceWatcher {
         if (wasTrying && !trying) {
             LOG.info(
                     "Swarm: {}, {} s after the last change of the nodes",
-                    tracker.faults().isEmpty()
-                            ? "the services are whole"
-                            : "running tasks are reachable; " + new ServiceHealth(0, tracker.faults()).text(),
+                    !notChecked.isEmpty()
+                            ? "the services were checked only in part"
+                            : tracker.faults().isEmpty()
+                                    ? "the services are whole"
+                                    : "running tasks are reachable; " + new ServiceHealth(0, tracker.faults()).text(),
                     since.toSeconds());
         }
+    }
+
+    private void reportNotChecked(List<Check> checks) {
+        List<String> before = notChecked;
+        notChecked = checks.stream()
+                .filter(check -> check.kind() == Check.Kind.NOT_CHECKED)
+                .map(Check::text)
+                .distinct()
+                .toList();
+        notChecked.stream().filter(text -> !before.contains(text)).forEach(text -> LOG.info("Swarm: {}", text));
     }
 
     /** Logs services that keep lacking tasks, and their recovery. */
@@ -257,6 +274,11 @@ public final class ServiceWatcher {
     public void cured(String subject) {
         tracker.cured(subject);
         tryAfterEvent(clock.nanos());
+    }
+
+    /** Call this before the engine restarts, because the restart may end this agent too. */
+    public void restartingEngine() {
+        tracker.restartingEngine();
     }
 
     private void tryAfterEvent(long now) {

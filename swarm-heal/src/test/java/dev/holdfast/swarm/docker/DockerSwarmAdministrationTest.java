@@ -23,6 +23,8 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /** The administrative calls against an engine made of canned answers, over loopback. */
 class DockerSwarmAdministrationTest {
@@ -216,5 +218,23 @@ class DockerSwarmAdministrationTest {
         answer("/services", 200, "[]");
         answer("/secrets", 500, "{\"message\":\"no leader\"}");
         assertThat(administration.inventory()).isEqualTo(new ApiReply.Refused<>(500, "no leader"));
+    }
+
+    @ParameterizedTest
+    @CsvSource(delimiter = '|', textBlock = """
+            200 | null          | ^$
+            200 | {"/named/":{}} | ^$
+            200 | {"/data":{}}  | /data
+            404 | null          | unknown
+            """)
+    void theVolumesOfTheImageAreARisk(int status, String volumes, String risk) {
+        answer("/services/s1", 200, """
+                {"Spec":{"Mode":{"Global":{}},"TaskTemplate":{"ContainerSpec":
+                 {"Image":"shop/db:7@sha256:ab","Mounts":[{"Source":"d","Target":"/named"}]}}}}""");
+        answer("/images/shop/db:7@sha256:ab/json", status, "{\"Config\":{\"Volumes\":" + volumes + "}}");
+        try (var gateway = new DockerServiceGateway(
+                URI.create("tcp://127.0.0.1:" + server.getAddress().getPort()))) {
+            assertThat(gateway.restartRisk("s1").text()).containsPattern(risk);
+        }
     }
 }

@@ -16,6 +16,7 @@ final class FakeAdministration implements SwarmAdministration {
     Function<String, ApiReply<String>> answer = _ -> new ApiReply.Ok<>("done");
     ApiReply<JoinTokens> tokens = new ApiReply.Ok<>(Looks.tokens(Looks.TRUST_ROOT));
     ApiReply<List<PlacedService>> placed = new ApiReply.NotAsked<>();
+    ApiReply<String> risk = new ApiReply.Ok<>("");
     ApiReply<Inventory> inventory = new ApiReply.Ok<>(new Inventory(List.of()));
 
     private ApiReply<String> called(String call) {
@@ -68,6 +69,11 @@ final class FakeAdministration implements SwarmAdministration {
     @Override
     public ApiReply<List<PlacedService>> placedServices() {
         return placed;
+    }
+
+    @Override
+    public ApiReply<String> restartRisk(String serviceId) {
+        return risk;
     }
 
     @Override

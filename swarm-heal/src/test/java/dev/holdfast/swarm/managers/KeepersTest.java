@@ -149,4 +149,11 @@ class KeepersTest {
         assertThat(administration.calls).containsExactly("n4 manager", "n5 manager");
         assertThat(keepers.status().repairs().get(Action.PROMOTE)).isEqualTo(new ManagersStatus.Count(0, 2));
     }
+
+    @Test
+    void aServiceThatCouldLoseDataIsNotMoved() {
+        administration.risk = new ApiReply.Ok<>("it has a volume");
+        lookFor(rebalancing(), Duration.ofMinutes(10), true, manager(1), manager(2), manager(3));
+        assertThat(administration.calls).isEmpty();
+    }
 }

@@ -21,7 +21,7 @@ class RebalancePolicyTest {
     }
 
     private static String plan(PlacedService... services) {
-        Plan plan = RebalancePolicy.decide(NODES, List.of(services));
+        Plan plan = RebalancePolicy.decide(NODES, List.of(services), _ -> "");
         return plan.kind() + " " + plan.reasonLabel();
     }
 

@@ -52,17 +52,18 @@ class CurePolicyTest {
             CONTAINER,     600,   true,     0, nothing-to-do,         as-it-should-be
             NAME,           89,   true,     0, wait,                  settling
             NAME,           90,   true,     0, refresh-service,       web
-            MESH@m1,        90,   true,     2, refresh-service,       web
-            MESH@m1,        90,   true,     3, refuse,                cured-lately
-            MESH@m2,       600,   true,     0, nothing-to-do,         as-it-should-be
+            MESH@m1:80,     90,   true,     2, refresh-service,       web
+            MESH@m1:80,     90,   true,     3, refuse,                cured-lately
+            MESH@m2:80,    600,   true,     0, nothing-to-do,         as-it-should-be
             NAME,          600,  false,     0, refuse,                no-cure
             LOCAL_TASK@c1,  89,   true,     0, wait,                  settling
             LOCAL_TASK@c1,  90,   true,     0, restart-task,          c1
             LOCAL_TASK@c1,  90,  false,     0, refuse,                no-cure
             LOCAL_TASK@c1,  90,   true,     3, refuse,                cured-lately
-            NETWORK,        29,  false,     0, wait,                  settling
-            NETWORK,        30,  false,     0, restart-engine,        web
-            NETWORK,        30,  false,     1, refuse,                cured-lately
+            NETWORK,       600,  false,     0, refuse,                network-dead
+            NETWORK,        29,   true,     0, wait,                  settling
+            NETWORK,        30,   true,     0, restart-engine,        web
+            NETWORK,        30,   true,     1, refuse,                cured-lately
             """)
     void theMildestCureThatHelps(String kind, int seconds, boolean worked, int begun, String plan, String what) {
         Plan decided = decide(
@@ -90,7 +91,7 @@ class CurePolicyTest {
     }
 
     @ParameterizedTest
-    @CsvSource({"NAME", "MESH@m1", "LOCAL_TASK@c1"})
+    @CsvSource({"NAME", "MESH@m1:80", "LOCAL_TASK@c1"})
     void aRiskyRestartIsRefused(String kind) {
         ServiceHealth health = new ServiceHealth(1, List.of(fault(kind, 90, true)));
         Plan plan = CurePolicy.decide(
@@ -114,14 +115,14 @@ class CurePolicyTest {
                                 0,
                                 managers("reachable"),
                                 fault("NAME", 90, true),
-                                fault("NETWORK", 90, false))
+                                fault("NETWORK", 90, true))
                         .reasonLabel())
                 .isEqualTo("network-dead");
     }
 
     @Test
     void aManagerThatTheQuorumNeedsIsNotRestarted() {
-        ServiceHealth.Fault dead = fault("NETWORK", 90, false);
+        ServiceHealth.Fault dead = fault("NETWORK", 90, true);
         assertThat(decide(HealMode.GUARDED, true, 0, managers("reachable", "reachable", "unreachable"), dead)
                         .reasonLabel())
                 .isEqualTo("would-lose-quorum");
@@ -134,7 +135,12 @@ class CurePolicyTest {
     @Test
     void whatNeverWorkedDoesNotHideWhatCanBeHelped() {
         Plan plan = decide(
-                HealMode.GUARDED, true, 0, managers("reachable"), fault("MESH@m1", 90, false), fault("NAME", 90, true));
+                HealMode.GUARDED,
+                true,
+                0,
+                managers("reachable"),
+                fault("MESH@m1:80", 90, false),
+                fault("NAME", 90, true));
         assertThat(plan)
                 .isInstanceOfSatisfying(
                         Plan.Act.class, act -> assertThat(act.action()).isEqualTo(Action.REFRESH_SERVICE));
@@ -155,11 +161,11 @@ class CurePolicyTest {
         SwarmSnapshot first = managers("reachable", "reachable", "reachable");
         SwarmSnapshot third =
                 new SwarmSnapshot(first.state(), "", null, "m3", "10.0.0.3", first.managers(), List.of(), null, 0);
-        assertThat(decide(HealMode.GUARDED, true, 0, first, fault("NETWORK", 89, false)))
+        assertThat(decide(HealMode.GUARDED, true, 0, first, fault("NETWORK", 89, true)))
                 .isInstanceOf(Plan.Act.class);
-        assertThat(decide(HealMode.GUARDED, true, 0, third, fault("NETWORK", 89, false)))
+        assertThat(decide(HealMode.GUARDED, true, 0, third, fault("NETWORK", 89, true)))
                 .isInstanceOf(Plan.Wait.class);
-        assertThat(decide(HealMode.GUARDED, true, 0, third, fault("NETWORK", 90, false)))
+        assertThat(decide(HealMode.GUARDED, true, 0, third, fault("NETWORK", 90, true)))
                 .isInstanceOf(Plan.Act.class);
     }
 
@@ -180,7 +186,8 @@ class CurePolicyTest {
         assertThat(decide(HealMode.GUARDED, true, 0, worker, fault("NETWORK", 120, true))
                         .kind())
                 .isEqualTo("restart-engine");
-        ServiceHealth second = new ServiceHealth(1, List.of(fault("NETWORK", 120, true)), Set.of("m1", "w0", "w1"));
+        ServiceHealth second =
+                new ServiceHealth(1, List.of(fault("NETWORK", 120, true)), Set.of("m1", "w0", "w1"), List.of());
         assertThat(CurePolicy.decide(second, worker, HealMode.GUARDED, true, _ -> 0, _ -> "", NOW)
                         .kind())
                 .as("another worker goes first")

@@ -87,7 +87,7 @@ class InContainerCheckTest {
         assertThat(faults(found("web", "10.0.1.9"), "asked")).isNotEmpty();
         withoutShell.add("c4");
         assertThat(faults("asked")).isEmpty();
-        assertThat(checks).extracting(Check::text).containsExactly(InContainerCheck.NOT_TRIED);
+        assertThat(checks).containsExactly(Check.notChecked(InContainerCheck.NOT_TRIED));
     }
 
     @Test
@@ -191,5 +191,14 @@ class InContainerCheckTest {
     @Test
     void theScriptLeavesNoProcessBehind() {
         assertThat(InContainerCheck.SCRIPT).doesNotContain("timeout", " | ", " &\n", "$(command", "`");
+    }
+
+    @Test
+    void whatTheScriptDidNotGetToIsNamed() {
+        assertThat(faults(found("web", "10.0.1.3", "10.0.1.4"), "asked")).isEmpty();
+        assertThat(checks)
+                .extracting(Check::text)
+                .anyMatch(text -> text.startsWith("not checked: names of db,"))
+                .anyMatch(text -> text.startsWith("not checked: tasks of db, web,"));
     }
 }

@@ -89,4 +89,15 @@ class ServiceCheckTest {
         task("shutdown", "complete", 7, "");
         assertThat(checked(1)).containsExactly("good: web 0/1, done");
     }
+
+    @Test
+    void onlyTheNewestTaskOfEverySlotCountsAsDone() {
+        task("shutdown", "complete", 50, "");
+        task("shutdown", "failed", 7, "exit 1");
+        assertThat(checked(1)).containsExactly("bad: web 0/1 (last error: exit 1)");
+        assertThat(checked(SwarmService.GLOBAL)).containsExactly("bad: web, failed (last error: exit 1)");
+        slot = 2;
+        task("shutdown", "complete", 1, "");
+        assertThat(checked(2)).containsExactly("bad: web 0/2 (last error: exit 1)");
+    }
 }

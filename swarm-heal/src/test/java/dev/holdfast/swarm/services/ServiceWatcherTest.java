@@ -259,4 +259,28 @@ class ServiceWatcherTest {
                 .polled(new SwarmSnapshot(SwarmState.WORKER, "", null, "n2", "10.0.0.2", managers, List.of(), null, 0));
         return watcher.health();
     }
+
+    @Test
+    void aPortThatNeverAnsweredIsNotJudgedByAnotherPort() {
+        List<SwarmService.PublishedPort> ports = List.of(
+                new SwarmService.PublishedPort("tcp", 80, true), new SwarmService.PublishedPort("tcp", 443, true));
+        services.set(0, new SwarmService("web", "web", 2, Map.of(), ports, 1, false, false));
+        ServiceList list = new ServiceList(services, tasks, Set.of(), List.of());
+        List<Check> checks = ServiceCheck.run(
+                new FakeServices(), poll(SwarmState.HAS_LEADER, ""), list, to -> to.port() != 443, Runnable::run);
+        assertThat(checks)
+                .filteredOn(check -> !check.good())
+                .hasSize(3)
+                .allMatch(check -> check.kind() == Check.Kind.PORT);
+        assertThat(checks).extracting(Check::key).doesNotHaveDuplicates();
+    }
+
+    @Test
+    void aNameThatIsRightOnOnlyOneOfItsNetworksHasNotWorked() {
+        FaultTracker tracker = new FaultTracker(StateFolder.in(folder));
+        List<Check> checks =
+                List.of(Check.of(Check.Kind.NAME, "web", true, ""), Check.of(Check.Kind.NAME, "web", false, ""));
+        tracker.enter(Set.of(Check.Kind.NAME), checks, services, 0);
+        assertThat(tracker.faults()).extracting(ServiceHealth.Fault::worked).containsExactly(false);
+    }
 }
