@@ -116,8 +116,6 @@
         <configuration>
           <archive>
             <manifest>
-              <mainClass>dev.holdfast.agent.Main</mainClass>
-              <addClasspath>true</addClasspath>
               <addDefaultImplementationEntries>true</addDefaultImplementationEntries>
             </manifest>
           </archive>

@@ -74,7 +74,7 @@ class ImageTest {
         Set<String> listed = new TreeSet<>(Set.of("holdfast"));
         bill.path("components")
                 .forEach(component -> listed.add(component.path("name").asText()));
-        // Its library lies beside the jars.
+        // Only its native library is shipped.
         listed.remove("netty-transport-native-epoll");
 
         assertThat(bill.path("bomFormat").asText()).isEqualTo("CycloneDX");
