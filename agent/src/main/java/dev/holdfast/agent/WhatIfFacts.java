@@ -108,7 +108,7 @@ final class WhatIfFacts {
         ArrayNode witnesses = json.putArray("witnesses");
         for (Witness witness : heal.effectiveWitnesses()) {
             WitnessProbe.Answer answer = probe.ask(witness, AdvertiseAddress.literal(seen.nodeAddress()));
-            InetAddress address = NetworkWitnessProbe.addressOf(witness);
+            InetAddress address = NetworkWitnessProbe.addressOf(witness, AdvertiseAddress.literal(seen.nodeAddress()));
             witnesses
                     .addObject()
                     .put("name", witness.toString())

@@ -46,10 +46,8 @@ final class CureRunner {
         Journal.logChange("services", before, plan);
         if (plan instanceof Plan.Act act && !act.dryRun() && configLasts.getAsBoolean()) {
             ApiReply<String> reply = journal.perform(act, () -> switch (act.action()) {
-                case RESTART_ENGINE -> {
-                    services.restartingEngine();
-                    yield ports.commands().apply(heal.restartEngine());
-                }
+                case RESTART_ENGINE ->
+                    services.restartEngine(() -> ports.commands().apply(heal.restartEngine()));
                 case RESTART_TASK -> ports.services().stop(act.subject());
                 default -> ports.services().refresh(act.subject());
             });

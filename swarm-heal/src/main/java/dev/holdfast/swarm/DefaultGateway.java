@@ -26,6 +26,11 @@ public final class DefaultGateway {
         return ipv4Default(read("route")).or(() -> ipv6Default(read("ipv6_route")));
     }
 
+    /** The default route of that address's family. A router of the other family proves nothing about it. */
+    static Optional<DefaultRoute> defaultRouteFor(InetAddress own) {
+        return own instanceof Inet6Address ? ipv6Default(read("ipv6_route")) : ipv4Default(read("route"));
+    }
+
     /** {@return a table of {@code /proc/net}; empty if it is missing} */
     static String read(String table) {
         try {

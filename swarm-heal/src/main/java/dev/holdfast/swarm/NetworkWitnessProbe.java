@@ -23,7 +23,7 @@ public record NetworkWitnessProbe(LocalAddresses addresses, BiPredicate<InetAddr
 
     @Override
     public Answer ask(Witness witness, @Nullable InetAddress swarmAddress) {
-        InetAddress address = addressOf(witness);
+        InetAddress address = addressOf(witness, swarmAddress);
         if (address != null && isOwn(address)) {
             return new Answer(witness, Outcome.SELF, address.getHostAddress() + " is an address of this host");
         }
@@ -33,7 +33,11 @@ public record NetworkWitnessProbe(LocalAddresses addresses, BiPredicate<InetAddr
                     ? new Answer(witness, Outcome.ANSWERED, endpoint + " accepted a connection")
                     : new Answer(witness, Outcome.SILENT, endpoint + " accepts no connection");
         } else if (address == null) {
-            return new Answer(witness, Outcome.ABSENT, "this host has no default gateway");
+            return new Answer(
+                    witness,
+                    Outcome.ABSENT,
+                    "this host has no default gateway"
+                            + (swarmAddress == null ? "" : " for " + swarmAddress.getHostAddress()));
         } else {
             answer = askHost(witness, address);
         }
@@ -50,10 +54,10 @@ public record NetworkWitnessProbe(LocalAddresses addresses, BiPredicate<InetAddr
     }
 
     /** {@return where the witness is now; null without a default gateway, or if its name does not resolve} */
-    public static @Nullable InetAddress addressOf(Witness witness) {
+    public static @Nullable InetAddress addressOf(Witness witness, @Nullable InetAddress swarmAddress) {
         return switch (witness) {
             case Witness.Gateway _ ->
-                DefaultGateway.defaultRoute()
+                (swarmAddress == null ? DefaultGateway.defaultRoute() : DefaultGateway.defaultRouteFor(swarmAddress))
                         .map(DefaultGateway.DefaultRoute::gateway)
                         .orElse(null);
             case Witness.Host host -> host.address();

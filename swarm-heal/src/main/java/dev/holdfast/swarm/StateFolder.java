@@ -84,9 +84,9 @@ public interface StateFolder {
     }
 
     /** Like {@link #load}, but logs a failure and returns null. For state that can be rebuilt. */
-    default <T> @Nullable T recall(String name, Class<T> type) {
+    default <T> @Nullable T recall(String name, Class<T> type, DeserializationFeature... without) {
         try {
-            return load(name, type);
+            return load(name, type, without);
         } catch (IOException e) {
             LOG.warn("Swarm: cannot read saved state: {}", e.toString());
             return null;

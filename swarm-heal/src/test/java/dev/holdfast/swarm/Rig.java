@@ -66,6 +66,8 @@ final class Rig implements HealListener {
     /** Whether the node's part of the overlay networks is alive. */
     boolean networkAlive = true;
 
+    ApiReply<String> commandResult = new ApiReply.Ok<>("done");
+
     /** What was run on this host. */
     final List<List<String>> commands = new ArrayList<>();
 
@@ -180,7 +182,7 @@ final class Rig implements HealListener {
                         () -> uptime,
                         words -> {
                             commands.add(words);
-                            return new ApiReply.Ok<>("done");
+                            return commandResult;
                         }),
                 store,
                 this,

@@ -156,6 +156,14 @@ class ServicesCuredTest {
     }
 
     @Test
+    void aRestartCommandThatFailedIsTriedAgainAfterAnHour() {
+        rig.commandResult = new ApiReply.Failed<>(EngineFault.NOT_RUNNING, "no such file");
+        rig.networkAlive = false;
+        rig.runSeconds(4_000);
+        assertThat(rig.commands).hasSize(2);
+    }
+
+    @Test
     void underObserveNothingIsDone() {
         rig.newHealer(HealMode.OBSERVE);
         rig.master();

@@ -187,7 +187,8 @@ public final class DockerServiceGateway implements ServiceGateway {
         ApiReply<JsonNode> image =
                 api.get("/images/" + text(container, "Image") + "/json", found -> found.at("/Config/Volumes"));
         if (!(image instanceof ApiReply.Ok<JsonNode>(JsonNode volumes))) {
-            return "the volumes of its image are unknown on this host (" + image.text() + ")";
+            return "the volumes of its image are unknown on this host (" + image.text() + "); to allow it: docker pull "
+                    + text(container, "Image");
         }
         List<String> mounted = container
                 .path("Mounts")

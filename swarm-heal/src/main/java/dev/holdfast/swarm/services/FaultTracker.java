@@ -82,9 +82,9 @@ final class FaultTracker {
         }
     }
 
-    /** Allows no further restart of the engine until its network port is seen open. */
-    void restartingEngine() {
-        keep(new Restart(true));
+    /** After a restart, no other is allowed until the network port is seen open. */
+    void setEngineRestarted(boolean restarted) {
+        keep(new Restart(restarted));
     }
 
     private void keep(Restart latest) {

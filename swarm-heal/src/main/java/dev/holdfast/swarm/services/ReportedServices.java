@@ -15,9 +15,9 @@ import java.util.stream.Stream;
  * @param running the ids of the services that run somewhere
  * @param heard the ids of the nodes whose agents answer
  * @param unlisted those among them that list no services, so that the map applies
- * @param trusted those that list their services over the channel, so that the map does not apply
+ * @param signed the reports that came over the channel and list services, so that the map does not apply to their hosts
  */
-public record ReportedServices(Set<String> running, Set<String> heard, Set<String> unlisted, Set<String> trusted) {
+public record ReportedServices(Set<String> running, Set<String> heard, Set<String> unlisted, List<AgentReport> signed) {
 
     /** No agent answers. */
     public static final ReportedServices NONE = of(List.of(), List.of());
@@ -33,7 +33,9 @@ public record ReportedServices(Set<String> running, Set<String> heard, Set<Strin
                         .collect(Collectors.toSet()),
                 nodes(all, _ -> true),
                 nodes(all, report -> report.runningServices() == null),
-                nodes(channel, report -> report.runningServices() != null));
+                channel.stream()
+                        .filter(report -> report.runningServices() != null)
+                        .toList());
     }
 
     private static Set<String> nodes(List<AgentReport> reports, Predicate<AgentReport> wanted) {

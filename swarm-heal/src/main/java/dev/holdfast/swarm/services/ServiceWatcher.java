@@ -1,5 +1,6 @@
 package dev.holdfast.swarm.services;
 
+import com.fasterxml.jackson.databind.DeserializationFeature;
 import dev.holdfast.swarm.ApiReply;
 import dev.holdfast.swarm.Endpoint;
 import dev.holdfast.swarm.HealClock;
@@ -10,6 +11,7 @@ import dev.holdfast.swarm.StateFolder;
 import dev.holdfast.swarm.SwarmNode;
 import dev.holdfast.swarm.SwarmSnapshot;
 import dev.holdfast.swarm.SwarmState;
+import dev.holdfast.swarm.peer.AgentReport;
 import dev.holdfast.swarm.peer.PeerReply;
 import dev.holdfast.swarm.peer.Peers;
 import java.time.Duration;
@@ -21,6 +23,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
+import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -114,7 +117,11 @@ public final class ServiceWatcher {
         this.clock = clock;
         this.executor = executor;
         this.tracker = new FaultTracker(folder);
-        this.map = folder.recall(FILE, TaskMap.class);
+        this.map = folder.recall(
+                FILE,
+                TaskMap.class,
+                DeserializationFeature.FAIL_ON_MISSING_CREATOR_PROPERTIES,
+                DeserializationFeature.FAIL_ON_NULL_CREATOR_PROPERTIES);
     }
 
     /** Handles a poll. With a leader it reads the services periodically, and checks them as a client after an event. */
@@ -326,9 +333,13 @@ public final class ServiceWatcher {
         tryAfterEvent(clock.nanos());
     }
 
-    /** Call this before the engine restarts, because the restart may end this agent too. */
-    public void restartingEngine() {
-        tracker.restartingEngine();
+    /** Restarts the engine. That is saved first, because the restart may end this agent too. */
+    public ApiReply<String> restartEngine(Supplier<ApiReply<String>> command) {
+        tracker.setEngineRestarted(true);
+        ApiReply<String> reply = command.get();
+        tracker.setEngineRestarted(
+                reply instanceof ApiReply.Ok<String> || Thread.currentThread().isInterrupted());
+        return reply;
     }
 
     private void tryAfterEvent(long now) {
@@ -381,7 +392,11 @@ public final class ServiceWatcher {
                 .map(node -> known.addresses().getOrDefault(node.getKey(), node.getKey()) + " " + node.getValue())
                 .sorted()
                 .toList();
-        Set<String> alive = new HashSet<>(reported.heard());
+        Set<String> trusted = reported.signed().stream()
+                .filter(report -> isFromItsNode(report, known))
+                .map(AgentReport::nodeId)
+                .collect(Collectors.toSet());
+        Set<String> alive = new HashSet<>(trusted);
         alive.addAll(answering);
         Set<String> running = new HashSet<>();
         for (TaskMap.Placement service : known.services()) {
@@ -391,12 +406,18 @@ public final class ServiceWatcher {
             }
             boolean byMap = service.nodes().stream()
                     .anyMatch(node -> reported.unlisted().contains(node)
-                            || (answering.contains(node) && !reported.trusted().contains(node)));
+                            || (answering.contains(node) && !trusted.contains(node)));
             if (byMap || (answered.containsKey(id) && clock.nanos() - answered.get(id) < withinNanos)) {
                 running.add(id);
             }
         }
         return known.outage(sinceNanos, running, alive, containers, expectedBack);
+    }
+
+    private boolean isFromItsNode(AgentReport report, TaskMap known) {
+        String address = known.addresses().get(report.nodeId());
+        return address != null
+                && peers.beside(new Endpoint(address, Endpoint.SWARM_PORT)).equals(report.agent());
     }
 
     private Set<String> alive(TaskMap known, Set<String> away, long withinNanos) {

@@ -6,6 +6,7 @@ import java.util.Collections;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import java.util.TreeSet;
 
@@ -35,9 +36,12 @@ public record TaskMap(
     }
 
     public TaskMap {
+        Objects.requireNonNull(nodeId);
         services = List.copyOf(services);
         addresses = Map.copyOf(addresses);
         drained = Map.copyOf(drained);
+        // The file of an older agent lacks it.
+        eligible = Objects.requireNonNullElse(eligible, Map.of());
     }
 
     /**

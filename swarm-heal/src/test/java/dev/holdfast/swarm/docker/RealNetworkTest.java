@@ -87,12 +87,12 @@ class RealNetworkTest {
             ip link set eth2 up
             for address in fe80::1 fe80::2 fd96::2; do ip addr add $address/64 dev eth1 nodad; done
             ip -6 route add default via fe80::1 dev eth0
-            ask gateway@fd97::2 gateway@fd96::2
+            ask gateway@fd97::2 gateway@fd96::2 gateway@10.97.0.2
             there ip addr del fe80::1/64 dev eth0
             ask gateway@fd97::2
             ip addr add fe80::1/64 dev eth0 nodad
             ask gateway@fd97::2
-            """)).containsExactly("ANSWERED", "ELSEWHERE", "SILENT", "SELF");
+            """)).containsExactly("ANSWERED", "ELSEWHERE", "ABSENT", "SILENT", "SELF");
     }
 
     private static String[] run(String script) throws Exception {

@@ -14,11 +14,11 @@ import dev.holdfast.swarm.SwarmNode;
 import dev.holdfast.swarm.SwarmSnapshot;
 import dev.holdfast.swarm.SwarmState;
 import dev.holdfast.swarm.peer.AgentReport;
-import dev.holdfast.swarm.peer.NoPeers;
 import dev.holdfast.swarm.peer.PeerReply;
 import dev.holdfast.swarm.peer.PeerRequest;
 import dev.holdfast.swarm.peer.Peers;
 import dev.holdfast.swarm.peer.StateVersion;
+import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
@@ -50,7 +50,7 @@ class ServiceWatcherTest {
     private boolean containersAreListed = true;
     private final FakeClock clock = new FakeClock();
     private ServiceWatcher watcher;
-    private Peers peers = NoPeers.NONE;
+    private Peers peers = channel(new PeerReply.NoAnswer(""));
     private String constraintOfDb = "node.id!=none";
 
     private static SwarmService service(String name, int replicas) {
@@ -211,6 +211,42 @@ class ServiceWatcherTest {
     }
 
     @Test
+    void nobodySpeaksForAnotherNode() {
+        constraintOfDb = "node.id!=n1";
+        watcher().polled(poll(SwarmState.HAS_LEADER, ""));
+        List<AgentReport> lie = List.of(new AgentReport(
+                "n2", false, SwarmState.WORKER, 0, "n3", "", "", "", StateVersion.NONE, true, false, Set.of()));
+
+        assertThat(needsLeader(ReportedServices.of(lie, List.of())))
+                .as("db still runs")
+                .isFalse();
+        answering.clear();
+        clock.advance(Duration.ofNanos(HOLD));
+        assertThat(needsLeader(ReportedServices.of(List.of(), lie)))
+                .as("db has no place")
+                .isFalse();
+    }
+
+    @Test
+    void theFileOfAnOlderAgentIsRead() throws IOException {
+        StateFolder.in(folder)
+                .save(
+                        ServiceWatcher.FILE,
+                        Map.of(
+                                "nodeId",
+                                "n1",
+                                "services",
+                                List.of(new TaskMap.Placement("db", "db", Set.of("n3"))),
+                                "addresses",
+                                Map.of(),
+                                "drained",
+                                Map.of()));
+        watcher();
+
+        assertThat(needsLeader(heard())).isTrue();
+    }
+
+    @Test
     void aReportCountsForTheWholeHold() {
         watcher().polled(poll(SwarmState.HAS_LEADER, ""));
         answering.clear();
@@ -315,8 +351,9 @@ class ServiceWatcherTest {
                         assertThat(healthOfWorker(new PeerReply.Services(list))).isNull());
     }
 
-    private ServiceHealth healthOfWorker(PeerReply reply) {
-        peers = new Peers() {
+    /** Each agent has the name of its node. */
+    private static Peers channel(PeerReply reply) {
+        return new Peers() {
             @Override
             public int configured() {
                 return 3;
@@ -329,7 +366,7 @@ class ServiceWatcherTest {
 
             @Override
             public String beside(Endpoint manager) {
-                return "a";
+                return manager.host().replace("10.0.0.", "n");
             }
 
             @Override
@@ -337,6 +374,10 @@ class ServiceWatcherTest {
                 return reply;
             }
         };
+    }
+
+    private ServiceHealth healthOfWorker(PeerReply reply) {
+        peers = channel(reply);
         List<Manager> managers = List.of(new Manager("n1", "", new Endpoint("10.0.0.1", 2377), "", false));
         watcher()
                 .polled(new SwarmSnapshot(SwarmState.WORKER, "", null, "n2", "10.0.0.2", managers, List.of(), null, 0));
