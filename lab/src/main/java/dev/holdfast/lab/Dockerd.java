@@ -166,9 +166,10 @@ public final class Dockerd implements AutoCloseable {
     /** The same without waiting. */
     public void relaunch(Lab lab) {
         kill();
-// A socket with unsent data keeps a dead container's address on the bridge for 100 s. A reboot leaves nothing of it.
-host.exec("sh", "-c", "ip -br link show master docker_gwbridge | cut -d@ -f1 | xargs -rn1 ip link del; true");
-run(lab);
+        // A socket with unsent data keeps a dead container's address on the bridge for 100 s. A reboot leaves nothing
+        // of it.
+        host.exec("sh", "-c", "ip -br link show master docker_gwbridge | cut -d@ -f1 | xargs -rn1 ip link del; true");
+        run(lab);
     }
 
     /** Shuts the engine down in order, as {@code systemctl stop docker} does. */

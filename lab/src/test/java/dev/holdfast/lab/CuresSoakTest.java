@@ -117,7 +117,9 @@ class CuresSoakTest {
     @Test
     void aTaskThatCrashesOnAnotherHostEndsThePatience(Lab lab) throws Exception {
         SwarmTrial.run(
-                "a task crashes without a leader", lab, Setup.of(2).withWorkers(1).withPromises().withClient(),
+                "a task crashes without a leader",
+                lab,
+                Setup.of(2).withWorkers(1).withPromises().withClient(),
                 trial -> {
                     Dockerd master = trial.manager(1);
                     Dockerd worker = trial.cluster().workers().getFirst();

@@ -9,6 +9,7 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
 import java.util.TreeSet;
@@ -80,6 +81,32 @@ class ImageTest {
         assertThat(bill.path("bomFormat").asText()).isEqualTo("CycloneDX");
         assertThat(listed).isEqualTo(jars());
         assertThat(text).doesNotContain(ROOT.toString());
+    }
+
+    /** Unit tests run on a whole JDK and on the class path, so only this shows a class that the image can't load. */
+    @Test
+    void ourCodeUsesOnlyModulesThatTheImageCanLoad() throws IOException {
+        List<String> jdeps = new ArrayList<>(List.of(
+                Path.of(System.getProperty("java.home"), "bin", "jdeps").toString(),
+                "--list-deps",
+                "--ignore-missing-deps"));
+        Files.readAllLines(IMAGE.resolve("lib/jars")).stream()
+                .filter(jar -> OURS.contains(VERSION.matcher(jar).replaceFirst("")))
+                .forEach(jar -> jdeps.add(IMAGE.resolve("lib").resolve(jar).toString()));
+        List<String> used = Command.run(Duration.ofMinutes(2), jdeps)
+                .orThrow()
+                .out()
+                .lines()
+                .map(line -> line.strip().replaceFirst("/.*", ""))
+                .toList();
+        List<String> shipped = Files.readAllLines(ROOT.resolve("agent/src/image/modules")).stream()
+                .filter(line -> !line.startsWith("#"))
+                .toList();
+
+        assertThat(used).contains("java.base").isSubsetOf(shipped);
+        assertThat(shipped)
+                .as("the boot class path sees only the boot loader's modules")
+                .allMatch(module -> ModuleLayer.boot().findLoader(module) == null);
     }
 
     /** It is 90 MB with Temurin. Debian's would bring 700 MB of symbols for debuggers. */

@@ -5,16 +5,16 @@ import com.fasterxml.jackson.databind.ObjectMapper;
 import dev.holdfast.vrrp.net.IpAddress;
 import dev.holdfast.vrrp.net.IpFamily;
 import java.io.IOException;
+import java.io.InputStream;
+import java.net.HttpURLConnection;
+import java.net.Proxy;
 import java.net.URI;
-import java.net.http.HttpClient;
-import java.net.http.HttpRequest;
-import java.net.http.HttpResponse;
-import java.net.http.HttpResponse.BodyHandlers;
+import java.net.URL;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.ExecutionException;
-import java.util.concurrent.Future;
+import java.util.concurrent.FutureTask;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 
@@ -27,6 +27,7 @@ import java.util.concurrent.TimeoutException;
  */
 public record OtherHost(List<IpAddress> addresses, String name, int priority) {
     private static final int PORT = 9651;
+    private static final int CONNECT_MILLIS = 1000;
     private static final int MOST_BYTES = 4 << 20;
     private static final int MOST_HOSTS = 64;
     private static final int MOST_ADDRESSES = 8;
@@ -41,24 +42,23 @@ public record OtherHost(List<IpAddress> addresses, String name, int priority) {
     /** Asks the agent that has a virtual address for all hosts that it knows, itself first; none if no agent answers there. */
     public static List<OtherHost> knownTo(IpAddress vip) throws InterruptedException {
         String host = vip.family() == IpFamily.IPV6 ? "[" + vip + "]" : vip.toString();
-        HttpRequest request = HttpRequest.newBuilder(URI.create("http://" + host + ":" + PORT + "/api/v1/cluster"))
-                .header("User-Agent", "holdfast")
-                .build();
-        HttpClient client = HttpClient.newBuilder()
-                .version(HttpClient.Version.HTTP_1_1)
-                .followRedirects(HttpClient.Redirect.NEVER)
-                .proxy(HttpClient.Builder.NO_PROXY)
-                .connectTimeout(Duration.ofSeconds(1))
-                .build();
+        FutureTask<byte[]> answer = new FutureTask<>(() -> {
+            URL url = URI.create("http://" + host + ":" + PORT + "/api/v1/cluster")
+                    .toURL();
+            HttpURLConnection http = (HttpURLConnection) url.openConnection(Proxy.NO_PROXY);
+            http.setInstanceFollowRedirects(false);
+            http.setConnectTimeout(CONNECT_MILLIS);
+            try (InputStream body = http.getInputStream()) {
+                return body.readNBytes(MOST_BYTES);
+            }
+        });
+        Thread.startVirtualThread(answer);
         try {
-            Future<HttpResponse<byte[]>> answer =
-                    client.sendAsync(request, BodyHandlers.limiting(BodyHandlers.ofByteArray(), MOST_BYTES));
-            byte[] body = answer.get(LIMIT.toMillis(), TimeUnit.MILLISECONDS).body();
-            return read(new ObjectMapper().readTree(body), vip);
+            return read(new ObjectMapper().readTree(answer.get(LIMIT.toMillis(), TimeUnit.MILLISECONDS)), vip);
         } catch (ExecutionException | TimeoutException | IOException e) {
             return List.of();
         } finally {
-            client.shutdownNow();
+            answer.cancel(true);
         }
     }
 

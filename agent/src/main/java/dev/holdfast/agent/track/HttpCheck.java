@@ -2,15 +2,13 @@ package dev.holdfast.agent.track;
 
 import dev.holdfast.agent.config.CheckConfig;
 import java.io.IOException;
+import java.io.InputStream;
+import java.net.HttpURLConnection;
+import java.net.Proxy;
 import java.net.Socket;
-import java.net.http.HttpClient;
-import java.net.http.HttpRequest;
-import java.net.http.HttpResponse;
-import java.net.http.HttpResponse.BodyHandlers;
 import java.security.GeneralSecurityException;
 import java.security.cert.X509Certificate;
-import java.util.concurrent.ExecutorService;
-import java.util.concurrent.Executors;
+import javax.net.ssl.HttpsURLConnection;
 import javax.net.ssl.SSLContext;
 import javax.net.ssl.SSLEngine;
 import javax.net.ssl.TrustManager;
@@ -24,37 +22,45 @@ final class HttpCheck {
     private HttpCheck() {}
 
     /**
-     * Sends the request and reads the whole response. An interrupt cancels it.
+     * Sends the request and reads the whole response. On a virtual thread, an interrupt cancels it.
      *
      * @throws IOException if there is no connection, no valid certificate, or no complete answer
      */
-    static ProbeResult get(CheckConfig.Http check) throws IOException, InterruptedException, GeneralSecurityException {
-        HttpRequest request = HttpRequest.newBuilder(check.url())
-                .header("User-Agent", "holdfast")
-                .build();
-        // Closing the executor waits for its tasks, so checks never overlap.
-        try (ExecutorService threads = Executors.newVirtualThreadPerTaskExecutor()) {
-            HttpClient.Builder builder = HttpClient.newBuilder()
-                    .executor(threads)
-                    .version(HttpClient.Version.HTTP_1_1)
-                    .followRedirects(HttpClient.Redirect.NEVER)
-                    .proxy(HttpClient.Builder.NO_PROXY);
-            if (!check.tlsVerify()) {
-                SSLContext context = SSLContext.getInstance("TLS");
-                context.init(null, new TrustManager[] {new TrustEverybody()}, null);
-                builder.sslContext(context);
+    static ProbeResult get(CheckConfig.Http check) throws IOException, GeneralSecurityException {
+        HttpURLConnection http = (HttpURLConnection) check.url().toURL().openConnection(Proxy.NO_PROXY);
+        http.setInstanceFollowRedirects(false);
+        http.setRequestProperty("User-Agent", "holdfast");
+        http.setRequestProperty("Connection", "close");
+        if (http instanceof HttpsURLConnection https && !check.tlsVerify()) {
+            SSLContext context = SSLContext.getInstance("TLS");
+            context.init(null, new TrustManager[] {new TrustEverybody()}, null);
+            https.setSSLSocketFactory(context.getSocketFactory());
+        }
+        try {
+            int status = http.getResponseCode();
+            if (status < 0) {
+                throw new IOException("the answer is not HTTP");
             }
-            HttpClient client = builder.build();
-            try {
-                HttpResponse<Void> response =
-                        client.send(request, BodyHandlers.limiting(BodyHandlers.discarding(), MAX_BODY));
-                int status = response.statusCode();
-                boolean well = status >= check.lowest() && status <= check.highest();
-                return ProbeResult.of(
-                        well,
-                        "status " + status + (well ? "" : ", accepted: " + check.lowest() + ".." + check.highest()));
-            } finally {
-                client.shutdownNow();
+            InputStream body =
+                    status < HttpURLConnection.HTTP_BAD_REQUEST ? http.getInputStream() : http.getErrorStream();
+            if (body != null) {
+                discard(body);
+            }
+            boolean well = status >= check.lowest() && status <= check.highest();
+            return ProbeResult.of(
+                    well, "status " + status + (well ? "" : ", accepted: " + check.lowest() + ".." + check.highest()));
+        } finally {
+            http.disconnect();
+        }
+    }
+
+    private static void discard(InputStream body) throws IOException {
+        byte[] part = new byte[4096];
+        long total = 0;
+        for (int length = 0; length >= 0; length = body.read(part)) {
+            total += length;
+            if (total > MAX_BODY) {
+                throw new IOException("the answer is larger than " + (MAX_BODY >> 20) + " MB");
             }
         }
     }

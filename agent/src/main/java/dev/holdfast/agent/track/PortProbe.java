@@ -2,11 +2,9 @@ package dev.holdfast.agent.track;
 
 import dev.holdfast.agent.config.CheckConfig;
 import java.io.IOException;
-import java.net.ConnectException;
 import java.net.InetSocketAddress;
 import java.net.Socket;
 import java.net.UnknownHostException;
-import java.nio.channels.UnresolvedAddressException;
 import java.util.Objects;
 import java.util.concurrent.Callable;
 import java.util.concurrent.ExecutionException;
@@ -56,20 +54,10 @@ record PortProbe(CheckConfig config) implements ConfiguredProbe {
         }
     }
 
-    /** Returns the first message in the chain of causes. HttpClient often wraps the cause without a message. */
     private static String describe(Throwable thrown) {
-        Throwable last = thrown;
-        for (Throwable cause = thrown; cause != null; cause = cause.getCause()) {
-            if (cause instanceof UnknownHostException || cause instanceof UnresolvedAddressException) {
-                return "unknown host";
-            }
-            if (cause.getMessage() != null && !cause.getMessage().isBlank()) {
-                return cause.getMessage();
-            }
-            last = cause;
-        }
-        return thrown instanceof ConnectException
-                ? "connection refused"
-                : last.getClass().getSimpleName();
+        return thrown instanceof UnknownHostException
+                ? "unknown host"
+                : Objects.requireNonNullElse(
+                        thrown.getMessage(), thrown.getClass().getSimpleName());
     }
 }

@@ -90,7 +90,7 @@ class CheckTest {
         awaitState(RiseFall.State.UP);
         server.stop(0);
         await().until(() -> new EffectivePriority(100, List.of("check service")).equals(outcomes.get("VI_1")));
-        assertThat(status().detail()).isEqualTo("connection refused");
+        assertThat(status().detail()).isEqualToIgnoringCase("connection refused");
         HttpServer again = ok(port);
         try {
             await().until(() -> new EffectivePriority(100, List.of()).equals(outcomes.get("VI_1")));
@@ -119,6 +119,15 @@ class CheckTest {
             // but never its beginning early.
             assertThat(Duration.ofNanos(System.nanoTime() - start))
                     .isGreaterThan(SHORT.multipliedBy(3).minus(INTERVAL));
+        }
+    }
+
+    @Test
+    void eachCheckOpensANewConnectionAlsoIfTheServerKeepsTheOldOne() throws IOException {
+        try (Hanging server = new Hanging("HTTP/1.1 200 OK\r\nContent-Length: 2\r\n\r\nok")) {
+            track(http("http://127.0.0.1:" + server.port() + "/", 200, 399, true), Duration.ofMinutes(5));
+            await().until(() -> server.asked.get() >= 4);
+            assertThat(status().state()).isEqualTo(RiseFall.State.UP);
         }
     }
 
