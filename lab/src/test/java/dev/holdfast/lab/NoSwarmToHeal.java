@@ -88,16 +88,10 @@ enum NoSwarmToHeal implements SwarmTrial.Story {
             certificate.expire();
             engine.restart(trial.lab());
             leavesAlone(trial, engine, "BROKEN", "certificate-expired");
-            assertThat(trial.agent(engine).command("heal", "status"))
-                    .contains(
-                            "rm " + engine.data() + "/swarm/docker-state.json",
-                            "--force-new-cluster --advertise-addr "
-                                    + engine.host().address());
-            engine.kill();
-            certificate.restore();
-            engine.restart(trial.lab());
+            trial.followAdvice(engine);
             SwarmCluster.awaitLeader(List.of(engine), SwarmTrial.RAFT);
             trial.assertKept(engine);
+            trial.remark("the one force is among the steps that the agent printed");
         }
     },
     /** It leads on alone, and the next manager that joins would cost the quorum. What the agent tells to do is done. */
@@ -119,6 +113,39 @@ enum NoSwarmToHeal implements SwarmTrial.Story {
                     "the agent to be content",
                     SwarmTrial.SOON,
                     () -> !trial.agent(engine).command("heal", "status").contains("address-changed"));
+        }
+    },
+    /** A force would lose what was made since the backup. The other manager still has it. */
+    OLD_BACKUP("a manager is restored from an old backup: quorum lost", 2) {
+        @Override
+        public void tell(SwarmTrial trial) {
+            Dockerd lost = trial.manager(1);
+            Dockerd restored = trial.manager(2);
+            String folder = restored.data() + "/swarm";
+            restored.stop();
+            Command.run("cp", "-a", folder, folder + ".backup").orThrow();
+            restored.restart(trial.lab());
+            trial.cluster().awaitWhole(SwarmTrial.REUNION);
+            for (int i = 0; i < 30; i++) {
+                Swarm.createConfig(lost, "later" + i, "made after the backup");
+            }
+            trial.agent(restored).awaitSwarmState("HAS_LEADER", SwarmTrial.RAFT);
+            // The agent notes the Swarm's version at its next polls.
+            SwarmTrial.pass(SwarmTrial.SOON);
+            lost.host().link().cut();
+            restored.kill();
+            Command.run("sh", "-c", "rm -r $0 && mv $0.backup $0", folder).orThrow();
+            restored.restart(trial.lab());
+            trial.agent(restored).awaitRefusal("copy-old", trial.bootLimit());
+            trial.giveForcesTheirTime();
+            Instant mended = Instant.now();
+            lost.host().link().mend();
+            trial.assertWholeAgain(mended);
+            Await.until(
+                    "the later configs",
+                    SwarmTrial.RAFT,
+                    () -> Swarm.configs(restored).contains("later29"));
+            trial.assertForces(0);
         }
     },
     /** A node left, and did not get back in with a token of another cluster. */

@@ -77,15 +77,6 @@ final class NodeCertificate {
                 """.formatted(file.getParent()));
     }
 
-    /** Puts back what was there; the engine must not run. */
-    void restore() {
-        try {
-            Files.copy(folder.resolve("good.crt"), file, StandardCopyOption.REPLACE_EXISTING);
-        } catch (IOException e) {
-            throw new LabException("cannot put back " + file, e);
-        }
-    }
-
     private static void shell(Path folder, String script) {
         Command.run("sh", "-c", "cd " + folder + " && " + script).orThrow();
     }

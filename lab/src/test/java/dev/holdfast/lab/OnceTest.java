@@ -41,7 +41,7 @@ class OnceTest {
 
         Scene(Lab lab, int managers, int workers) {
             lab.gateway();
-            engines = Stream.of("a", "b", "c")
+            engines = Stream.of("a", "b", "c", "d", "e")
                     .limit(managers + workers)
                     .map(name -> Dockerd.launch(lab.host(name), lab))
                     .toList();
@@ -177,6 +177,26 @@ class OnceTest {
         scene.awaitReplacement();
         scene.home.host().link().mend();
         scene.agent.restart();
+        scene.awaitOldGone();
+    }
+
+    /** The host still hears another manager, but not a majority. */
+    @Test
+    @Tag("soak")
+    void theSmallerSideOfAPartitionWritesNoLineMore(Lab lab) {
+        Scene scene = new Scene(lab, 5, 0);
+        Dockerd leader = SwarmCluster.awaitLeader(scene.engines, SOON);
+        Dockerd neighbour = scene.engines.stream()
+                .filter(engine -> !List.of(leader, scene.home).contains(engine))
+                .findFirst()
+                .orElseThrow();
+        List<Host> minority = List.of(scene.home.host(), neighbour.host());
+        SwitchFilter network = new SwitchFilter(lab);
+        network.split(List.of(
+                minority,
+                lab.hosts().stream().filter(host -> !minority.contains(host)).toList()));
+        scene.awaitReplacement();
+        network.mend();
         scene.awaitOldGone();
     }
 

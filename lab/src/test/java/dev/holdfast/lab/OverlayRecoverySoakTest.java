@@ -7,20 +7,25 @@ import dev.holdfast.swarm.SwarmGateway.ForceRequest;
 import dev.holdfast.swarm.docker.DockerSwarmGateway;
 import java.net.InetAddress;
 import java.net.URI;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import org.junit.jupiter.api.Tag;
-import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.parallel.Execution;
+import org.junit.jupiter.api.parallel.ExecutionMode;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The engine's race that leaves a node without its part of the overlay networks after a force, and what cures it. With one processor it happens
- * after one force in four, or so.
+ * The engine's race that leaves a node without its part of the overlay networks after a force, and what cures it. It is likelier with one
+ * processor.
  */
 @EndToEnd
 @Tag("soak")
 @Tag("swarm-matrix")
+@Execution(ExecutionMode.CONCURRENT)
 class OverlayRecoverySoakTest {
     private static final Logger LOG = LoggerFactory.getLogger(OverlayRecoverySoakTest.class);
     private static final int FORCES = 50;
@@ -28,27 +33,58 @@ class OverlayRecoverySoakTest {
     /** A network that lives has opened its port within 12 s of a force; one processor may be shared with other trials. */
     private static final Duration OPENS_WITHIN = Duration.ofSeconds(25);
 
-    @Test
-    void noForceLeavesTheNodeWithoutItsNetworkInTheEnd(Lab lab) throws Exception {
+    /** When the force comes. The agent uses the first order, and the second one as its cure. */
+    enum Order {
+        ON_A_RUNNING_NODE,
+        AFTER_THE_NODE_WAS_STOPPED,
+        ON_AN_ENGINE_THAT_HAS_JUST_STARTED
+    }
+
+    @ParameterizedTest
+    @EnumSource
+    void noForceLeavesTheNodeWithoutItsNetworkInTheEnd(Order order, Lab lab) throws Exception {
         Host host = lab.host("m1");
         Dockerd engine = Dockerd.start(host, lab);
-        keepToOneProcessor(engine.process().pid());
-        engine.docker("swarm", "init", "--advertise-addr", host.address());
+        Dockerd other = Dockerd.start(lab.host("m2"), lab);
+        Swarm.ofManagers(List.of(engine, other));
         Swarm.createNetwork(engine, "talk");
-        Swarm.createWebService(engine, "web", List.of("--network", "talk"));
+        Swarm.createWebService(engine, "web", List.of("--network", "talk", "--constraint", "node.hostname==m1"));
+        awaitTask(engine);
+        other.kill();
+        String folder = engine.data() + "/swarm";
+        Command.run("cp", "-a", folder, folder + ".without-quorum").orThrow();
+        keepToOneProcessor(engine.process().pid());
         ForceRequest request = new ForceRequest(InetAddress.ofLiteral(host.address()), 2377, 0);
         int dead = 0;
         try (DockerSwarmGateway gateway = new DockerSwarmGateway(URI.create(engine.url()))) {
             for (int i = 0; i < FORCES; i++) {
-                assertThat(gateway.forceNewCluster(request)).isInstanceOf(ApiReply.Ok.class);
+                if (order == Order.ON_AN_ENGINE_THAT_HAS_JUST_STARTED) {
+                    engine.kill();
+                    Command.run("sh", "-c", "rm -r $0 && cp -a $0.without-quorum $0", folder)
+                            .orThrow();
+                    engine.restart(lab);
+                    keepToOneProcessor(engine.process().pid());
+                }
+                // A revival takes a port of the host for a moment.
+                assertThat(
+                                order == Order.AFTER_THE_NODE_WAS_STOPPED
+                                        ? host.call(() -> gateway.reviveNetwork(request))
+                                        : gateway.forceNewCluster(request))
+                        .isInstanceOf(ApiReply.Ok.class);
                 if (!opens(host)) {
                     dead++;
-                    // It takes a port of the host for a moment.
                     assertThat(host.call(() -> gateway.reviveNetwork(request))).isInstanceOf(ApiReply.Ok.class);
                     assertThat(opens(host)).as("revival after force %d", i + 1).isTrue();
                 }
             }
         }
+        awaitTask(engine);
+        LOG.info("{}: {} forces on one processor left {} networks dead, and each was revived", order, FORCES, dead);
+        assertThat(Swarm.services(engine)).containsExactly("web");
+        assertThat(Path.of(folder, "docker-state.json")).content().contains("\"ListenAddr\":\"0.0.0.0:2377\"");
+    }
+
+    private static void awaitTask(Dockerd engine) {
         Await.until(
                 "a task of the service",
                 Duration.ofSeconds(60),
@@ -56,17 +92,16 @@ class OverlayRecoverySoakTest {
                                 .lines()
                                 .count()
                         == 1);
-        LOG.info("{} forces on one processor left {} networks dead, and each was revived", FORCES, dead);
-        assertThat(Swarm.services(engine)).containsExactly("web");
     }
 
     private static void keepToOneProcessor(long pid) {
-        ProcessHandle.of(pid)
-                .orElseThrow()
-                .descendants()
-                .forEach(process -> Command.run(
-                                "taskset", "--all-tasks", "--cpu-list", "--pid", "0", Long.toString(process.pid()))
-                        .orThrow());
+        ProcessHandle.of(pid).orElseThrow().descendants().forEach(process -> {
+            Command.Output set =
+                    Command.run("taskset", "--all-tasks", "--cpu-list", "--pid", "0", Long.toString(process.pid()));
+            if (process.isAlive()) {
+                set.orThrow();
+            }
+        });
     }
 
     private static boolean opens(Host host) {

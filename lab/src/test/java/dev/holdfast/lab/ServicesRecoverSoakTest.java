@@ -19,8 +19,9 @@ import org.slf4j.LoggerFactory;
 /**
  * After a host is lost, and after it returns, every name and port answers from every host within a minute.
  *
- * <p>The clock starts when an answer is physically possible: at the loss of one host, when a healed Swarm has its leader, when the link is up or
- * the engine answers. It stops at the end of the last gap, because a returned host first answers with old tasks that Swarm is about to stop.
+ * <p>The clock starts when an answer is physically possible: when the hosts that are left have a leader, which alone can replace tasks; when the link
+ * is up; or when the engine answers. It stops at the end of the last gap, because a returned host first answers with old tasks that Swarm is about
+ * to stop. The table names the time of an election separately.
  */
 @EndToEnd
 @Tag("soak")
@@ -79,7 +80,7 @@ class ServicesRecoverSoakTest {
                 }
                 case LONG_CUT -> {
                     Instant end = link.cut().plus(Duration.ofMinutes(3));
-                    measure("meanwhile", others);
+                    measureLoss(others);
                     SwarmTrial.pass(Duration.between(Instant.now(), end));
                     link.mend();
                 }
@@ -91,7 +92,7 @@ class ServicesRecoverSoakTest {
                     link.cut();
                     trial.agent(engine).close();
                     engine.kill();
-                    measure("meanwhile", others);
+                    measureLoss(others);
                     link.mend();
                     trial.powerOn(List.of(engine));
                 }
@@ -106,8 +107,22 @@ class ServicesRecoverSoakTest {
             trial.assertForces(forces);
         }
 
+        private void measureLoss(List<Dockerd> others) {
+            Instant lost = Instant.now();
+            SwarmCluster.awaitLeader(others, SwarmTrial.RAFT);
+            LOG.info(
+                    "{} took {} s",
+                    name("election"),
+                    trial.took(name("election"), lost).toSeconds());
+            measure("meanwhile", others);
+        }
+
+        private String name(String phase) {
+            return "#%d %s %s (%s)".formatted(number, engine.host().name(), kind.text, phase);
+        }
+
         private void measure(String phase, List<Dockerd> present) {
-            String name = "#%d %s %s (%s)".formatted(number, engine.host().name(), kind.text, phase);
+            String name = name(phase);
             Instant start = Instant.now();
             Instant lastGap = start;
             Instant lastChange = start;

@@ -270,6 +270,24 @@ final class SwarmTrial {
         return agent;
     }
 
+    /** Runs the commands that {@code heal status} prints for this host, as its operator would. */
+    void followAdvice(Dockerd engine) {
+        List<String> steps = agent(engine)
+                .command("heal", "status")
+                .lines()
+                .map(line -> line.replaceFirst("#.*", "").strip())
+                .filter(line -> line.matches("(systemctl|docker|cp|mv|rm) .*"))
+                .toList();
+        assertThat(steps).isNotEmpty();
+        for (String step : steps) {
+            switch (step) {
+                case "systemctl stop docker.socket docker" -> engine.stop();
+                case "systemctl start docker" -> engine.restart(lab);
+                default -> engine.host().exec("env", "DOCKER_HOST=" + engine.url(), "sh", "-c", step);
+            }
+        }
+    }
+
     // ---- power
 
     /** Takes the power from all hosts at once. */
