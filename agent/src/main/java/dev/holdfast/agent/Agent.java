@@ -238,7 +238,10 @@ public final class Agent {
         commands.put(
                 "test",
                 _ -> TestCommandHandler.run(
-                        statusOf(List.of()), swarmPolls.latest(), config.swarm().dockerHost(), peers.peers()));
+                        () -> statusOf(List.of()),
+                        swarmPolls.latest(),
+                        config.swarm().dockerHost(),
+                        peers.peers()));
         commands.put(
                 "forget",
                 request -> JsonNodeFactory.instance

@@ -66,6 +66,8 @@ final class AgentPeers implements AutoCloseable {
                 healing,
                 PeerRequest.Services.class,
                 healing,
+                PeerRequest.CheckServices.class,
+                healing,
                 PeerRequest.Heal.class,
                 healing,
                 PeerRequest.Standing.class,

@@ -25,7 +25,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Asks the other agents over plain HTTP, at every address that they reported as their own. If a separate Swarm network
+ * Asks the other agents over plain HTTP, at every address that a manager's agent reported as its own. If a separate Swarm network
  * fails, they still answer on another network. The addresses are stored in {@value #FILE}.
  */
 final class HttpStatusProbe implements OpenStatusProbe {
@@ -78,9 +78,8 @@ final class HttpStatusProbe implements OpenStatusProbe {
             }
         }
         Set<String> beside = more.stream().map(InetAddress::getHostAddress).collect(Collectors.toSet());
-        synchronized (this) {
-            addresses.keySet().forEach(asked -> more.addAll(namedAt(asked)));
-        }
+        // Only for those who are managers now: otherwise one forged answer could block healing for good.
+        beside.forEach(asked -> more.addAll(namedAt(asked)));
         try {
             List<AgentReport> reports = new ArrayList<>();
             source.ask(List.copyOf(more)).path("agents").valueStream().skip(1).forEach(agent -> {

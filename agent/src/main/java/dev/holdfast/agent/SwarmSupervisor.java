@@ -225,16 +225,19 @@ final class SwarmSupervisor implements AutoCloseable {
     }
 
     private static ApiReply<String> runCommand(List<String> words) {
-        AtomicReference<ScriptResult> result = new AtomicReference<>(new ScriptResult.NotStarted("interrupted"));
+        AtomicReference<ScriptResult> result =
+                new AtomicReference<>(new ScriptResult.TimedOut(COMMAND_LIMIT, "interrupted"));
         try {
             ScriptRunner.run(new Command(words), Optional.empty(), ScriptWriters.GROUP, COMMAND_LIMIT, result::set);
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
         }
-        return result.get().success()
+        ScriptResult end = result.get();
+        boolean ran = !(end instanceof ScriptResult.NotStarted || end instanceof ScriptResult.Unsafe);
+        return end.success()
                 ? new ApiReply.Ok<>(words + " succeeded")
                 : new ApiReply.Failed<>(
-                        EngineFault.NOT_RUNNING, words + ": " + result.get().explain());
+                        ran ? EngineFault.NO_ANSWER : EngineFault.NOT_RUNNING, words + ": " + end.explain());
     }
 
     private static final class KernelConnections implements RaftReconnector.Connections {

@@ -4,39 +4,60 @@ import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.JsonNodeFactory;
 import com.fasterxml.jackson.databind.node.ObjectNode;
+import dev.holdfast.swarm.SwarmNode;
 import dev.holdfast.swarm.SwarmSnapshot;
 import dev.holdfast.swarm.SwarmState;
 import dev.holdfast.swarm.TcpManagerProbe;
 import dev.holdfast.swarm.docker.DockerServiceGateway;
+import dev.holdfast.swarm.peer.PeerReply;
+import dev.holdfast.swarm.peer.PeerRequest;
 import dev.holdfast.swarm.peer.Peers;
 import dev.holdfast.swarm.services.Check;
 import dev.holdfast.swarm.services.ServiceCheck;
 import dev.holdfast.swarm.services.ServiceList;
 import java.net.URI;
+import java.time.DateTimeException;
+import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /** The agent's side of {@code holdfast test}: checks the services and adds the results of the other agents. */
 final class TestCommandHandler {
+    /** Another agent may first wait 15 s for an event to settle. The command itself waits 40 s. */
+    private static final Duration FRESH_WITHIN = Duration.ofSeconds(25);
+
+    private static final Duration POLL = Duration.ofMillis(500);
+    private static final Duration ASK_WITHIN = Duration.ofSeconds(2);
+    private static final String CHECKED_AT = "/status/swarm/services/checkedAt";
+
     private TestCommandHandler() {}
 
+    /** {@link ClusterStatusCollector#gather} */
+    interface Cluster {
+        ObjectNode status() throws InterruptedException;
+    }
+
     /**
-     * Combines this host's checks with the reports of the other agents.
+     * Combines this host's checks with those of the other agents. Agents on the channel check again now; others report their last check.
      *
-     * @param all {@link ClusterStatusCollector#gather}
      * @param seen the latest snapshot of the Swarm; empty if it is not watched
      * @return {@code whole} (no fault), {@code complete} (nothing left out), and {@code checks}, each with {@code good},
      *     {@code checked}, {@code from} and {@code text}
      */
-    static ObjectNode run(ObjectNode all, Optional<SwarmSnapshot> seen, URI dockerHost, Peers peers) {
+    static ObjectNode run(Cluster cluster, Optional<SwarmSnapshot> seen, URI dockerHost, Peers peers)
+            throws InterruptedException {
+        long deadline = System.nanoTime() + FRESH_WITHIN.toNanos();
         ObjectNode answer = JsonNodeFactory.instance.objectNode();
         ArrayNode checks = answer.putArray("checks");
-        // The first agent is this one. It runs fresh checks below.
-        all.path("agents").valueStream().skip(1).forEach(agent -> ofAgent(checks, agent));
+        List<JsonNode> others = others(cluster);
+        Map<String, JsonNode> asked = askToCheck(others, peers);
         boolean known = false;
         if (seen.isPresent()) {
             try (DockerServiceGateway gateway = new DockerServiceGateway(dockerHost);
@@ -60,11 +81,59 @@ final class TestCommandHandler {
         } else {
             add(checks, false, "this host", "the Swarm was not checked yet, or swarm.enabled is false");
         }
+        Predicate<JsonNode> pending = agent -> agent.at(CHECKED_AT).equals(asked.get(name(agent)));
+        while (others.stream().anyMatch(pending) && deadline - System.nanoTime() > 0) {
+            Thread.sleep(POLL);
+            others = others(cluster);
+        }
+        for (JsonNode agent : others) {
+            ofAgent(checks, agent, asked.containsKey(name(agent)) && !pending.test(agent));
+        }
+        if (seen.isPresent()) {
+            addNodesWithoutAgent(checks, seen.get(), others);
+        }
         boolean whole =
                 checks.valueStream().allMatch(check -> check.path("good").asBoolean());
         boolean complete = known
                 && checks.valueStream().allMatch(check -> check.path("checked").asBoolean());
         return answer.put("known", known).put("complete", complete).put("whole", whole);
+    }
+
+    /** The first agent is this one. */
+    private static List<JsonNode> others(Cluster cluster) throws InterruptedException {
+        return cluster.status().path("agents").valueStream().skip(1).toList();
+    }
+
+    private static String name(JsonNode agent) {
+        return agent.at("/status/node").asText();
+    }
+
+    /** {@return for each agent that has agreed, by name: the time of its last check before that} */
+    private static Map<String, JsonNode> askToCheck(List<JsonNode> others, Peers peers) {
+        Map<String, JsonNode> asked = new ConcurrentHashMap<>();
+        try (ExecutorService threads = Executors.newVirtualThreadPerTaskExecutor()) {
+            others.stream()
+                    .filter(agent -> !agent.at(CHECKED_AT).isMissingNode())
+                    .forEach(agent -> threads.execute(() -> {
+                        if (peers.ask(name(agent), new PeerRequest.CheckServices(), ASK_WITHIN)
+                                instanceof PeerReply.Done) {
+                            asked.put(name(agent), agent.at(CHECKED_AT));
+                        }
+                    }));
+        }
+        return asked;
+    }
+
+    private static void addNodesWithoutAgent(ArrayNode checks, SwarmSnapshot seen, List<JsonNode> others) {
+        for (SwarmNode node : seen.nodes()) {
+            boolean listed = others.stream()
+                    .anyMatch(agent -> agent.at("/status/swarm/nodeId").asText().equals(node.id())
+                            || agent.path("address").asText().equals(node.reachedAt()));
+            if (node.isReady() && !listed && !node.id().equals(seen.nodeId())) {
+                add(checks, true, node.hostname(), "not checked: names on that host, because no agent is known there")
+                        .put("checked", false);
+            }
+        }
     }
 
     private static @Nullable List<Check> tryAll(
@@ -84,7 +153,7 @@ final class TestCommandHandler {
         };
     }
 
-    private static void ofAgent(ArrayNode checks, JsonNode agent) {
+    private static void ofAgent(ArrayNode checks, JsonNode agent, boolean fresh) {
         JsonNode status = agent.path("status");
         if (!status.isObject()) {
             add(
@@ -100,12 +169,24 @@ final class TestCommandHandler {
             add(
                             checks,
                             led && services.path("faults").isEmpty(),
-                            status.path("node").asText() + ", at its last check",
+                            name(agent) + (fresh ? "" : ", " + age(agent)),
                             (led ? "" : "no leader; ") + services.path("text").asText())
                     .put("checked", services.path("notChecked").isEmpty());
         } else {
             add(checks, true, status.path("node").asText(), "not checked: its agent reports nothing about services")
                     .put("checked", false);
+        }
+    }
+
+    private static String age(JsonNode agent) {
+        try {
+            Instant there =
+                    Instant.now().plusSeconds(agent.path("clockSkewSeconds").asLong());
+            long seconds = Duration.between(Instant.parse(agent.at(CHECKED_AT).asText()), there)
+                    .toSeconds();
+            return "checked " + (seconds < 120 ? Math.max(0, seconds) + " s" : seconds / 60 + " min") + " ago";
+        } catch (DateTimeException | ArithmeticException e) {
+            return "at its last check";
         }
     }
 

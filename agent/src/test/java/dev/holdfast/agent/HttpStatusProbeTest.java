@@ -100,14 +100,21 @@ class HttpStatusProbeTest {
     @Test
     void theOtherAddressesOfAManagersAgentAreAskedTooAlsoAfterARestart() {
         answeringAt("10.1.0.2").ask(MANAGERS);
+        answeringAt("10.1.0.2").ask(MANAGERS);
+        assertThat(asked).containsExactly(InetAddress.ofLiteral("10.1.0.2"), InetAddress.ofLiteral("10.2.0.2"));
+    }
+
+    @Test
+    void theAddressesOfARemovedManagerAreNotAskedAnyMore() {
+        answeringAt("10.1.0.2").ask(MANAGERS);
         answeringAt("10.1.0.2").ask(List.of());
-        assertThat(asked).containsExactly(InetAddress.ofLiteral("10.2.0.2"));
+        assertThat(asked).isEmpty();
     }
 
     @Test
     void aStrangerSendsNobodyAnywhere() {
         answeringAt("10.1.0.66").ask(MANAGERS);
-        answeringAt("10.1.0.66").ask(List.of());
-        assertThat(asked).isEmpty();
+        answeringAt("10.1.0.66").ask(MANAGERS);
+        assertThat(asked).containsExactly(InetAddress.ofLiteral("10.1.0.2"));
     }
 }

@@ -4,11 +4,26 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.ObjectMapper;
 import com.fasterxml.jackson.databind.node.ObjectNode;
+import dev.holdfast.swarm.Endpoint;
+import dev.holdfast.swarm.SwarmNode;
+import dev.holdfast.swarm.SwarmSnapshot;
+import dev.holdfast.swarm.SwarmState;
+import dev.holdfast.swarm.peer.PeerReply;
+import dev.holdfast.swarm.peer.PeerRequest;
+import dev.holdfast.swarm.peer.Peers;
 import java.net.URI;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayDeque;
+import java.util.Deque;
+import java.util.List;
 import java.util.Optional;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
 class TestCommandHandlerTest {
+    private static final URI NO_ENGINE = URI.create("unix:///none");
+
     @Test
     void whatOtherHostsDidNotCheckIsListed() throws Exception {
         ObjectNode all = (ObjectNode) new ObjectMapper().readTree("""
@@ -16,11 +31,76 @@ class TestCommandHandlerTest {
                  {"status":{"node":"b","swarm":{}}},
                  {"status":{"node":"c","swarm":{"services":{"faults":[],"notChecked":["names"]}}}},
                  {"status":{"node":"d","swarm":{"services":{"faults":[]}}}}]}""");
-        ObjectNode answer = TestCommandHandler.run(all, Optional.empty(), URI.create("unix:///none"), null);
+        ObjectNode answer = TestCommandHandler.run(() -> all, Optional.empty(), NO_ENGINE, null);
         assertThat(answer.path("checks")
                         .valueStream()
                         .filter(check -> !check.path("checked").asBoolean())
                         .map(check -> check.path("from").asText()))
                 .containsExactly("b", "c, at its last check");
+    }
+
+    @Test
+    void anAgentOnTheChannelChecksAgainAndAnotherTellsTheAgeOfItsCheck() throws Exception {
+        Instant old = Instant.now().minusSeconds(400);
+        String status = """
+                {"agents":[{},
+                 {"status":{"node":"b","swarm":{"services":{"faults":%s,"checkedAt":"%s"}}}},
+                 {"status":{"node":"c","swarm":{"services":{"faults":[],"checkedAt":"%s"}}}}]}""";
+        Deque<ObjectNode> answers = new ArrayDeque<>();
+        for (String text : List.of(
+                status.formatted("[]", old, old),
+                status.formatted("[]", old, old),
+                status.formatted("[1]", Instant.now(), old))) {
+            answers.add((ObjectNode) new ObjectMapper().readTree(text));
+        }
+
+        ObjectNode answer = TestCommandHandler.run(answers::remove, Optional.empty(), NO_ENGINE, channelTo("b"));
+
+        assertThat(answer.path("checks")
+                        .valueStream()
+                        .map(check -> check.path("from").asText() + ": " + check.path("good")))
+                .contains("b: false", "c, checked 6 min ago: true");
+    }
+
+    @Test
+    void aNodeWithoutAnAgentIsNamed() throws Exception {
+        List<SwarmNode> nodes = Stream.of("a", "b", "c")
+                .map(id -> new SwarmNode(id, "host-" + id, "worker", "active", "ready", "10.0.0.1", 1, null))
+                .toList();
+        var seen = new SwarmSnapshot(SwarmState.HAS_LEADER, "", null, "a", "", List.of(), nodes, null, 0);
+        ObjectNode all = (ObjectNode) new ObjectMapper().readTree("""
+                {"agents":[{}, {"status":{"node":"b","swarm":{"nodeId":"b","services":{"faults":[]}}}}]}""");
+
+        ObjectNode answer = TestCommandHandler.run(() -> all, Optional.of(seen), NO_ENGINE, channelTo(""));
+
+        assertThat(answer.path("checks")
+                        .valueStream()
+                        .filter(check -> !check.path("checked").asBoolean()))
+                .extracting(check -> check.path("from").asText())
+                .containsExactly("host-c");
+    }
+
+    private static Peers channelTo(String name) {
+        return new Peers() {
+            @Override
+            public int configured() {
+                return 2;
+            }
+
+            @Override
+            public List<Heard> heard() {
+                return List.of();
+            }
+
+            @Override
+            public String beside(Endpoint manager) {
+                return "";
+            }
+
+            @Override
+            public PeerReply ask(String agent, PeerRequest request, Duration within) {
+                return agent.equals(name) ? new PeerReply.Done("") : new PeerReply.NoAnswer("");
+            }
+        };
     }
 }

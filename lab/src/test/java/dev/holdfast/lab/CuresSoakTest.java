@@ -79,7 +79,8 @@ class CuresSoakTest {
                     Dockerd worker = trial.cluster().workers().getFirst();
                     AgentProcess agent = trial.agent(worker);
                     agent.process().awaitLine("the services are whole", CURE);
-                    assertThat(agent.command("test")).contains("this host: name api", "The services are whole");
+                    assertThat(agent.command("test"))
+                            .contains("this host: name api", "ok    m1: ", "The services are whole");
                     startWithoutOverlayNetwork(trial, worker);
                     assertCured(trial, agent, "restart-engine");
                 });
@@ -133,6 +134,8 @@ class CuresSoakTest {
                     SwarmTrial.pass(SwarmTrial.SOON);
                     trial.manager(2).host().link().cut();
                     trial.agent(master).process().awaitLine("[services-run]", CURE);
+                    assertThat(trial.agent(master).command("heal", "status"))
+                            .containsPattern("Services: +\\d services, and all run; a force would stop \\d container");
 
                     worker.docker("rm", "--force", containers(worker, "db").getFirst());
 

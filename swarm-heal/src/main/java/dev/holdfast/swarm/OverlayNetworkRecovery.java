@@ -20,6 +20,9 @@ final class OverlayNetworkRecovery {
     /** After this time a node that did not return is left to the operator. */
     private static final Duration REVIVAL_WITHIN = Duration.ofMinutes(10);
 
+    /** The pause between two calls to a stopped node. */
+    private static final Duration RETRY = Duration.ofSeconds(10);
+
     /**
      * A node that was stopped, until it leads again.
      *
@@ -34,6 +37,7 @@ final class OverlayNetworkRecovery {
     private final EngineWatcher engine;
     private final Journal journal;
     private @Nullable Ended ended;
+    private @Nullable Long retriedNanos;
 
     OverlayNetworkRecovery(HealPorts ports, EngineWatcher engine, Journal journal) {
         this.ports = ports;
@@ -104,7 +108,10 @@ final class OverlayNetworkRecovery {
         }
     }
 
-    /** Repeats the force until the stopped node leads again. Its state is still on disk. */
+    /**
+     * Repeats the force until the stopped node leads again. Its state is still on disk. This also happens under policy
+     * observe: the agent stopped the node, and must not leave the host without one.
+     */
     void finish() {
         Ended node = ended;
         SwarmSnapshot seen = engine.snapshot();
@@ -117,8 +124,11 @@ final class OverlayNetworkRecovery {
         boolean elsewhere = ports.peers().heardWithin(SwarmSnapshot.MAX_AGE, clock.nanos()).stream()
                 .anyMatch(report -> report.state() == SwarmState.HAS_LEADER);
         boolean leads = seen.selfIsLeader();
-        if (seen.state() == SwarmState.INACTIVE && !left && !elsewhere) {
+        boolean due = retriedNanos == null || clock.nanos() - retriedNanos >= RETRY.toNanos();
+        if (seen.state() == SwarmState.INACTIVE && !left && !elsewhere && due) {
+            journal.note("retry", "the node was stopped to revive its network; forcing again to start it");
             answer = HealRecorder.describe(ports.gateway().forceNewCluster(node.request()));
+            retriedNanos = clock.nanos();
             leads = engine.isLeaderNow();
         }
         if (leads || left || node.untilNanos() - clock.nanos() <= 0) {

@@ -279,7 +279,7 @@ public final class SwarmHealer implements AutoCloseable {
         }
     }
 
-    /** {@return the handler for healing requests: {@code Promise}, {@code Release}, {@code Heal}, {@code Services}} */
+    /** {@return the handler for healing requests: promises, a request to heal, and those about services} */
     public PeerAnswers answers() {
         return (from, request) -> switch (request) {
             case PeerRequest.Promise promise ->
@@ -291,6 +291,12 @@ public final class SwarmHealer implements AutoCloseable {
             case PeerRequest.Release release -> promises.release(from, release);
             case PeerRequest.Heal() -> acceptMandate(from);
             case PeerRequest.Services() -> cycle.services().forWorkers();
+            case PeerRequest.CheckServices() -> {
+                if (cycle.services().requestCheck()) {
+                    wake.release();
+                }
+                yield new PeerReply.Done("");
+            }
             default -> new PeerReply.Refused("unknown-request", "not about healing");
         };
     }

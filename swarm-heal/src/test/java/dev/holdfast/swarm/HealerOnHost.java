@@ -95,7 +95,7 @@ final class HealerOnHost implements Agent, SwarmGateway, Peers, HealListener, He
         public ApiReply<List<SwarmService>> services() {
             List<SwarmService> services = new ArrayList<>();
             for (int i = 0; i < host.tasks().length; i++) {
-                services.add(new SwarmService("s" + i, "s" + i, 1, Map.of(), List.of(), 1, true, false));
+                services.add(new SwarmService("s" + i, "s" + i, 1, Map.of(), List.of(), 1, true, false, false));
             }
             return new ApiReply.Ok<>(services);
         }

@@ -34,8 +34,8 @@ class ServicesCuredTest {
         rig.services = new FakeServices() {
             @Override
             public ApiReply<List<SwarmService>> services() {
-                return new ApiReply.Ok<>(List.of(
-                        new SwarmService("web", "web", replicas, Map.of(), List.of(), done.size(), false, false)));
+                return new ApiReply.Ok<>(List.of(new SwarmService(
+                        "web", "web", replicas, Map.of(), List.of(), done.size(), false, false, false)));
             }
 
             @Override
@@ -156,11 +156,20 @@ class ServicesCuredTest {
     }
 
     @Test
-    void aRestartCommandThatFailedIsTriedAgainAfterAnHour() {
+    void aRestartCommandThatDidNotStartIsTriedAgainAfterAnHour() {
         rig.commandResult = new ApiReply.Failed<>(EngineFault.NOT_RUNNING, "no such file");
         rig.networkAlive = false;
         rig.runSeconds(4_000);
         assertThat(rig.commands).hasSize(2);
+    }
+
+    /** The engine may have stopped all its containers before the command failed. */
+    @Test
+    void aRestartCommandThatRanAndFailedIsNotRepeated() {
+        rig.commandResult = new ApiReply.Failed<>(EngineFault.NO_ANSWER, "timed out");
+        rig.networkAlive = false;
+        rig.runSeconds(8_000);
+        assertThat(rig.commands).hasSize(1);
     }
 
     @Test

@@ -16,6 +16,8 @@ import java.util.concurrent.Executors;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
 
 class SwarmHealerTest {
 
@@ -412,14 +414,17 @@ class SwarmHealerTest {
     }
 
     /** A revival ends the node first: whatever fails then, it must not stay without one. */
-    @Test
-    void aNodeThatWasEndedForItsNetworkIsCalledUntilItLeadsAgain() {
+    @ParameterizedTest
+    @EnumSource(names = {"GUARDED", "OBSERVE"})
+    void aNodeThatWasEndedForItsNetworkIsCalledUntilItLeadsAgain(HealMode meanwhile) throws IOException {
         Rig rig = withADeadNetwork();
         var works = rig.onForce;
+        long start = rig.clock.nanos();
         rig.onRevive = () -> {
+            rig.healer.setPolicy(meanwhile);
             rig.engine = Swarms::inactive;
             rig.onForce = request -> {
-                if (rig.forced.size() < 90) {
+                if (rig.clock.nanos() - start < Duration.ofMinutes(4).toNanos()) {
                     return new ApiReply.Refused<>(500, "address already in use");
                 }
                 ApiReply<String> answer = works.apply(request);
@@ -429,7 +434,11 @@ class SwarmHealerTest {
         };
         rig.runSeconds(600);
         assertThat(rig.revived).isOne();
-        assertThat(rig.forced).hasSize(90);
+        assertThat(rig.forced).hasSizeBetween(5, 25);
+        assertThat(rig.healer.journal(1000))
+                .as("each call has its own line")
+                .filteredOn(line -> line.contains("\"event\":\"attempt\"") || line.contains("\"event\":\"retry\""))
+                .hasSameSizeAs(rig.forced);
         assertThat(rig.healer.status().state()).isEqualTo(SwarmState.HAS_LEADER);
     }
 

@@ -244,6 +244,7 @@ public final class StatusJson {
                     .put("known", true)
                     .put("total", health.services())
                     .put("networkUp", health.networkUp())
+                    .put("checkedAt", Objects.toString(health.checkedAt(), null))
                     .put("text", health.text());
             strings(services.putArray("missing"), health.missing());
             strings(services.putArray("notChecked"), health.notChecked());

@@ -183,7 +183,9 @@ record SimulatedOutage(
         Set<String> elsewhere = new HashSet<>();
         for (Placements.Service service : placements.services()) {
             SwarmService spec = service.spec();
-            places.add(new TaskMap.Placement(spec.id(), spec.name(), Set.copyOf(service.nodeIds())));
+            if (!spec.oneShot()) {
+                places.add(new TaskMap.Placement(spec.id(), spec.name(), Set.copyOf(service.nodeIds())));
+            }
             for (String node : service.nodeIds()) {
                 // A task that must not run twice is frozen on a manager without a leader.
                 if (node.equals(id) && !spec.once()) {
@@ -197,7 +199,13 @@ record SimulatedOutage(
                 .filter(node -> node.takesTasks() && !loss.has(node.id()))
                 .map(Placements.Node::id)
                 .collect(Collectors.toSet());
-        return new TaskMap(id, places, Map.of(), Map.of(), placements.eligibleNodes())
+        return new TaskMap(
+                        id,
+                        places,
+                        Map.of(),
+                        Map.of(),
+                        placements.eligibleNodes(),
+                        alive.contains(id) ? Set.of() : Set.of(id))
                 .outage(0, elsewhere, alive, here, List.of());
     }
 

@@ -64,6 +64,7 @@ class PeerCodecTest {
                 new PeerRequest.Tokens("cluster", ""),
                 new PeerRequest.Inventory(),
                 new PeerRequest.Services(),
+                new PeerRequest.CheckServices(),
                 new PeerRequest.Bootstrap("nonce", List.of("a", "b"), true));
     }
 
@@ -79,7 +80,7 @@ class PeerCodecTest {
                 new PeerReply.Inventory("cluster", new Inventory(List.of())),
                 new PeerReply.Yielded("nonce"),
                 new PeerReply.Services(new ServiceList(
-                        List.of(new SwarmService("s", "web", 1, Map.of(), List.of(), 7, false, false)),
+                        List.of(new SwarmService("s", "web", 1, Map.of(), List.of(), 7, false, false, false)),
                         List.of(new SwarmTask(
                                 "t",
                                 "s",

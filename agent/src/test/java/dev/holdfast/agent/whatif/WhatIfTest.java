@@ -48,7 +48,7 @@ class WhatIfTest {
     }
 
     private void service(String name, List<String> constraints, Placements.Resources reserved, String... nodes) {
-        SwarmService spec = new SwarmService(name, name, nodes.length, Map.of(), List.of(), 1, false, false);
+        SwarmService spec = new SwarmService(name, name, nodes.length, Map.of(), List.of(), 1, false, false, false);
         services.add(new Placements.Service(spec, constraints, List.of(), reserved, List.of(nodes)));
     }
 

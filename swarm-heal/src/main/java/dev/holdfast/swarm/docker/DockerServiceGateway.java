@@ -272,7 +272,8 @@ public final class DockerServiceGateway implements ServiceGateway {
                 ports,
                 service.path("Version").path("Index").asLong(),
                 !update.isEmpty() && !update.endsWith("completed"),
-                isRefreshed(service));
+                isRefreshed(service),
+                text(spec.at("/TaskTemplate/RestartPolicy"), "Condition").equals("none"));
     }
 
     /** Detects a refresh by anybody within the last hour, so that agents do not repeat it. */

@@ -14,17 +14,19 @@ import dev.holdfast.swarm.SwarmGateway;
 import dev.holdfast.swarm.SwarmNode;
 import dev.holdfast.swarm.SwarmObservation;
 import java.io.IOException;
+import java.net.InetAddress;
 import java.net.ServerSocket;
 import java.net.URI;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Locale;
+import java.util.Objects;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Speaks the engine's HTTP API over docker-java's zerodep transport.
+ * Speaks the engine's HTTP API over docker-java's transport.
  *
  * <p>It reads and writes the JSON itself and does not use docker-java's commands: their {@code SwarmInfo} loses the cluster,
  * and their init cannot carry {@code DataPathPort}, which a force would then reset to its default.
@@ -99,11 +101,13 @@ public final class DockerSwarmGateway implements SwarmGateway {
 
     @Override
     public ApiReply<String> reviveNetwork(ForceRequest request) {
-        // Read the addresses only once: the first call overwrites them.
         ObjectNode body = forceBody(request);
         // A node that can't listen ends before it has touched anything: its state stays on the disk.
-        try (ServerSocket taken = new ServerSocket(0, 1, request.advertiseAddress())) {
-            Endpoint listen = new Endpoint(request.advertiseAddress().getHostAddress(), taken.getLocalPort());
+        // Only the port differs, because the engine saves this address, and a later call repeats it.
+        String host = Objects.requireNonNull(Endpoint.parse(text(body, "ListenAddr"), request.port()))
+                .host();
+        try (ServerSocket taken = new ServerSocket(0, 1, InetAddress.ofLiteral(host))) {
+            Endpoint listen = new Endpoint(host, taken.getLocalPort());
             ApiReply<String> ended = init(body.deepCopy().put("ListenAddr", listen.toString()));
             if (!(ended instanceof ApiReply.Refused<String>(int _, String message))
                     || !message.contains("address already in use")) {

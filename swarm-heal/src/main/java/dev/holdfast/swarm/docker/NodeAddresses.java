@@ -50,7 +50,10 @@ record NodeAddresses(String listen, String advertise, String dataPath) {
                 .createObjectNode()
                 .put("ListenAddr", new Endpoint(host, port).toString())
                 .put("AdvertiseAddr", new Endpoint(advertised.getHostAddress(), port).toString());
-        return address(dataPath).filter(NodeAddresses::isLocal).isPresent() ? body.put("DataPathAddr", dataPath) : body;
+        // A data path may be away only for now: its cable leads to a lost host, or its VPN is not up yet.
+        return address(dataPath).filter(old -> unmoved || isLocal(old)).isPresent()
+                ? body.put("DataPathAddr", dataPath)
+                : body;
     }
 
     private static Optional<InetAddress> address(String text) {

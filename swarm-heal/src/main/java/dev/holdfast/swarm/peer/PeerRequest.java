@@ -62,6 +62,9 @@ public sealed interface PeerRequest {
     /** A worker asks for the services and their tasks: answered with {@link PeerReply.Services}. */
     record Services() implements PeerRequest {}
 
+    /** Asks to check the services now. Answered with {@link PeerReply.Done} at once; the result appears in the status. */
+    record CheckServices() implements PeerRequest {}
+
     /**
      * Asks for a promise not to force or support another force: answered with {@link PeerReply.Promised} or
      * {@link PeerReply.NotPromised}.

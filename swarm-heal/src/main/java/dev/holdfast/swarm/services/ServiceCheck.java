@@ -92,6 +92,12 @@ public final class ServiceCheck {
                     : check.kind();
             checks.add(new Check(kind, check.subject(), check.target(), good, text));
         });
+        for (SwarmService service : services) {
+            service.ports().stream()
+                    .filter(port -> service.wantsTasks() && !port.protocol().equals("tcp"))
+                    .forEach(port -> checks.add(Check.notChecked("port " + port.port() + "/" + port.protocol() + " of "
+                            + service.name() + ", because only TCP ports can be tried")));
+        }
         checks.addAll(InContainerCheck.run(gateway, services, tasks));
         return checks;
     }

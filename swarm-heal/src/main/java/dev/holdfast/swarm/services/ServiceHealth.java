@@ -1,8 +1,10 @@
 package dev.holdfast.swarm.services;
 
+import java.time.Instant;
 import java.util.List;
 import java.util.Set;
 import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The health of the services, as seen from this host.
@@ -11,8 +13,14 @@ import java.util.stream.Collectors;
  * @param faults the failed checks
  * @param readyNodes the ids of the nodes that the leader hears
  * @param notChecked what the last round of checks had to leave out, and why
+ * @param checkedAt when that round ended; null before the first one
  */
-public record ServiceHealth(int services, List<Fault> faults, Set<String> readyNodes, List<String> notChecked) {
+public record ServiceHealth(
+        int services,
+        List<Fault> faults,
+        Set<String> readyNodes,
+        List<String> notChecked,
+        @Nullable Instant checkedAt) {
 
     /**
      * A check that failed.
@@ -29,7 +37,7 @@ public record ServiceHealth(int services, List<Fault> faults, Set<String> readyN
     }
 
     public ServiceHealth(int services, List<Fault> faults) {
-        this(services, faults, Set.of(), List.of());
+        this(services, faults, Set.of(), List.of(), null);
     }
 
     /** {@return whether no check failed} */

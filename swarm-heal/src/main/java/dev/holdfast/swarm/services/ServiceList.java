@@ -71,7 +71,8 @@ public record ServiceList(
                                 List.of(),
                                 s.version(),
                                 s.changing(),
-                                s.refreshed()))
+                                s.refreshed(),
+                                s.oneShot()))
                         .toList(),
                 tasks.stream()
                         .filter(task -> task.isRunning()

@@ -3,6 +3,7 @@ package dev.holdfast.swarm.services;
 import com.fasterxml.jackson.databind.DeserializationFeature;
 import dev.holdfast.swarm.ApiReply;
 import dev.holdfast.swarm.Endpoint;
+import dev.holdfast.swarm.EngineFault;
 import dev.holdfast.swarm.HealClock;
 import dev.holdfast.swarm.ManagerProbe;
 import dev.holdfast.swarm.Outage;
@@ -15,6 +16,7 @@ import dev.holdfast.swarm.peer.AgentReport;
 import dev.holdfast.swarm.peer.PeerReply;
 import dev.holdfast.swarm.peer.Peers;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -23,6 +25,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
@@ -60,6 +63,7 @@ public final class ServiceWatcher {
 
     private static final String NETWORK_DEAD = "the overlay network of this node is dead: nothing listens on port 7946";
 
+    private static final String NOT_YET = "not checked yet: names and ports, since the last change";
     /** Checked at every poll. The Swarm itself handles missing tasks and nodes. */
     private static final Set<Check.Kind> SWARMS_OWN = Set.of(Check.Kind.TASKS, Check.Kind.NODE, Check.Kind.NETWORK);
 
@@ -93,6 +97,9 @@ public final class ServiceWatcher {
     private @Nullable Set<String> runningHere;
     private Set<String> versionsOfEligible = Set.of();
     private Map<String, Set<String>> eligible = Map.of();
+    private @Nullable Instant checkedAt;
+    private long checkedNanos;
+    private final AtomicBoolean requested = new AtomicBoolean();
     private volatile @Nullable Long refreshedNanos;
     private volatile @Nullable ServiceHealth health;
     private volatile @Nullable ServiceList forWorkers;
@@ -135,7 +142,7 @@ public final class ServiceWatcher {
         }
         long now = clock.nanos();
         Long refreshed = refreshedNanos;
-        if (refreshed != null && now - refreshed < EVERY.toNanos()) {
+        if (refreshed != null && now - refreshed < EVERY.toNanos() && !isRequestDue(now)) {
             return;
         }
         ServiceList list = worker ? ServiceList.ask(peers, seen) : ServiceList.read(gateway, seen, clock.now());
@@ -174,16 +181,20 @@ public final class ServiceWatcher {
         }
         tryAll(seen, list, now);
         // A worker's list is some seconds old, so a check must fail twice there.
-        List<ServiceHealth.Fault> faults = tracker.faults().stream()
-                .filter(fault -> !worker
+        Map<Boolean, List<ServiceHealth.Fault>> confirmed = tracker.faults().stream()
+                .collect(Collectors.partitioningBy(fault -> !worker
                         || SWARMS_OWN.contains(fault.check().kind())
-                        || fault.seenNanos() - fault.sinceNanos() > 0)
-                .toList();
+                        || fault.seenNanos() - fault.sinceNanos() > 0));
+        List<String> open = new ArrayList<>(notChecked);
+        confirmed
+                .getOrDefault(false, List.of())
+                .forEach(fault -> open.add("not confirmed yet: " + fault.check().text()));
         health = new ServiceHealth(
                 (int) services.stream().filter(SwarmService::wantsTasks).count(),
-                faults,
+                confirmed.getOrDefault(true, List.of()),
                 list.readyNodes(),
-                notChecked);
+                open,
+                checkedAt);
     }
 
     /** {@return the ids of the services that had a container here at the last poll; null on a manager with a leader, and if unknown} */
@@ -235,13 +246,16 @@ public final class ServiceWatcher {
             tryAfterEvent(now);
             tracker.beginAnew(now);
         }
-        if (nextNanos - now > 0 || (!trying && now - nextNanos < ROUTINE.toNanos())) {
+        if (now - nextNanos < (trying ? 0 : ROUTINE.toNanos()) && !isRequestDue(now)) {
             return;
         }
+        requested.set(false);
         boolean wasTrying = trying;
         List<Check> checks = ServiceCheck.run(gateway, seen, list, probe, executor);
         tracker.enter(Set.of(Check.Kind.values()), checks, list.services(), clock.nanos());
         reportNotChecked(checks);
+        checkedAt = clock.now();
+        checkedNanos = clock.nanos();
         Duration since = Duration.ofNanos(clock.nanos() - eventNanos);
         trying = tracker.faults().stream()
                 .map(fault -> fault.check().kind())
@@ -257,6 +271,23 @@ public final class ServiceWatcher {
                                     : "running tasks are reachable; " + new ServiceHealth(0, tracker.faults()).text(),
                     since.toSeconds());
         }
+    }
+
+    /**
+     * Asks for a round of all checks at the next poll. May be called from any thread.
+     *
+     * @return false if one was asked for already
+     */
+    public boolean requestCheck() {
+        return !requested.getAndSet(true);
+    }
+
+    /** A request neither shortens the time in which an event settles, nor makes checks run all the time. */
+    private boolean isRequestDue(long now) {
+        return requested.get()
+                && health != null
+                && now - eventNanos >= SETTLE.toNanos()
+                && (checkedAt == null || now - checkedNanos >= EVERY.toNanos() / 2);
     }
 
     private void reportNotChecked(List<Check> checks) {
@@ -301,7 +332,12 @@ public final class ServiceWatcher {
                 .collect(Collectors.toMap(
                         SwarmNode::id,
                         node -> before == null ? now : before.drained().getOrDefault(node.id(), now)));
-        TaskMap current = TaskMap.of(seen.nodeId(), services, tasks, addresses, drained, eligibleNodes(seen, services));
+        Set<String> unavailable = seen.nodes().stream()
+                .filter(node -> !node.availability().equals("active"))
+                .map(SwarmNode::id)
+                .collect(Collectors.toSet());
+        TaskMap current = TaskMap.of(
+                seen.nodeId(), services, tasks, addresses, drained, eligibleNodes(seen, services), unavailable);
         TaskMap latest = before == null ? current : current.keeping(before, seen.readyNodes());
         if (!latest.equals(map)) {
             map = latest;
@@ -337,8 +373,10 @@ public final class ServiceWatcher {
     public ApiReply<String> restartEngine(Supplier<ApiReply<String>> command) {
         tracker.setEngineRestarted(true);
         ApiReply<String> reply = command.get();
-        tracker.setEngineRestarted(
-                reply instanceof ApiReply.Ok<String> || Thread.currentThread().isInterrupted());
+        // A command that ran and failed may have stopped the containers all the same.
+        if (reply instanceof ApiReply.Failed<String>(EngineFault fault, String _) && fault == EngineFault.NOT_RUNNING) {
+            tracker.setEngineRestarted(false);
+        }
         return reply;
     }
 
@@ -346,6 +384,7 @@ public final class ServiceWatcher {
         eventNanos = now;
         nextNanos = now + SETTLE.toNanos();
         trying = true;
+        notChecked = List.of(NOT_YET);
     }
 
     /**
@@ -376,7 +415,7 @@ public final class ServiceWatcher {
         if (containers == null || known == null || !known.nodeId().equals(seen.nodeId())) {
             return Outage.unknown(sinceNanos, containers == null ? Outage.NOT_KNOWN : containers.size());
         }
-        Set<String> answering = alive(known, away.keySet(), withinNanos);
+        Set<String> answering = alive(known, withinNanos);
         Map<String, String> expected = new HashMap<>(away);
         long now = clock.now().getEpochSecond();
         known.drained().forEach((id, at) -> {
@@ -420,29 +459,21 @@ public final class ServiceWatcher {
                 && peers.beside(new Endpoint(address, Endpoint.SWARM_PORT)).equals(report.agent());
     }
 
-    private Set<String> alive(TaskMap known, Set<String> away, long withinNanos) {
-        Set<String> others = known.services().stream()
-                .flatMap(service -> service.nodes().stream())
-                .collect(Collectors.toCollection(HashSet::new));
-        others.addAll(away);
-        known.eligible().values().forEach(others::addAll);
-        others.addAll(known.drained().keySet());
-        others.remove(known.nodeId());
+    private Set<String> alive(TaskMap known, long withinNanos) {
         long now = clock.nanos();
         Map<String, CompletableFuture<Boolean>> asked = new HashMap<>();
-        for (String id : others) {
-            String address = known.addresses().get(id);
-            if (address != null) {
+        known.addresses().forEach((id, address) -> {
+            if (!id.equals(known.nodeId())) {
                 Endpoint network = new Endpoint(address, NETWORK_PORT);
                 asked.put(id, CompletableFuture.supplyAsync(() -> probe.answers(network), executor));
             }
-        }
+        });
         asked.forEach((id, answer) -> {
             if (answer.exceptionally(_ -> false).join()) {
                 answered.put(id, now);
             }
         });
-        return others.stream()
+        return asked.keySet().stream()
                 .filter(id -> answered.containsKey(id) && now - answered.get(id) < withinNanos)
                 .collect(Collectors.toSet());
     }

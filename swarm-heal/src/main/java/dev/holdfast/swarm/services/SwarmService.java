@@ -13,6 +13,7 @@ import java.util.Map;
  * @param version grows with each change of the service
  * @param changing whether an update is under way, or has stopped half-way
  * @param refreshed whether within the last hour its tasks were restarted and nothing else was changed
+ * @param oneShot whether its restart policy is {@code none}, so that no leader replaces a task that has ended
  */
 public record SwarmService(
         String id,
@@ -22,7 +23,8 @@ public record SwarmService(
         List<PublishedPort> ports,
         long version,
         boolean changing,
-        boolean refreshed) {
+        boolean refreshed,
+        boolean oneShot) {
 
     /** The replica count that marks a global service. */
     public static final int GLOBAL = -1;

@@ -2,30 +2,32 @@ package dev.holdfast.swarm.services;
 
 import dev.holdfast.swarm.Outage;
 import java.util.ArrayList;
-import java.util.Collections;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 import java.util.TreeSet;
+import java.util.stream.Stream;
 
 /**
  * The last known task placement. The engine does not report it without a leader.
  *
  * @param nodeId this node's id then; the map is invalid for another Swarm
- * @param services those that should have tasks, with the nodes on which one ran
+ * @param services those whose tasks a leader replaces, with the nodes on which one ran
  * @param addresses of these nodes, by id; unknown ones are omitted
  * @param drained nodes that somebody has drained, by id, and when that was first seen, seconds since 1970: such a host
  *     is about to be worked on
  * @param eligible {@link Placements#eligibleNodes}
+ * @param unavailable nodes that take no new tasks, because they are drained or paused; by id
  */
 public record TaskMap(
         String nodeId,
         List<Placement> services,
         Map<String, String> addresses,
         Map<String, Long> drained,
-        Map<String, Set<String>> eligible) {
+        Map<String, Set<String>> eligible,
+        Set<String> unavailable) {
 
     /** A service and the nodes on which it ran. */
     public record Placement(String serviceId, String name, Set<String> nodes) {
@@ -40,8 +42,9 @@ public record TaskMap(
         services = List.copyOf(services);
         addresses = Map.copyOf(addresses);
         drained = Map.copyOf(drained);
-        // The file of an older agent lacks it.
+        // The file of an older agent lacks these.
         eligible = Objects.requireNonNullElse(eligible, Map.of());
+        unavailable = Objects.requireNonNullElse(unavailable, Set.of());
     }
 
     /**
@@ -55,17 +58,18 @@ public record TaskMap(
             List<SwarmTask> tasks,
             Map<String, String> addresses,
             Map<String, Long> drained,
-            Map<String, Set<String>> eligible) {
+            Map<String, Set<String>> eligible,
+            Set<String> unavailable) {
         Map<String, Set<String>> nodes = new HashMap<>();
         tasks.stream()
                 .filter(SwarmTask::isRunning)
                 .forEach(task -> nodes.computeIfAbsent(task.serviceId(), _ -> new TreeSet<>())
                         .add(task.nodeId()));
         List<Placement> placements = services.stream()
-                .filter(SwarmService::wantsTasks)
+                .filter(service -> service.wantsTasks() && !service.oneShot())
                 .map(service -> new Placement(service.id(), service.name(), nodes.getOrDefault(service.id(), Set.of())))
                 .toList();
-        return new TaskMap(nodeId, placements, addresses, drained, eligible);
+        return new TaskMap(nodeId, placements, addresses, drained, eligible, unavailable);
     }
 
     /**
@@ -89,7 +93,8 @@ public record TaskMap(
                         .toList(),
                 addresses,
                 drained,
-                eligible);
+                eligible,
+                unavailable);
     }
 
     /**
@@ -117,16 +122,18 @@ public record TaskMap(
                 running++;
             } else if (!service.nodes().isEmpty()) {
                 missing.add(service.name());
-                Set<String> nodes = eligible.get(service.serviceId());
-                // A service that ran outside of its eligible nodes has a constraint that was misread.
-                if (nodes != null
-                        && nodes.containsAll(service.nodes())
-                        && !nodes.contains(nodeId)
-                        && Collections.disjoint(nodes, alive)) {
+                if (Stream.concat(Stream.of(nodeId), alive.stream()).noneMatch(node -> mayRun(service, node))) {
                     unschedulable.add(service.name());
                 }
             }
         }
         return new Outage(sinceNanos, true, missing, running, here.size(), expectedBack, unschedulable);
+    }
+
+    private boolean mayRun(Placement service, String node) {
+        Set<String> nodes = eligible.get(service.serviceId());
+        // A service that ran outside of its eligible nodes has a constraint that was misread.
+        return !unavailable.contains(node)
+                && (nodes == null || nodes.contains(node) || !nodes.containsAll(service.nodes()));
     }
 }

@@ -120,7 +120,8 @@ class DockerSwarmAdministrationTest {
                  {"ServiceID":"s2","NodeID":"c","DesiredState":"running","Status":{"State":"running"},"Version":{"Index":54}}]""");
         assertThat(administration.placedServices())
                 .isEqualTo(new ApiReply.Ok<>(List.of(new PlacedService(
-                        new SwarmService("s1", "web", 3, Map.of("holdfast.once", "true"), List.of(), 40, false, false),
+                        new SwarmService(
+                                "s1", "web", 3, Map.of("holdfast.once", "true"), List.of(), 40, false, false, false),
                         Map.of("a", 2),
                         Map.of("c", 53L)))));
     }
@@ -170,7 +171,8 @@ class DockerSwarmAdministrationTest {
         "0.0.0.0:2377, 10.0.0.1:2377, '', 0.0.0.0:2377, ''",
         "127.0.0.1:2377, 10.0.0.1:2377, 127.0.0.1, 127.0.0.1:2377, 127.0.0.1",
         "127.0.0.1:2377, 127.0.0.1:2377, '', 10.0.0.1:2377, ''",
-        "203.0.113.1:2377, 10.0.0.1:2377, 203.0.113.2, 10.0.0.1:2377, ''"
+        "203.0.113.1:2377, 10.0.0.1:2377, 203.0.113.2, 10.0.0.1:2377, 203.0.113.2",
+        "203.0.113.1:2377, 203.0.113.1:2377, 203.0.113.2, 10.0.0.1:2377, ''"
     })
     void onlyAddressesThatStillFitAreRepeated(
             String listen, String advertise, String dataPath, String newListen, String newDataPath) {

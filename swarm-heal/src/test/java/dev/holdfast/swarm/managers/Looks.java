@@ -130,6 +130,8 @@ final class Looks {
             Map<String, Long> ended) {
         Map<String, String> labels = Map.of("holdfast.once", Boolean.toString(once));
         return new PlacedService(
-                new SwarmService(id, name, replicas, labels, List.of(), version, changing, false), running, ended);
+                new SwarmService(id, name, replicas, labels, List.of(), version, changing, false, false),
+                running,
+                ended);
     }
 }

@@ -187,7 +187,7 @@ class CurePolicyTest {
                         .kind())
                 .isEqualTo("restart-engine");
         ServiceHealth second =
-                new ServiceHealth(1, List.of(fault("NETWORK", 120, true)), Set.of("m1", "w0", "w1"), List.of());
+                new ServiceHealth(1, List.of(fault("NETWORK", 120, true)), Set.of("m1", "w0", "w1"), List.of(), null);
         assertThat(CurePolicy.decide(second, worker, HealMode.GUARDED, true, _ -> 0, _ -> "", NOW)
                         .kind())
                 .as("another worker goes first")

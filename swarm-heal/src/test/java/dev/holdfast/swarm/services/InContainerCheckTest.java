@@ -32,7 +32,7 @@ class InContainerCheckTest {
     private List<Check> checks = List.of();
 
     private static SwarmService service(String name) {
-        return new SwarmService(name, name, 1, Map.of(), List.of(), 1, false, false);
+        return new SwarmService(name, name, 1, Map.of(), List.of(), 1, false, false, false);
     }
 
     private static SwarmTask task(String service, String slot, String address) {

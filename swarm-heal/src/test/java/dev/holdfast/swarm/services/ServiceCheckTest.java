@@ -21,7 +21,7 @@ class ServiceCheckTest {
     }
 
     private List<String> checked(int replicas) {
-        SwarmService service = new SwarmService("web", "web", replicas, Map.of(), List.of(), 1, false, false);
+        SwarmService service = new SwarmService("web", "web", replicas, Map.of(), List.of(), 1, false, false, false);
         return ServiceCheck.tasks(List.of(service), tasks, NOW).stream()
                 .map(check -> (check.good() ? "good: " : "bad: ") + check.text())
                 .toList();

@@ -8,6 +8,7 @@ import dev.holdfast.swarm.Endpoint;
 import dev.holdfast.swarm.EngineFault;
 import dev.holdfast.swarm.FakeClock;
 import dev.holdfast.swarm.Manager;
+import dev.holdfast.swarm.ManagerProbe;
 import dev.holdfast.swarm.Outage;
 import dev.holdfast.swarm.StateFolder;
 import dev.holdfast.swarm.SwarmNode;
@@ -54,7 +55,7 @@ class ServiceWatcherTest {
     private String constraintOfDb = "node.id!=none";
 
     private static SwarmService service(String name, int replicas) {
-        return new SwarmService(name, name, replicas, Map.of(), List.of(), 1, true, false);
+        return new SwarmService(name, name, replicas, Map.of(), List.of(), 1, true, false, false);
     }
 
     private static SwarmTask task(String service, String node) {
@@ -62,11 +63,15 @@ class ServiceWatcherTest {
     }
 
     private static SwarmSnapshot poll(SwarmState state, String drained) {
+        return poll(state, drained, "drain");
+    }
+
+    private static SwarmSnapshot poll(SwarmState state, String node, String availability) {
         List<SwarmNode> nodes = new ArrayList<>();
         for (int i = 1; i <= 3; i++) {
             String id = "n" + i;
             nodes.add(new SwarmNode(
-                    id, id, "worker", id.equals(drained) ? "drain" : "active", "ready", "10.0.0." + i, 1, null));
+                    id, id, "worker", id.equals(node) ? availability : "active", "ready", "10.0.0." + i, 1, null));
         }
         return new SwarmSnapshot(
                 state, "", null, "n1", "10.0.0.1", List.of(), nodes, new ClusterFacts("c", false, 0, null), 0);
@@ -276,6 +281,35 @@ class ServiceWatcherTest {
         assertThat(needsLeader(heard())).isEqualTo(expected);
     }
 
+    /** Such as a backup that a scheduler starts. */
+    @Test
+    void aServiceThatIsNeverRestartedNeedsNoLeader() {
+        services.set(1, new SwarmService("db", "db", 1, Map.of(), List.of(), 1, true, false, true));
+        watcher().polled(poll(SwarmState.HAS_LEADER, ""));
+        answering.clear();
+        assertThat(needsLeader(heard())).isFalse();
+    }
+
+    @ParameterizedTest
+    @CsvSource(textBlock = """
+            # constraint of db, node, availability, who answers, db needs a leader
+            node.id!=n1,        n2,   drain,        10.0.0.2,    false
+            node.id!=n1,        n2,   pause,        10.0.0.2,    false
+            node.id!=none,      n1,   pause,        nobody,      false
+            node.id!=none,      n1,   drain,        10.0.0.2,    true
+            node.id!=none,      n3,   pause,        nobody,      true
+            node.id==n3,        n3,   pause,        10.0.0.2,    false
+            """)
+    void aNodeThatIsDrainedOrPausedTakesNoTask(
+            String constraint, String node, String availability, String answers, boolean expected) {
+        constraintOfDb = constraint;
+        tasks.removeIf(task -> task.nodeId().equals("n2"));
+        watcher().polled(poll(SwarmState.HAS_LEADER, node, availability));
+        answering.retainAll(Set.of(answers));
+        watcher();
+        assertThat(needsLeader(heard())).isEqualTo(expected);
+    }
+
     private static Manager manager(String id) {
         return new Manager(id, id, null, "", false);
     }
@@ -323,7 +357,8 @@ class ServiceWatcherTest {
     @Test
     void aWorkerChecksWithTheListOfAManager() {
         tasks.removeFirst();
-        services.add(new SwarmService("proxy", "proxy", 0, Map.of("auth", "a password"), List.of(), 1, false, false));
+        services.add(
+                new SwarmService("proxy", "proxy", 0, Map.of("auth", "a password"), List.of(), 1, false, false, false));
         watcher().polled(poll(SwarmState.HAS_LEADER, ""));
         PeerReply list = watcher.forWorkers();
         assertThat(list.toString()).contains("proxy").doesNotContain("a password");
@@ -388,7 +423,7 @@ class ServiceWatcherTest {
     void aPortThatNeverAnsweredIsNotJudgedByAnotherPort() {
         List<SwarmService.PublishedPort> ports = List.of(
                 new SwarmService.PublishedPort("tcp", 80, true), new SwarmService.PublishedPort("tcp", 443, true));
-        services.set(0, new SwarmService("web", "web", 2, Map.of(), ports, 1, false, false));
+        services.set(0, new SwarmService("web", "web", 2, Map.of(), ports, 1, false, false, false));
         ServiceList list = new ServiceList(services, tasks, Set.of(), List.of());
         List<Check> checks = ServiceCheck.run(
                 new FakeServices(), poll(SwarmState.HAS_LEADER, ""), list, to -> to.port() != 443, Runnable::run);
@@ -406,5 +441,49 @@ class ServiceWatcherTest {
                 List.of(Check.of(Check.Kind.NAME, "web", true, ""), Check.of(Check.Kind.NAME, "web", false, ""));
         tracker.enter(Set.of(Check.Kind.NAME), checks, services, 0);
         assertThat(tracker.faults()).extracting(ServiceHealth.Fault::worked).containsExactly(false);
+    }
+
+    @Test
+    void aMeshPortThatIsDeadOnlyHereCanBeCured() {
+        assertThat(checkPort("tcp", to -> to.port() != 80 || !to.host().equals("10.0.0.1")))
+                .filteredOn(check -> !check.good())
+                .extracting(Check::key)
+                .containsExactly("MESH web n1:80");
+    }
+
+    @Test
+    void aUdpPortIsNamedAsNotChecked() {
+        assertThat(checkPort("udp", _ -> true))
+                .extracting(Check::text)
+                .containsOnlyOnce("not checked: port 80/udp of web, because only TCP ports can be tried");
+    }
+
+    private List<Check> checkPort(String protocol, ManagerProbe probe) {
+        var ports = List.of(new SwarmService.PublishedPort(protocol, 80, true));
+        services.set(0, new SwarmService("web", "web", 2, Map.of(), ports, 1, false, false, false));
+        ServiceList list = new ServiceList(services, tasks, Set.of(), List.of());
+        return ServiceCheck.run(new FakeServices(), poll(SwarmState.HAS_LEADER, ""), list, probe, Runnable::run);
+    }
+
+    @Test
+    void afterAnEventNothingPassesUntilItWasChecked() {
+        watcher().polled(poll(SwarmState.HAS_LEADER, ""));
+        assertThat(watcher.health().notChecked()).singleElement().asString().contains("names and ports");
+        clock.advance(ServiceWatcher.SETTLE);
+        watcher.polled(poll(SwarmState.HAS_LEADER, ""));
+        assertThat(watcher.health().notChecked()).isEmpty();
+    }
+
+    @Test
+    void aRequestedCheckRunsAtTheNextPollButNotAllTheTime() {
+        watcher().polled(poll(SwarmState.HAS_LEADER, ""));
+        Set<Instant> checks = new HashSet<>();
+        for (int second = 0; second < 60; second++) {
+            watcher.requestCheck();
+            watcher.polled(poll(SwarmState.HAS_LEADER, ""));
+            checks.add(watcher.health().checkedAt());
+            clock.advance(Duration.ofSeconds(1));
+        }
+        assertThat(checks).as("none for 15 s, then one every 5 s").hasSize(1 + 9);
     }
 }
