@@ -7,6 +7,7 @@ import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import java.io.IOException;
 import java.nio.file.Files;
+import java.nio.file.LinkOption;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -90,9 +91,11 @@ class ImageTest {
                 Path.of(System.getProperty("java.home"), "bin", "jdeps").toString(),
                 "--list-deps",
                 "--ignore-missing-deps"));
-        Files.readAllLines(IMAGE.resolve("lib/jars")).stream()
-                .filter(jar -> OURS.contains(VERSION.matcher(jar).replaceFirst("")))
-                .forEach(jar -> jdeps.add(IMAGE.resolve("lib").resolve(jar).toString()));
+        try (Stream<Path> files = Files.list(IMAGE.resolve("lib"))) {
+            files.filter(file -> OURS.contains(
+                            VERSION.matcher(file.getFileName().toString()).replaceFirst("")))
+                    .forEach(jar -> jdeps.add(jar.toString()));
+        }
         List<String> used = Command.run(Duration.ofMinutes(2), jdeps)
                 .orThrow()
                 .out()
@@ -113,7 +116,7 @@ class ImageTest {
     @Test
     void itIsNoLargerThanItsJavaAndItsJars() throws IOException {
         try (Stream<Path> files = Files.walk(IMAGE)) {
-            long bytes = files.filter(Files::isRegularFile)
+            long bytes = files.filter(file -> Files.isRegularFile(file, LinkOption.NOFOLLOW_LINKS))
                     .mapToLong(file -> file.toFile().length())
                     .sum();
             assertThat(bytes).isBetween(50_000_000L, 130_000_000L);
@@ -191,6 +194,22 @@ class ImageTest {
             assertThat((double) others.size() / named.size())
                     .as("./dev classes writes the list anew; not in it: %s", others)
                     .isLessThan(0.02);
+        }
+    }
+
+    /** Track scripts and hooks use {@code pgrep -f} and {@code pkill -f} with such names. */
+    @Test
+    void itsCommandLineNamesNoOtherProgram() throws IOException {
+        try (Lab lab = Lab.create("image")) {
+            Host host = lab.host("node");
+            AgentProcess agent =
+                    AgentProcess.start(host, Router.of(Router.Mode.V3_FAST, 200).holdfast(host));
+            String line = Files.readString(Path.of("/proc/" + agent.process().pid() + "/cmdline"));
+
+            assertThat(line.replace(IMAGE.toRealPath().toString(), "")
+                            .replace(host.folder().toString(), ""))
+                    .contains("dev.holdfast.agent.Main")
+                    .doesNotContain("docker", "keepalived", "prometheus", "http");
         }
     }
 
