@@ -88,6 +88,10 @@ final class TestCommandHandler {
         }
         for (JsonNode agent : others) {
             ofAgent(checks, agent, asked.containsKey(name(agent)) && !pending.test(agent));
+            if (pending.test(agent)) {
+                add(checks, true, name(agent), "not checked again: it did not finish in time")
+                        .put("checked", false);
+            }
         }
         if (seen.isPresent()) {
             addNodesWithoutAgent(checks, seen.get(), others);

@@ -6,6 +6,7 @@ import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
 
@@ -130,8 +131,8 @@ enum NoSwarmToHeal implements SwarmTrial.Story {
                 Swarm.createConfig(lost, "later" + i, "made after the backup");
             }
             trial.agent(restored).awaitSwarmState("HAS_LEADER", SwarmTrial.RAFT);
-            // The agent notes the Swarm's version at its next polls.
-            SwarmTrial.pass(SwarmTrial.SOON);
+            // The agent notes the end of the log once a minute.
+            SwarmTrial.pass(Duration.ofSeconds(75));
             lost.host().link().cut();
             restored.kill();
             Command.run("sh", "-c", "rm -r $0 && mv $0.backup $0", folder).orThrow();

@@ -27,7 +27,7 @@ final class NodeCertificate {
         Path file = engine.data().resolve("swarm/certificates/swarm-node.crt");
         shell(folder, """
                 openssl ecparam -name prime256v1 -genkey -noout -out ca.key &&
-                openssl req -x509 -new -key ca.key -subj /CN=swarm-ca -days 3650 -out ca.crt""");
+                faketime -f -60d openssl req -x509 -new -key ca.key -subj /CN=swarm-ca -days 3650 -out ca.crt""");
         engine.docker(
                 "swarm",
                 "ca",

@@ -57,6 +57,8 @@ class OverlayRecoverySoakTest {
         ForceRequest request = new ForceRequest(InetAddress.ofLiteral(host.address()), 2377, 0);
         int dead = 0;
         try (DockerSwarmGateway gateway = new DockerSwarmGateway(URI.create(engine.url()))) {
+            // The gateway learns the engine's data folder from a poll.
+            gateway.observe();
             for (int i = 0; i < FORCES; i++) {
                 if (order == Order.ON_AN_ENGINE_THAT_HAS_JUST_STARTED) {
                     engine.kill();

@@ -21,9 +21,18 @@ final class DiagnosisWatcher {
 
     private static final int UNDER_WAY = 20;
 
+    private static final String FILE = "raft-index.json";
+    private static final Duration NOTE_EVERY = Duration.ofMinutes(1);
+
+    /** What is on disk: where the engine's raft log ended when this node last had a leader. */
+    private record LogEnd(String nodeId, long index) {}
+
     private final HealPorts ports;
     private final EngineWatcher engine;
+    private final StateFolder folder;
     private final Executor executor;
+    private @Nullable LogEnd logEnd;
+    private @Nullable Long notedNanos;
     private @Nullable Diagnosis latest;
     /** Reports fetched over plain HTTP while there is a diagnosis. */
     private volatile List<AgentReport> reports = List.of();
@@ -32,7 +41,9 @@ final class DiagnosisWatcher {
     private long missing;
     private @Nullable Long comparedSince;
 
-    DiagnosisWatcher(HealPorts ports, EngineWatcher engine, Executor executor) {
+    DiagnosisWatcher(HealPorts ports, EngineWatcher engine, StateFolder folder, Executor executor) {
+        this.folder = folder;
+        this.logEnd = folder.recall(FILE, LogEnd.class);
         this.ports = ports;
         this.engine = engine;
         this.executor = executor;
@@ -51,6 +62,7 @@ final class DiagnosisWatcher {
      * @param attempts forces so far
      */
     void polled(SwarmSnapshot seen, Set<InetAddress> vips, ForceAttempts attempts) {
+        noteLogEnd(seen);
         Diagnosis before = latest;
         Diagnosis now = Diagnosis.of(seen, known(seen, vips, attempts));
         latest = now;
@@ -100,6 +112,19 @@ final class DiagnosisWatcher {
         return now == null ? null : new Diagnosis.Moved(known, now);
     }
 
+    private void noteLogEnd(SwarmSnapshot seen) {
+        if (seen.state() != SwarmState.HAS_LEADER) {
+            notedNanos = null;
+        } else if (notedNanos == null || seen.observedNanos() - notedNanos >= NOTE_EVERY.toNanos()) {
+            notedNanos = seen.observedNanos();
+            LogEnd now = new LogEnd(seen.nodeId(), ports.gateway().lastIndex());
+            if (now.index() > 0 && !now.equals(logEnd)) {
+                logEnd = now;
+                folder.keep(FILE, now);
+            }
+        }
+    }
+
     /**
      * {@return how many changes of the Swarm were seen here and are not on the engine's disk} Read once for each loss
      * of the leader, because the log does not grow then. A few changes in flight are ignored.
@@ -112,7 +137,11 @@ final class DiagnosisWatcher {
         if (!Objects.equals(comparedSince, engine.stateSince())) {
             comparedSince = engine.stateSince();
             long last = ports.gateway().lastIndex();
-            long lacking = engine.stateVersion().index() - last;
+            // The version of the copy knows only the changes of nodes, and not those of services or secrets.
+            long had = logEnd != null && logEnd.nodeId().equals(seen.nodeId())
+                    ? logEnd.index()
+                    : engine.stateVersion().index();
+            long lacking = had - last;
             missing = last > 0 && lacking > UNDER_WAY ? lacking : 0;
         }
         return missing;

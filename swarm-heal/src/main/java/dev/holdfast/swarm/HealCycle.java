@@ -102,7 +102,7 @@ final class HealCycle {
         this.promises = promises;
         this.proposer = new Proposer(ports.peers(), promises, clock, ports.random(), executor);
         this.services = new ServiceWatcher(ports.services(), ports.peers(), ports.managers(), folder, clock, executor);
-        this.diagnoses = new DiagnosisWatcher(ports, engine, executor);
+        this.diagnoses = new DiagnosisWatcher(ports, engine, folder, executor);
         this.revival = new OverlayNetworkRecovery(ports, engine, journal);
         this.journal = journal;
         this.cures = new CureRunner(ports, services, journal);

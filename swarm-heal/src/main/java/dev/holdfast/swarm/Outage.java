@@ -11,7 +11,7 @@ import java.util.List;
  * @param running how many services still have a running task
  * @param here how many service containers run on this host, or {@link #NOT_KNOWN}: a force stops them for half a minute
  * @param expectedBack silent managers that are temporarily away, with the reason
- * @param unschedulable the missing services that may run only on lost nodes, so that a leader would not help
+ * @param unschedulable the missing services that no leader would start: no living node takes them, or their restart policy is none
  */
 public record Outage(
         long sinceNanos,
@@ -48,7 +48,7 @@ public record Outage(
         String containers =
                 here == NOT_KNOWN ? "the service containers" : here == 1 ? "1 container" : here + " containers";
         return (known ? services : "not known what ran where")
-                + (unschedulable.isEmpty() ? "" : "; no living node may run " + String.join(", ", unschedulable))
+                + (unschedulable.isEmpty() ? "" : "; a leader could not start " + String.join(", ", unschedulable))
                 + "; a force would stop " + containers + " here for half a minute";
     }
 }

@@ -43,4 +43,30 @@ class OldCopyTest {
         assertThat(ordered).isCompleted();
         assertThat(rig.forced).hasSize(1);
     }
+
+    /** New services and secrets change no node, so only the log on disk shows them. */
+    @Test
+    void changesThatTouchNoNodeCountTooAlsoAfterARestart() {
+        Rig rig = new Rig(stateDir);
+        rig.engine = () -> Swarms.hasLeader(2, 2, 500);
+        rig.lastIndex = 900;
+        rig.runSeconds(30);
+        rig.newHealer(HealMode.GUARDED);
+        rig.master();
+        rig.lastIndex = 600;
+        rig.engine = () -> Swarms.noLeader(2);
+        rig.runSeconds(3600);
+        assertThat(rig.healer.status().plan().reasonLabel()).isEqualTo("copy-old");
+        assertThat(rig.forced).isEmpty();
+    }
+
+    @Test
+    void aBackupThatHasLedSinceIsNotOld() {
+        Rig rig = leaderLost(300);
+        rig.engine = () -> Swarms.hasLeader(2, 2, 290);
+        rig.runSeconds(90);
+        rig.engine = () -> Swarms.noLeader(2);
+        rig.runSeconds(3600);
+        assertThat(rig.forced).hasSize(1);
+    }
 }

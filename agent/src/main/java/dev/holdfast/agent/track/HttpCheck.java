@@ -6,6 +6,7 @@ import java.io.InputStream;
 import java.net.HttpURLConnection;
 import java.net.Proxy;
 import java.net.Socket;
+import java.net.URI;
 import java.security.GeneralSecurityException;
 import java.security.cert.X509Certificate;
 import javax.net.ssl.HttpsURLConnection;
@@ -27,7 +28,8 @@ final class HttpCheck {
      * @throws IOException if there is no connection, no valid certificate, or no complete answer
      */
     static ProbeResult get(CheckConfig.Http check) throws IOException, GeneralSecurityException {
-        HttpURLConnection http = (HttpURLConnection) check.url().toURL().openConnection(Proxy.NO_PROXY);
+        HttpURLConnection http = (HttpURLConnection)
+                URI.create(check.url().toASCIIString()).toURL().openConnection(Proxy.NO_PROXY);
         http.setInstanceFollowRedirects(false);
         http.setRequestProperty("User-Agent", "holdfast");
         http.setRequestProperty("Connection", "close");

@@ -183,9 +183,7 @@ record SimulatedOutage(
         Set<String> elsewhere = new HashSet<>();
         for (Placements.Service service : placements.services()) {
             SwarmService spec = service.spec();
-            if (!spec.oneShot()) {
-                places.add(new TaskMap.Placement(spec.id(), spec.name(), Set.copyOf(service.nodeIds())));
-            }
+            places.add(new TaskMap.Placement(spec.id(), spec.name(), Set.copyOf(service.nodeIds()), spec.oneShot()));
             for (String node : service.nodeIds()) {
                 // A task that must not run twice is frozen on a manager without a leader.
                 if (node.equals(id) && !spec.once()) {

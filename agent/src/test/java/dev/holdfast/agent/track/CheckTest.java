@@ -132,6 +132,22 @@ class CheckTest {
     }
 
     @Test
+    void lettersBeyondAsciiAreEncoded() throws IOException {
+        HttpServer server = HttpServer.create(loopback(), 0);
+        server.createContext("/", exchange -> {
+            exchange.sendResponseHeaders(exchange.getRequestURI().getRawPath().equals("/%C3%A4") ? 200 : 400, -1);
+            exchange.close();
+        });
+        server.start();
+        try {
+            track(http("http://127.0.0.1:" + server.getAddress().getPort() + "/ä", 200, 399, true), LONG);
+            awaitState(RiseFall.State.UP);
+        } finally {
+            server.stop(0);
+        }
+    }
+
+    @Test
     void aBodyWithoutAnEndIsDown() throws IOException {
         HttpServer server = HttpServer.create(loopback(), 0);
         server.createContext("/", exchange -> {

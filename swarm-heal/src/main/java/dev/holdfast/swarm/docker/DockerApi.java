@@ -229,7 +229,10 @@ final class DockerApi implements AutoCloseable {
     }
 
     private ApiReply<byte[]> exchange(String method, String path, @Nullable JsonNode body) {
-        var request = DockerHttpClient.Request.builder().method(method).path(path);
+        // A kept connection would be dead after a restart of the engine, and a call that changes something is not
+        // repeated.
+        var request =
+                DockerHttpClient.Request.builder().method(method).path(path).putHeader("Connection", "close");
         if (body != null) {
             request.putHeader("Content-Type", "application/json");
         }

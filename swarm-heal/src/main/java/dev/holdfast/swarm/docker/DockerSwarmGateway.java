@@ -21,7 +21,6 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Locale;
-import java.util.Objects;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
@@ -42,6 +41,7 @@ public final class DockerSwarmGateway implements SwarmGateway {
     private final DockerApi poll;
     private final DockerApi force;
     private final EngineLog log = new EngineLog();
+    private final RaftLog raftLog = new RaftLog();
     private final boolean here;
     private volatile String dataFolder = "";
     private volatile NodeAddresses forcedWith = NodeAddresses.DEFAULTS;
@@ -91,7 +91,7 @@ public final class DockerSwarmGateway implements SwarmGateway {
 
     @Override
     public long lastIndex() {
-        return here ? RaftLog.lastIndex(Path.of(dataFolder)) : 0;
+        return here ? raftLog.lastIndex(Path.of(dataFolder)) : 0;
     }
 
     @Override
@@ -104,10 +104,9 @@ public final class DockerSwarmGateway implements SwarmGateway {
         ObjectNode body = forceBody(request);
         // A node that can't listen ends before it has touched anything: its state stays on the disk.
         // Only the port differs, because the engine saves this address, and a later call repeats it.
-        String host = Objects.requireNonNull(Endpoint.parse(text(body, "ListenAddr"), request.port()))
-                .host();
-        try (ServerSocket taken = new ServerSocket(0, 1, InetAddress.ofLiteral(host))) {
-            Endpoint listen = new Endpoint(host, taken.getLocalPort());
+        InetAddress host = forcedWith.listenAddress(request.advertiseAddress());
+        try (ServerSocket taken = new ServerSocket(0, 1, host)) {
+            Endpoint listen = new Endpoint(host.getHostAddress(), taken.getLocalPort());
             ApiReply<String> ended = init(body.deepCopy().put("ListenAddr", listen.toString()));
             if (!(ended instanceof ApiReply.Refused<String>(int _, String message))
                     || !message.contains("address already in use")) {

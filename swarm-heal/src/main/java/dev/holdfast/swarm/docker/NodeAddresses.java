@@ -41,19 +41,27 @@ record NodeAddresses(String listen, String advertise, String dataPath) {
 
     /** {@return the address fields of an init or a join} */
     ObjectNode request(InetAddress advertised, int port) {
-        boolean unmoved = address(advertise).filter(advertised::equals).isPresent();
-        // A node that listened on one address never gets all: it follows the address that it advertises.
-        String host = address(listen)
-                .map(old -> (unmoved && isLocal(old) ? old : advertised).getHostAddress())
-                .orElse(advertised instanceof Inet6Address ? "::" : "0.0.0.0");
         ObjectNode body = DockerApi.JSON
                 .createObjectNode()
-                .put("ListenAddr", new Endpoint(host, port).toString())
+                .put("ListenAddr", new Endpoint(listenAddress(advertised).getHostAddress(), port).toString())
                 .put("AdvertiseAddr", new Endpoint(advertised.getHostAddress(), port).toString());
         // A data path may be away only for now: its cable leads to a lost host, or its VPN is not up yet.
-        return address(dataPath).filter(old -> unmoved || isLocal(old)).isPresent()
+        return address(dataPath)
+                        .filter(old -> isUnmoved(advertised) || isLocal(old))
+                        .isPresent()
                 ? body.put("DataPathAddr", dataPath)
                 : body;
+    }
+
+    /** A node that listened on one address never gets all: it follows the address that it advertises. */
+    InetAddress listenAddress(InetAddress advertised) {
+        return address(listen)
+                .map(old -> isUnmoved(advertised) && isLocal(old) ? old : advertised)
+                .orElse(InetAddress.ofLiteral(advertised instanceof Inet6Address ? "::" : "0.0.0.0"));
+    }
+
+    private boolean isUnmoved(InetAddress advertised) {
+        return address(advertise).filter(advertised::equals).isPresent();
     }
 
     private static Optional<InetAddress> address(String text) {

@@ -8,9 +8,11 @@ import java.nio.BufferUnderflowException;
 import java.nio.ByteBuffer;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.attribute.FileTime;
 import java.util.Comparator;
 import java.util.List;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Reads the last raft index from disk, because the engine does not report it without a leader. The log has etcd's
@@ -23,18 +25,26 @@ final class RaftLog {
     /** The beginning of a record, up to an entry's index: six numbers with a byte before each. */
     private static final int HEAD = 66;
 
-    private RaftLog() {}
+    /** The last result. A file has up to 64 MB, so it is read again only after it has changed. */
+    private record Scan(Path file, FileTime modified, long last) {}
+
+    private @Nullable Scan scan;
 
     /** {@return raft's index of the last entry, 0 if unknown} */
-    static long lastIndex(Path dataFolder) {
+    synchronized long lastIndex(Path dataFolder) {
         try (Stream<Path> files = Files.list(dataFolder.resolve("swarm/raft/wal-v3-encrypted"))) {
             List<Path> newestFirst = files.filter(file -> file.toString().endsWith(".wal"))
                     .sorted(Comparator.reverseOrder())
                     .toList();
             for (Path file : newestFirst) {
-                long last = last(file);
-                if (last > 0) {
-                    return last;
+                FileTime modified = Files.getLastModifiedTime(file);
+                if (scan == null
+                        || !scan.file().equals(file)
+                        || !scan.modified().equals(modified)) {
+                    scan = new Scan(file, modified, last(file));
+                }
+                if (scan.last() > 0) {
+                    return scan.last();
                 }
             }
         } catch (IOException | BufferUnderflowException e) {

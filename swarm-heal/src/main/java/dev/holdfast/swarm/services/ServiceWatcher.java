@@ -99,6 +99,7 @@ public final class ServiceWatcher {
     private Map<String, Set<String>> eligible = Map.of();
     private @Nullable Instant checkedAt;
     private long checkedNanos;
+    private boolean confirming;
     private final AtomicBoolean requested = new AtomicBoolean();
     private volatile @Nullable Long refreshedNanos;
     private volatile @Nullable ServiceHealth health;
@@ -179,6 +180,7 @@ public final class ServiceWatcher {
             trying = true;
             nextNanos = Math.max(nextNanos, now + SETTLE.toNanos());
         }
+        boolean asked = isRequestDue(now);
         tryAll(seen, list, now);
         // A worker's list is some seconds old, so a check must fail twice there.
         Map<Boolean, List<ServiceHealth.Fault>> confirmed = tracker.faults().stream()
@@ -186,15 +188,21 @@ public final class ServiceWatcher {
                         || SWARMS_OWN.contains(fault.check().kind())
                         || fault.seenNanos() - fault.sinceNanos() > 0));
         List<String> open = new ArrayList<>(notChecked);
-        confirmed
-                .getOrDefault(false, List.of())
-                .forEach(fault -> open.add("not confirmed yet: " + fault.check().text()));
+        List<ServiceHealth.Fault> unconfirmed = confirmed.getOrDefault(false, List.of());
+        unconfirmed.forEach(
+                fault -> open.add("not confirmed yet: " + fault.check().text()));
+        if (asked) {
+            // Whoever asked waits for a new time of check, which then comes with the second round.
+            confirming = !confirming && !unconfirmed.isEmpty();
+            requested.compareAndSet(false, confirming);
+        }
+        ServiceHealth last = health;
         health = new ServiceHealth(
                 (int) services.stream().filter(SwarmService::wantsTasks).count(),
                 confirmed.getOrDefault(true, List.of()),
                 list.readyNodes(),
                 open,
-                checkedAt);
+                confirming && last != null ? last.checkedAt() : checkedAt);
     }
 
     /** {@return the ids of the services that had a container here at the last poll; null on a manager with a leader, and if unknown} */
@@ -222,6 +230,7 @@ public final class ServiceWatcher {
 
     private void forget() {
         health = null;
+        confirming = false;
         forWorkers = null;
         ready = Set.of();
     }

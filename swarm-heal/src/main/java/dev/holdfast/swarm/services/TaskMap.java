@@ -14,7 +14,7 @@ import java.util.stream.Stream;
  * The last known task placement. The engine does not report it without a leader.
  *
  * @param nodeId this node's id then; the map is invalid for another Swarm
- * @param services those whose tasks a leader replaces, with the nodes on which one ran
+ * @param services those that should have tasks, with the nodes on which one ran
  * @param addresses of these nodes, by id; unknown ones are omitted
  * @param drained nodes that somebody has drained, by id, and when that was first seen, seconds since 1970: such a host
  *     is about to be worked on
@@ -29,8 +29,8 @@ public record TaskMap(
         Map<String, Set<String>> eligible,
         Set<String> unavailable) {
 
-    /** A service and the nodes on which it ran. */
-    public record Placement(String serviceId, String name, Set<String> nodes) {
+    /** A service, the nodes on which it ran, and {@link SwarmService#oneShot}. */
+    public record Placement(String serviceId, String name, Set<String> nodes, boolean oneShot) {
 
         public Placement {
             nodes = Set.copyOf(nodes);
@@ -66,8 +66,9 @@ public record TaskMap(
                 .forEach(task -> nodes.computeIfAbsent(task.serviceId(), _ -> new TreeSet<>())
                         .add(task.nodeId()));
         List<Placement> placements = services.stream()
-                .filter(service -> service.wantsTasks() && !service.oneShot())
-                .map(service -> new Placement(service.id(), service.name(), nodes.getOrDefault(service.id(), Set.of())))
+                .filter(SwarmService::wantsTasks)
+                .map(service -> new Placement(
+                        service.id(), service.name(), nodes.getOrDefault(service.id(), Set.of()), service.oneShot()))
                 .toList();
         return new TaskMap(nodeId, placements, addresses, drained, eligible, unavailable);
     }
@@ -87,7 +88,7 @@ public record TaskMap(
                         .map(service -> {
                             Set<String> old = places.getOrDefault(service.serviceId(), Set.of());
                             return service.nodes().isEmpty() && !ready.containsAll(old)
-                                    ? new Placement(service.serviceId(), service.name(), old)
+                                    ? new Placement(service.serviceId(), service.name(), old, service.oneShot())
                                     : service;
                         })
                         .toList(),
@@ -122,7 +123,8 @@ public record TaskMap(
                 running++;
             } else if (!service.nodes().isEmpty()) {
                 missing.add(service.name());
-                if (Stream.concat(Stream.of(nodeId), alive.stream()).noneMatch(node -> mayRun(service, node))) {
+                if (service.oneShot()
+                        || Stream.concat(Stream.of(nodeId), alive.stream()).noneMatch(node -> mayRun(service, node))) {
                     unschedulable.add(service.name());
                 }
             }

@@ -27,6 +27,8 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /** The adapter against an engine made of canned answers, over loopback. */
 class DockerSwarmGatewayTest {
@@ -83,6 +85,33 @@ class DockerSwarmGatewayTest {
         assertThat(gateway.forceNewCluster(new ForceRequest(InetAddress.ofLiteral("10.0.0.1"), 2377, 0)))
                 .isEqualTo(new ApiReply.Refused<>(503, "later"));
         assertThat(requests).hasSize(1);
+    }
+
+    /** A call that changes something is never repeated, so it must not meet a connection to the engine's last run. */
+    @Test
+    void aForceReachesAnEngineThatHasRestartedSinceTheLastOne() throws IOException {
+        ForceRequest request = new ForceRequest(InetAddress.ofLiteral("10.0.0.1"), 2377, 0);
+        for (int run = 0; run < 2; run++) {
+            answer("/swarm/init", 200, "\"m1\"");
+            assertThat(gateway.forceNewCluster(request)).isInstanceOf(ApiReply.Ok.class);
+            InetSocketAddress address = server.getAddress();
+            server.stop(0);
+            server = HttpServer.create(address, 0);
+            server.start();
+        }
+    }
+
+    /** The engine saves the address of the first call, and a later force repeats its host. */
+    @ParameterizedTest
+    @CsvSource({"127.0.0.1, 0.0.0.0:", "::1, [0:0:0:0:0:0:0:0]:"})
+    void aRevivalStopsTheNodeWithATakenPortOnItsUsualAddress(String advertised, String listen) {
+        answer("/swarm/init", 400, "{\"message\":\"no\"}");
+        gateway.reviveNetwork(new ForceRequest(InetAddress.ofLiteral(advertised), 2377, 0));
+        assertThat(requests)
+                .singleElement()
+                .asString()
+                .contains("\"ListenAddr\":\"" + listen)
+                .doesNotContain(listen + "2377");
     }
 
     private SwarmSnapshot poll() {
@@ -219,7 +248,7 @@ class DockerSwarmGatewayTest {
         assertThat(gateway.forceNewCluster(new ForceRequest(InetAddress.ofLiteral("fd00::1"), 2377, 0)))
                 .isEqualTo(new ApiReply.Refused<>(503, "Swarm is encrypted"));
         assertThat(requests.getFirst())
-                .contains("[::]:2377")
+                .contains("[0:0:0:0:0:0:0:0]:2377")
                 .contains("[fd00:0:0:0:0:0:0:1]:2377")
                 .doesNotContain("DataPath");
     }

@@ -64,19 +64,19 @@ class RaftLogTest {
     @Test
     void theLastEntryOfTheNewestFileCounts() throws IOException {
         write("0000000000000000-0000000000000000.wal", 100, false);
-        assertThat(RaftLog.lastIndex(data)).isEqualTo(100);
+        assertThat(new RaftLog().lastIndex(data)).isEqualTo(100);
         write("0000000000000001-0000000000000065.wal", 300, true);
-        assertThat(RaftLog.lastIndex(data)).isEqualTo(300);
+        assertThat(new RaftLog().lastIndex(data)).isEqualTo(300);
         // A new file begins without entries.
         write("0000000000000002-000000000000012d.wal", 0, false);
-        assertThat(RaftLog.lastIndex(data)).isEqualTo(300);
+        assertThat(new RaftLog().lastIndex(data)).isEqualTo(300);
     }
 
     @Test
     void whatIsNotThereOrNotUnderstoodIsNotTold() throws IOException {
-        assertThat(RaftLog.lastIndex(data)).isZero();
-        assertThat(RaftLog.lastIndex(data.resolve("none"))).isZero();
+        assertThat(new RaftLog().lastIndex(data)).isZero();
+        assertThat(new RaftLog().lastIndex(data.resolve("none"))).isZero();
         Files.write(folder.resolve("0.wal"), new byte[] {4, 0, 0, 0, 0, 0, 0, 0, 0x08, 2, 0x10, 0});
-        assertThat(RaftLog.lastIndex(data)).isZero();
+        assertThat(new RaftLog().lastIndex(data)).isZero();
     }
 }

@@ -52,6 +52,7 @@ class ServiceWatcherTest {
     private final FakeClock clock = new FakeClock();
     private ServiceWatcher watcher;
     private Peers peers = channel(new PeerReply.NoAnswer(""));
+    private String addressOfWeb = "10.0.1.1";
     private String constraintOfDb = "node.id!=none";
 
     private static SwarmService service(String name, int replicas) {
@@ -79,6 +80,11 @@ class ServiceWatcherTest {
 
     private ServiceWatcher watcher() {
         ServiceGateway gateway = new FakeServices() {
+            @Override
+            public ApiReply<String> runInside(String containerId, String script, List<String> words) {
+                return new ApiReply.Ok<>("name web\n" + addressOfWeb + "\nasked\n");
+            }
+
             @Override
             public ApiReply<List<SwarmService>> services() {
                 return engineAnswers ? new ApiReply.Ok<>(services) : new ApiReply.Failed<>(EngineFault.NO_ANSWER, "");
@@ -241,7 +247,7 @@ class ServiceWatcherTest {
                                 "nodeId",
                                 "n1",
                                 "services",
-                                List.of(new TaskMap.Placement("db", "db", Set.of("n3"))),
+                                List.of(Map.of("serviceId", "db", "name", "db", "nodes", Set.of("n3"))),
                                 "addresses",
                                 Map.of(),
                                 "drained",
@@ -288,6 +294,9 @@ class ServiceWatcherTest {
         watcher().polled(poll(SwarmState.HAS_LEADER, ""));
         answering.clear();
         assertThat(needsLeader(heard())).isFalse();
+        assertThat(watcher.outage(poll(SwarmState.NO_LEADER, ""), heard(), Map.of(), 5, HOLD)
+                        .text())
+                .contains("without a running task: db", "a leader could not start db");
     }
 
     @ParameterizedTest
@@ -413,10 +422,14 @@ class ServiceWatcherTest {
 
     private ServiceHealth healthOfWorker(PeerReply reply) {
         peers = channel(reply);
-        List<Manager> managers = List.of(new Manager("n1", "", new Endpoint("10.0.0.1", 2377), "", false));
-        watcher()
-                .polled(new SwarmSnapshot(SwarmState.WORKER, "", null, "n2", "10.0.0.2", managers, List.of(), null, 0));
+        watcher();
+        pollAsWorker();
         return watcher.health();
+    }
+
+    private void pollAsWorker() {
+        List<Manager> managers = List.of(new Manager("n1", "", new Endpoint("10.0.0.1", 2377), "", false));
+        watcher.polled(new SwarmSnapshot(SwarmState.WORKER, "", null, "n2", "10.0.0.2", managers, List.of(), null, 0));
     }
 
     @Test
@@ -485,5 +498,27 @@ class ServiceWatcherTest {
             clock.advance(Duration.ofSeconds(1));
         }
         assertThat(checks).as("none for 15 s, then one every 5 s").hasSize(1 + 9);
+    }
+
+    @Test
+    void aWorkerConfirmsAFaultBeforeItAnswersARequest() {
+        var task = new SwarmTask(
+                "webn1", "web", "n2", 1, "running", "running", "", Instant.EPOCH, Map.of("net", "10.0.1.1"));
+        var web = new SwarmService("web", "web", 1, Map.of(), List.of(), 1, false, false, false);
+        healthOfWorker(new PeerReply.Services(new ServiceList(List.of(web), List.of(task), Set.of("n2"), List.of())));
+        clock.advance(ServiceWatcher.SETTLE);
+        pollAsWorker();
+        Instant before = watcher.health().checkedAt();
+        assertThat(watcher.health().faults()).isEmpty();
+
+        addressOfWeb = "10.0.1.9";
+        watcher.requestCheck();
+        clock.advance(Duration.ofSeconds(5));
+        pollAsWorker();
+        assertThat(watcher.health().checkedAt()).isEqualTo(before);
+        clock.advance(Duration.ofSeconds(5));
+        pollAsWorker();
+        assertThat(watcher.health().checkedAt()).isAfter(before);
+        assertThat(watcher.health().faults()).isNotEmpty();
     }
 }
