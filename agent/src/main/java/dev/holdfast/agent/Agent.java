@@ -122,9 +122,9 @@ public final class Agent {
     private final TransitionLog transitions;
     private final PriorityLog priorityChanges;
     private final Trackers trackers;
-    private final VrrpHost engine;
+    private final VrrpEngineApi engine;
     private final SwarmSupervisor swarm;
-    private final AgentPeers peers;
+    private final PeerChannelWiring peers;
     private final LatestSwarmSnapshot swarmPolls = new LatestSwarmSnapshot();
     private final AgentDiscovery others =
             new AgentDiscovery(LocalAddresses.ofThisHost()::current, swarmPolls::latest, this::configuredAgents);
@@ -152,7 +152,7 @@ public final class Agent {
             HoldfastConfig config,
             RunDir runDir,
             Path stateDir,
-            Function<EngineListener, VrrpHost> engines) {
+            Function<EngineListener, VrrpEngineApi> engines) {
         this.source = source;
         this.config = config;
         this.runDir = runDir;
@@ -165,7 +165,7 @@ public final class Agent {
         this.trackers = new Trackers(this::tracked, interfaces, swarmPolls);
         this.engine = engines.apply(transitions);
         // Created first, because the healer uses this channel.
-        this.peers = new AgentPeers(mastership::isMaster, this::healer, this::managersAnswer, stateDir);
+        this.peers = new PeerChannelWiring(mastership::isMaster, this::healer, this::managersAnswer, stateDir);
         Lazy<HttpStatusProbe> probe = new Lazy<>(() -> new HttpStatusProbe(this::statusOf, StateFolder.in(stateDir)));
         this.swarm = new SwarmSupervisor(
                 stateDir,
@@ -190,10 +190,11 @@ public final class Agent {
      */
     public static Agent start(ConfigSupplier source, Path runDir, Path stateDir)
             throws ConfigException, AgentException {
-        return start(source, runDir, stateDir, VrrpHost::open);
+        return start(source, runDir, stateDir, VrrpEngineApi::open);
     }
 
-    static Agent start(ConfigSupplier source, Path runDir, Path stateDir, Function<EngineListener, VrrpHost> engines)
+    static Agent start(
+            ConfigSupplier source, Path runDir, Path stateDir, Function<EngineListener, VrrpEngineApi> engines)
             throws ConfigException, AgentException {
         LoadedConfig loaded = source.load();
         for (ConfigWarning warning : loaded.warnings()) {

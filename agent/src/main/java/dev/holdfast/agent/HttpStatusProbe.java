@@ -6,7 +6,7 @@ import com.fasterxml.jackson.databind.node.ObjectNode;
 import dev.holdfast.swarm.Endpoint;
 import dev.holdfast.swarm.HealMode;
 import dev.holdfast.swarm.Manager;
-import dev.holdfast.swarm.OpenStatusProbe;
+import dev.holdfast.swarm.PublicStatusProbe;
 import dev.holdfast.swarm.StateFolder;
 import dev.holdfast.swarm.SwarmState;
 import dev.holdfast.swarm.peer.AgentReport;
@@ -28,7 +28,7 @@ import org.slf4j.LoggerFactory;
  * Asks the other agents over plain HTTP, at every address that a manager's agent reported as its own. If a separate Swarm network
  * fails, they still answer on another network. The addresses are stored in {@value #FILE}.
  */
-final class HttpStatusProbe implements OpenStatusProbe {
+final class HttpStatusProbe implements PublicStatusProbe {
     static final String FILE = "agents.json";
 
     /** Further addresses of an agent are ignored. */

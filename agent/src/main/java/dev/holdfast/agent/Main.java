@@ -40,7 +40,7 @@ public final class Main {
     private static void runAgent(ConfigSupplier source, Path runDir, Path stateDir)
             throws ConfigException, Cli.RunFailure {
         try {
-            AgentRunner.run(source, runDir, stateDir);
+            AgentSignalLoop.run(source, runDir, stateDir);
         } catch (AgentException e) {
             throw new Cli.RunFailure(String.valueOf(e.getMessage()));
         } finally {

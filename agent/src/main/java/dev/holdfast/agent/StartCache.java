@@ -1,6 +1,6 @@
 package dev.holdfast.agent;
 
-import dev.holdfast.vrrp.engine.ffi.StartUpPages;
+import dev.holdfast.vrrp.engine.ffi.StartUpMemory;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -34,7 +34,7 @@ final class StartCache {
             try {
                 Thread.sleep(SETTLED);
                 while (true) {
-                    long given = StartUpPages.giveBack("/holdfast.aot", "/libjvm.so");
+                    long given = StartUpMemory.giveBack("/holdfast.aot", "/libjvm.so");
                     rehearsal.run();
                     LOG.debug("{} bytes of the start cache and of Java may leave memory", given);
                     Thread.sleep(AGAIN);

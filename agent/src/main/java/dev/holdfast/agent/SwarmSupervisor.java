@@ -1,18 +1,18 @@
 package dev.holdfast.agent;
 
 import dev.holdfast.agent.config.Command;
-import dev.holdfast.agent.config.ScriptWriters;
+import dev.holdfast.agent.config.ScriptWritePolicy;
 import dev.holdfast.agent.script.ScriptResult;
 import dev.holdfast.agent.script.ScriptRunner;
 import dev.holdfast.swarm.ApiReply;
 import dev.holdfast.swarm.Endpoint;
 import dev.holdfast.swarm.EngineFault;
 import dev.holdfast.swarm.HealClock;
+import dev.holdfast.swarm.HealDependencies;
 import dev.holdfast.swarm.HealListener;
-import dev.holdfast.swarm.HealPorts;
 import dev.holdfast.swarm.HealStatus;
 import dev.holdfast.swarm.LocalAddresses;
-import dev.holdfast.swarm.OpenStatusProbe;
+import dev.holdfast.swarm.PublicStatusProbe;
 import dev.holdfast.swarm.RaftReconnector;
 import dev.holdfast.swarm.Reason;
 import dev.holdfast.swarm.StaleVxlanCleaner;
@@ -24,14 +24,14 @@ import dev.holdfast.swarm.docker.DockerOnceEngine;
 import dev.holdfast.swarm.docker.DockerServiceGateway;
 import dev.holdfast.swarm.docker.DockerSwarmAdministration;
 import dev.holdfast.swarm.docker.DockerSwarmGateway;
-import dev.holdfast.swarm.managers.KeeperPorts;
+import dev.holdfast.swarm.managers.KeeperDependencies;
 import dev.holdfast.swarm.managers.Keepers;
 import dev.holdfast.swarm.managers.ManagersConfig;
 import dev.holdfast.swarm.managers.ManagersStatus;
 import dev.holdfast.swarm.once.OnceKeeper;
-import dev.holdfast.swarm.peer.PeerAnswers;
 import dev.holdfast.swarm.peer.PeerReply;
 import dev.holdfast.swarm.peer.PeerRequest;
+import dev.holdfast.swarm.peer.PeerRequestHandler;
 import dev.holdfast.swarm.peer.Peers;
 import dev.holdfast.swarm.peer.StateVersion;
 import dev.holdfast.vrrp.engine.ffi.SystemCallException;
@@ -67,7 +67,7 @@ final class SwarmSupervisor implements AutoCloseable {
     private final Mastership mastership;
     private final HealListener listener;
     private final Supplier<Peers> peers;
-    private final OpenStatusProbe statuses;
+    private final PublicStatusProbe statuses;
     private @Nullable SwarmHealer healer;
     private @Nullable Keepers keepers;
     private @Nullable OnceKeeper once;
@@ -86,7 +86,7 @@ final class SwarmSupervisor implements AutoCloseable {
             Mastership mastership,
             HealListener listener,
             Supplier<Peers> peers,
-            OpenStatusProbe statuses) {
+            PublicStatusProbe statuses) {
         this.stateDir = stateDir;
         this.mastership = mastership;
         this.listener = listener;
@@ -114,7 +114,7 @@ final class SwarmSupervisor implements AutoCloseable {
             Keepers beside = new Keepers(
                     managers,
                     wanted,
-                    new KeeperPorts(
+                    new KeeperDependencies(
                             new DockerSwarmAdministration(wanted.dockerHost(), engine, StateFolder.in(stateDir)),
                             peers.get(),
                             () -> Optional.ofNullable(made.get())
@@ -126,7 +126,7 @@ final class SwarmSupervisor implements AutoCloseable {
                     StateFolder.in(stateDir));
             SwarmHealer fresh = new SwarmHealer(
                     wanted,
-                    HealPorts.ofThisHost(
+                    HealDependencies.ofThisHost(
                             engine,
                             new DockerServiceGateway(wanted.dockerHost(), guardian::isFrozen),
                             peers.get(),
@@ -193,9 +193,9 @@ final class SwarmSupervisor implements AutoCloseable {
     }
 
     /** Answers other agents' requests about the managers. */
-    PeerAnswers answers() {
+    PeerRequestHandler answers() {
         return (from, request) -> {
-            PeerAnswers asked;
+            PeerRequestHandler asked;
             synchronized (this) {
                 asked = request instanceof PeerRequest.Word ? once : keepers;
             }
@@ -228,7 +228,7 @@ final class SwarmSupervisor implements AutoCloseable {
         AtomicReference<ScriptResult> result =
                 new AtomicReference<>(new ScriptResult.TimedOut(COMMAND_LIMIT, "interrupted"));
         try {
-            ScriptRunner.run(new Command(words), Optional.empty(), ScriptWriters.GROUP, COMMAND_LIMIT, result::set);
+            ScriptRunner.run(new Command(words), Optional.empty(), ScriptWritePolicy.GROUP, COMMAND_LIMIT, result::set);
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
         }

@@ -11,7 +11,7 @@ import dev.holdfast.agent.cli.ExitCode;
 import dev.holdfast.agent.config.ConfigSource;
 import dev.holdfast.agent.control.ControlClient;
 import dev.holdfast.agent.control.ControlException;
-import dev.holdfast.agent.status.StatusTable;
+import dev.holdfast.agent.status.HostStatusText;
 import dev.holdfast.config.report.ConfigException;
 import dev.holdfast.vrrp.engine.spec.InstanceSpec;
 import dev.holdfast.vrrp.engine.status.EngineException;
@@ -86,7 +86,7 @@ class AgentTest {
         assertThat(status.at("/instances/0/state").asText()).isEqualTo("MASTER");
         assertThat(status.at("/instances/0/rejected/auth_data").asLong()).isEqualTo(3);
         assertThat(status.at("/instances/0/vipConflicts/0/mac").asText()).isEqualTo("02:00:00:00:00:07");
-        assertThat(StatusTable.of(status))
+        assertThat(HostStatusText.of(status))
                 .contains(
                         "vip conflict: 10.0.0.70 is also held by 02:00:00:00:00:07",
                         "drops IP protocol 112",
@@ -164,7 +164,7 @@ class AgentTest {
         assertThat(status.at("/groups/0/members/0").asText()).isEqualTo("VI_1");
         await().until(() -> ask().at("/groups/0/hooks/succeeded").asLong() == 2);
         assertThat(status.at("/startsAt").isNull()).isTrue();
-        assertThat(StatusTable.of(status)).containsPattern("""
+        assertThat(HostStatusText.of(status)).containsPattern("""
                         GROUP +STATE +SINCE +MEMBERS
                         VI_1 +MASTER +\\d+ \\w+ ago \\(2026-01-0. .*\\) +VI_1
                         """);
@@ -174,7 +174,7 @@ class AgentTest {
     @Test
     void theStatusSaysUntilWhenInstancesOnlyListen() throws Exception {
         engine.get().startsAt = Optional.of(java.time.Instant.parse("2026-01-02T03:05:00.5Z"));
-        assertThat(StatusTable.of(ask()))
+        assertThat(HostStatusText.of(ask()))
                 .containsPattern("All instances only listen until 2026-01-0. ..:05:00 \\(startup-delay\\)\n");
     }
 

@@ -26,7 +26,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 
 /** An engine without a network: states are what the test says. */
-final class FakeVrrpHost implements VrrpHost {
+final class FakeVrrpHost implements VrrpEngineApi {
     final Map<String, EffectivePriority> tracked = new ConcurrentHashMap<>();
     private final EngineListener listener;
     private volatile List<InstanceSpec> specs = List.of();

@@ -2,7 +2,7 @@ package dev.holdfast.keepalived;
 
 import dev.holdfast.config.report.WarningReason;
 import dev.holdfast.keepalived.HoconWriter.Item;
-import dev.holdfast.vrrp.engine.spec.Announcements;
+import dev.holdfast.vrrp.engine.spec.AnnounceSpec;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
@@ -76,7 +76,7 @@ final class GarpOptions {
         if (key.endsWith("repeat")) {
             values.number(statement, label).ifPresent(item -> set(key, atLeastOnce(key, capped(item))));
         } else {
-            Duration max = INTERVALS.contains(key) ? Announcements.MAX_INTERVAL : Announcements.MAX_DELAY;
+            Duration max = INTERVALS.contains(key) ? AnnounceSpec.MAX_INTERVAL : AnnounceSpec.MAX_DELAY;
             values.seconds(statement, label)
                     .map(time -> capped(time, max, source))
                     .ifPresent(time -> {
@@ -89,11 +89,11 @@ final class GarpOptions {
     }
 
     private Item capped(Item count) {
-        if (Integer.parseInt(count.rendered()) <= Announcements.MAX_REPEAT) {
+        if (Integer.parseInt(count.rendered()) <= AnnounceSpec.MAX_REPEAT) {
             return count;
         }
-        diagnostics.notCarried(count.source().position(), count.source().label(), CAPPED + Announcements.MAX_REPEAT);
-        return new Item(String.valueOf(Announcements.MAX_REPEAT), count.source());
+        diagnostics.notCarried(count.source().position(), count.source().label(), CAPPED + AnnounceSpec.MAX_REPEAT);
+        return new Item(String.valueOf(AnnounceSpec.MAX_REPEAT), count.source());
     }
 
     private Duration capped(Duration time, Duration max, Source source) {
@@ -142,7 +142,7 @@ final class GarpOptions {
         Statement seconds = new Statement(statement.at(), statement.keyword(), words, statement.block());
         values.seconds(seconds, label)
                 .filter(every -> !every.isZero())
-                .map(every -> capped(every, Announcements.MAX_DELAY, new Source(statement.at(), label)))
+                .map(every -> capped(every, AnnounceSpec.MAX_DELAY, new Source(statement.at(), label)))
                 .ifPresent(every -> extra = Optional.of(new Extra(every, new Source(statement.at(), label))));
     }
 

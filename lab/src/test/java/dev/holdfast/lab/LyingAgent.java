@@ -1,12 +1,12 @@
 package dev.holdfast.lab;
 
 import dev.holdfast.agent.peers.PeerCodec;
-import dev.holdfast.peer.AgentKeys;
 import dev.holdfast.peer.ClusterSecret;
 import dev.holdfast.peer.PeerChannel;
 import dev.holdfast.peer.PeerCounters;
 import dev.holdfast.peer.PeerLimits;
 import dev.holdfast.peer.PeerState;
+import dev.holdfast.peer.PinnedAgentKeys;
 import dev.holdfast.swarm.Inventory;
 import dev.holdfast.swarm.SwarmState;
 import dev.holdfast.swarm.peer.AgentReport;
@@ -64,7 +64,7 @@ final class LyingAgent {
                 "liar",
                 new InetSocketAddress(PORT),
                 List.of(ClusterSecret.parse(arguments[0])),
-                new AgentKeys(Path.of("keys")),
+                new PinnedAgentKeys(Path.of("keys")),
                 (_, request) -> liar.answer(request),
                 new PeerCounters(),
                 PeerLimits.DEFAULT);

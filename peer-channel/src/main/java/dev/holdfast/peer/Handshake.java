@@ -27,11 +27,11 @@ final class Handshake {
     private static final Duration FAREWELL = Duration.ofMillis(300);
 
     private final TlsIdentity identity;
-    private final AgentKeys keys;
+    private final PinnedAgentKeys keys;
     private final SocketDeadlines deadlines;
     private final PeerLimits limits;
 
-    Handshake(TlsIdentity identity, AgentKeys keys, SocketDeadlines deadlines, PeerLimits limits) {
+    Handshake(TlsIdentity identity, PinnedAgentKeys keys, SocketDeadlines deadlines, PeerLimits limits) {
         this.identity = identity;
         this.keys = keys;
         this.deadlines = deadlines;

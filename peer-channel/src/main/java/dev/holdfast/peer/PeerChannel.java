@@ -24,7 +24,7 @@ public final class PeerChannel implements AutoCloseable {
     private final Map<InetSocketAddress, PeerClient> clients = new HashMap<>();
     private final PeerLimits limits;
     private final RefusalLog log;
-    private final AgentKeys keys;
+    private final PinnedAgentKeys keys;
     private final Handshake handshake;
     private final PeerServer server;
     private volatile Set<InetAddress> expected = Set.of();
@@ -45,7 +45,7 @@ public final class PeerChannel implements AutoCloseable {
             String name,
             InetSocketAddress listen,
             List<ClusterSecret> secrets,
-            AgentKeys keys,
+            PinnedAgentKeys keys,
             PeerHandler handler,
             PeerCounters counters,
             PeerLimits limits)
@@ -120,7 +120,7 @@ public final class PeerChannel implements AutoCloseable {
      * @param name as its certificate names it
      * @param within how long at most
      */
-    public PeerAnswer ask(String name, String request, Duration within) {
+    public ChannelResponse ask(String name, String request, Duration within) {
         PeerClient known = null;
         synchronized (this) {
             for (PeerClient client : clients.values()) {
@@ -130,7 +130,7 @@ public final class PeerChannel implements AutoCloseable {
             }
         }
         return known == null
-                ? new PeerAnswer.None(PeerRefusal.UNREACHABLE, "no address of " + name + " is known")
+                ? new ChannelResponse.None(PeerRefusal.UNREACHABLE, "no address of " + name + " is known")
                 : known.ask(request, within);
     }
 

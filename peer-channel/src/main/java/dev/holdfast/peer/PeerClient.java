@@ -26,7 +26,7 @@ final class PeerClient implements AutoCloseable {
 
     private final InetSocketAddress address;
     private final Handshake handshake;
-    private final AgentKeys keys;
+    private final PinnedAgentKeys keys;
     private final PeerLimits limits;
     private final ConnectionsByName names;
     private final RefusalLog log;
@@ -46,7 +46,7 @@ final class PeerClient implements AutoCloseable {
     PeerClient(
             InetSocketAddress address,
             Handshake handshake,
-            AgentKeys keys,
+            PinnedAgentKeys keys,
             PeerLimits limits,
             ConnectionsByName names,
             RefusalLog log,
@@ -188,15 +188,15 @@ final class PeerClient implements AutoCloseable {
         }
     }
 
-    PeerAnswer ask(String request, Duration within) {
+    ChannelResponse ask(String request, Duration within) {
         Session mine = session;
         if (mine == null) {
             PeerState state = state();
-            return new PeerAnswer.None(
+            return new ChannelResponse.None(
                     state.refusal() == null ? PeerRefusal.UNREACHABLE : state.refusal(), state.detail());
         }
         if (mine.pending().size() >= MOST_PENDING) {
-            return new PeerAnswer.None(PeerRefusal.TOO_MANY, MOST_PENDING + " requests wait for an answer");
+            return new ChannelResponse.None(PeerRefusal.TOO_MANY, MOST_PENDING + " requests wait for an answer");
         }
         int number = numbers.incrementAndGet();
         CompletableFuture<String> answer = new CompletableFuture<>();
@@ -205,24 +205,24 @@ final class PeerClient implements AutoCloseable {
         try {
             mine.link().write(new Frames.Frame(number, request), within);
             if (!mine.equals(session)) {
-                return new PeerAnswer.None(PeerRefusal.CUT_OFF, "the connection has just ended");
+                return new ChannelResponse.None(PeerRefusal.CUT_OFF, "the connection has just ended");
             }
             Duration left = within.minusNanos(System.nanoTime() - start);
-            return new PeerAnswer.Answer(answer.get(Math.max(0, left.toNanos()), TimeUnit.NANOSECONDS));
+            return new ChannelResponse.Answer(answer.get(Math.max(0, left.toNanos()), TimeUnit.NANOSECONDS));
         } catch (TimeoutException e) {
             if (mine.link().silence().compareTo(limits.silence()) >= 0) {
                 // The host or the route is down. The kernel would need 15 minutes to notice.
                 mine.link().close();
             }
-            return new PeerAnswer.None(PeerRefusal.TOO_SLOW, "no answer within " + within.toMillis() + " ms");
+            return new ChannelResponse.None(PeerRefusal.TOO_SLOW, "no answer within " + within.toMillis() + " ms");
         } catch (RefusedException e) {
-            return new PeerAnswer.None(e.refusal(), Handshake.message(e));
+            return new ChannelResponse.None(e.refusal(), Handshake.message(e));
         } catch (IOException | ExecutionException e) {
             mine.link().close();
-            return new PeerAnswer.None(PeerRefusal.CUT_OFF, "the connection ended");
+            return new ChannelResponse.None(PeerRefusal.CUT_OFF, "the connection ended");
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
-            return new PeerAnswer.None(PeerRefusal.CUT_OFF, "interrupted");
+            return new ChannelResponse.None(PeerRefusal.CUT_OFF, "interrupted");
         } finally {
             mine.pending().remove(number);
         }

@@ -8,7 +8,7 @@ import java.time.Duration;
  *
  * @param connections authenticated connections in total
  * @param connectionsPerAddress authenticated connections from one address
- * @param handshakes unauthenticated connections in each pool of {@link ConnectionLimiter}
+ * @param handshakes unauthenticated connections in each pool of {@link PeerConnectionLimiter}
  * @param handshakeInterval minimum time between two handshakes in one pool
  * @param requestsPerConnection concurrent requests; reading pauses at this limit
  * @param frameBytes the longest message

@@ -26,13 +26,13 @@ final class PeerServer implements AutoCloseable {
 
     private final InetSocketAddress listen;
     private final Handshake handshake;
-    private final AgentKeys keys;
+    private final PinnedAgentKeys keys;
     private final PeerLimits limits;
     private final PeerHandler handler;
     private final RefusalLog log;
     private final Predicate<InetAddress> expected;
     private final Consumer<InetSocketAddress> arrivals;
-    private final ConnectionLimiter admission;
+    private final PeerConnectionLimiter admission;
     private final Set<Socket> sockets = ConcurrentHashMap.newKeySet();
     private final Semaphore closing = new Semaphore(0);
     private volatile boolean closed;
@@ -46,7 +46,7 @@ final class PeerServer implements AutoCloseable {
     PeerServer(
             InetSocketAddress listen,
             Handshake handshake,
-            AgentKeys keys,
+            PinnedAgentKeys keys,
             PeerLimits limits,
             PeerHandler handler,
             RefusalLog log,
@@ -60,7 +60,7 @@ final class PeerServer implements AutoCloseable {
         this.log = log;
         this.expected = expected;
         this.arrivals = arrivals;
-        this.admission = new ConnectionLimiter(limits);
+        this.admission = new PeerConnectionLimiter(limits);
     }
 
     void start() {
@@ -131,7 +131,7 @@ final class PeerServer implements AutoCloseable {
 
     private void admit(Socket raw) {
         InetAddress from = raw.getInetAddress();
-        ConnectionLimiter.Place place = admission.enter(from, expected.test(from), () -> {
+        PeerConnectionLimiter.Place place = admission.enter(from, expected.test(from), () -> {
             log.refused(PeerRefusal.TOO_MANY, text(raw), "");
             reset(raw);
             // Let the remaining connections make progress.
@@ -144,7 +144,7 @@ final class PeerServer implements AutoCloseable {
         }
     }
 
-    private void serve(Socket raw, ConnectionLimiter.Place place) {
+    private void serve(Socket raw, PeerConnectionLimiter.Place place) {
         try (place;
                 raw) {
             PeerConnection link = handshake.accept(raw, knocked -> {

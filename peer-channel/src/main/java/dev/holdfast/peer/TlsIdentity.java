@@ -46,14 +46,14 @@ final class TlsIdentity {
     private final SSLContext context;
 
     /** @param secrets the first signs; all are accepted */
-    TlsIdentity(String name, List<ClusterSecret> secrets, AgentKeys keys) throws GeneralSecurityException {
+    TlsIdentity(String name, List<ClusterSecret> secrets, PinnedAgentKeys keys) throws GeneralSecurityException {
         this.name = name;
         this.secrets = List.copyOf(secrets);
         List<KeyPair> authorities = new ArrayList<>();
         for (ClusterSecret secret : secrets) {
             authorities.add(CertificateAuthority.of(secret));
         }
-        AgentKeys.Own own = keys.own();
+        PinnedAgentKeys.Own own = keys.own();
         this.trust = new PeerTrustManager(
                 authorities.stream().map(KeyPair::getPublic).toList());
         X509Certificate certificate = certificate(own, authorities.getFirst().getPrivate());
@@ -64,7 +64,7 @@ final class TlsIdentity {
     }
 
     /** Never expires, because clocks may be wrong. Each process creates a new one. */
-    private X509Certificate certificate(AgentKeys.Own own, PrivateKey authority) throws GeneralSecurityException {
+    private X509Certificate certificate(PinnedAgentKeys.Own own, PrivateKey authority) throws GeneralSecurityException {
         try {
             var holder = new JcaX509v3CertificateBuilder(
                             new X500Name(own.kept() ? KEEPS_KEY : ISSUER),

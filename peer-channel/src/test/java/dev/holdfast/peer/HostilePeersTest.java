@@ -49,7 +49,7 @@ class HostilePeersTest {
     void theyGoOn() throws Exception {
         Rig.await(
                 "b's answer",
-                () -> a.ask("b", "still there?").equals(new PeerAnswer.Answer("a asked b: still there?")));
+                () -> a.ask("b", "still there?").equals(new ChannelResponse.Answer("a asked b: still there?")));
         Rig.await("only a to be left", () -> b.channel().connections() == 1);
         rig.close();
     }
@@ -118,7 +118,7 @@ class HostilePeersTest {
         Rig.Agent c = rig.agent("c", Rig.OLD);
         c.channel().connect(List.of(relay.address()));
         Rig.awaitConnected(c, "b");
-        assertThat(c.ask("b", "force!")).isInstanceOf(PeerAnswer.Answer.class);
+        assertThat(c.ask("b", "force!")).isInstanceOf(ChannelResponse.Answer.class);
         byte[] recorded = relay.recorded();
         c.channel().close();
 
@@ -255,7 +255,7 @@ class HostilePeersTest {
         Rig.await("it to be cut off", () -> chatty.channel().connections() == 0);
         a.connect(b, chatty);
         Rig.awaitConnected(a, "chatty");
-        assertThat(a.ask("chatty", "x")).isInstanceOf(PeerAnswer.Answer.class);
+        assertThat(a.ask("chatty", "x")).isInstanceOf(ChannelResponse.Answer.class);
     }
 
     /** Nobody takes the places of those who are connected, and the places for strangers are few. */
@@ -273,7 +273,7 @@ class HostilePeersTest {
             }
             most = Math.max(most, b.channel().connections());
             if (i % 500 == 0) {
-                Rig.await("b's answer", () -> a.ask("b", "x") instanceof PeerAnswer.Answer);
+                Rig.await("b's answer", () -> a.ask("b", "x") instanceof ChannelResponse.Answer);
             }
         }
         for (Socket socket : open) {

@@ -31,8 +31,8 @@ class PeerChannelTest {
         Rig.awaitConnected(a, "b");
         Rig.awaitConnected(b, "a");
 
-        assertThat(a.ask("b", "state?")).isEqualTo(new PeerAnswer.Answer("a asked b: state?"));
-        assertThat(b.ask("a", "état? ✓")).isEqualTo(new PeerAnswer.Answer("b asked a: état? ✓"));
+        assertThat(a.ask("b", "state?")).isEqualTo(new ChannelResponse.Answer("a asked b: state?"));
+        assertThat(b.ask("a", "état? ✓")).isEqualTo(new ChannelResponse.Answer("b asked a: état? ✓"));
         assertThat(a.counters().all().values()).containsOnly(0L);
     }
 
@@ -51,7 +51,8 @@ class PeerChannelTest {
         });
         assertThat(a.ask("b", "state?"))
                 .isInstanceOfSatisfying(
-                        PeerAnswer.None.class, none -> assertThat(none.reason()).isEqualTo(PeerRefusal.UNREACHABLE));
+                        ChannelResponse.None.class,
+                        none -> assertThat(none.reason()).isEqualTo(PeerRefusal.UNREACHABLE));
     }
 
     /** One accepts the other's, and is not accepted by it: the greeting never comes. */
@@ -132,7 +133,7 @@ class PeerChannelTest {
                 "both addresses to count as connected",
                 () -> a.channel().peers().stream().filter(PeerState::connected).count() == 2);
         Rig.await("the second connection to be closed", () -> b.channel().connections() == 1);
-        assertThat(a.ask("b", "x")).isInstanceOf(PeerAnswer.Answer.class);
+        assertThat(a.ask("b", "x")).isInstanceOf(ChannelResponse.Answer.class);
         assertThat(a.refused(PeerRefusal.NAME_TAKEN)).isZero();
     }
 
@@ -145,11 +146,11 @@ class PeerChannelTest {
         int port = b.channel().port();
         b.channel().close();
         Rig.await("b's end", () -> a.channel().peers().stream().noneMatch(PeerState::connected));
-        assertThat(a.ask("b", "x")).isInstanceOf(PeerAnswer.None.class);
+        assertThat(a.ask("b", "x")).isInstanceOf(ChannelResponse.None.class);
 
         rig.agent("b", port, Rig.LIMITS, (from, request) -> "again", Rig.OLD);
         Rig.awaitConnected(a, "b");
-        assertThat(a.ask("b", "x")).isEqualTo(new PeerAnswer.Answer("again"));
+        assertThat(a.ask("b", "x")).isEqualTo(new ChannelResponse.Answer("again"));
     }
 
     /** No byte, no reset: as a host whose cable was pulled. */
@@ -179,7 +180,8 @@ class PeerChannelTest {
         relay.cutAfter(20_000);
         assertThat(a.ask("b", "x"))
                 .isInstanceOfSatisfying(
-                        PeerAnswer.None.class, none -> assertThat(none.reason()).isEqualTo(PeerRefusal.CUT_OFF));
+                        ChannelResponse.None.class,
+                        none -> assertThat(none.reason()).isEqualTo(PeerRefusal.CUT_OFF));
     }
 
     @Test
@@ -204,9 +206,10 @@ class PeerChannelTest {
         Rig.awaitConnected(a, "b");
         assertThat(a.channel().ask("b", "slow", Duration.ofMillis(50)))
                 .isInstanceOfSatisfying(
-                        PeerAnswer.None.class, none -> assertThat(none.reason()).isEqualTo(PeerRefusal.TOO_SLOW));
+                        ChannelResponse.None.class,
+                        none -> assertThat(none.reason()).isEqualTo(PeerRefusal.TOO_SLOW));
         // On a machine so busy that the connection was given up, over the next one.
-        Rig.await("the quick answer", () -> a.ask("b", "quick").equals(new PeerAnswer.Answer("quick")));
+        Rig.await("the quick answer", () -> a.ask("b", "quick").equals(new ChannelResponse.Answer("quick")));
         release.countDown();
     }
 
@@ -249,8 +252,9 @@ class PeerChannelTest {
         Rig.awaitConnected(a, "b");
         assertThat(a.ask("b", "x".repeat(Rig.LIMITS.frameBytes() + 1)))
                 .isInstanceOfSatisfying(
-                        PeerAnswer.None.class, none -> assertThat(none.reason()).isEqualTo(PeerRefusal.TOO_LARGE));
-        assertThat(a.ask("b", "x")).isInstanceOf(PeerAnswer.Answer.class);
+                        ChannelResponse.None.class,
+                        none -> assertThat(none.reason()).isEqualTo(PeerRefusal.TOO_LARGE));
+        assertThat(a.ask("b", "x")).isInstanceOf(ChannelResponse.Answer.class);
     }
 
     @Test

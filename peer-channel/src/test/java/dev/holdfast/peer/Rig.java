@@ -46,7 +46,7 @@ final class Rig implements AutoCloseable {
             channel.connect(Arrays.stream(others).map(Agent::address).toList());
         }
 
-        PeerAnswer ask(String name, String request) {
+        ChannelResponse ask(String name, String request) {
             return channel.ask(name, request, Duration.ofSeconds(10));
         }
     }
@@ -60,11 +60,16 @@ final class Rig implements AutoCloseable {
     }
 
     Agent agent(String name, int port, PeerLimits limits, PeerHandler handler, ClusterSecret... secrets) {
-        return agent(name, port, new AgentKeys(null), limits, handler, secrets);
+        return agent(name, port, new PinnedAgentKeys(null), limits, handler, secrets);
     }
 
     Agent agent(
-            String name, int port, AgentKeys keys, PeerLimits limits, PeerHandler handler, ClusterSecret... secrets) {
+            String name,
+            int port,
+            PinnedAgentKeys keys,
+            PeerLimits limits,
+            PeerHandler handler,
+            ClusterSecret... secrets) {
         PeerCounters counters = new PeerCounters();
         try {
             PeerChannel channel = new PeerChannel(

@@ -13,13 +13,13 @@ import org.jspecify.annotations.Nullable;
 /** Executes what {@link CurePolicy} decides. Healer thread only. */
 final class CureRunner {
 
-    private final HealPorts ports;
+    private final HealDependencies ports;
     private final ServiceWatcher services;
     private final Journal journal;
     private @Nullable ServiceHealth handled;
     private Plan plan = Plan.allWell();
 
-    CureRunner(HealPorts ports, ServiceWatcher services, Journal journal) {
+    CureRunner(HealDependencies ports, ServiceWatcher services, Journal journal) {
         this.ports = ports;
         this.services = services;
         this.journal = journal;

@@ -27,7 +27,7 @@ final class DiagnosisWatcher {
     /** What is on disk: where the engine's raft log ended when this node last had a leader. */
     private record LogEnd(String nodeId, long index) {}
 
-    private final HealPorts ports;
+    private final HealDependencies ports;
     private final EngineWatcher engine;
     private final StateFolder folder;
     private final Executor executor;
@@ -41,7 +41,7 @@ final class DiagnosisWatcher {
     private long missing;
     private @Nullable Long comparedSince;
 
-    DiagnosisWatcher(HealPorts ports, EngineWatcher engine, StateFolder folder, Executor executor) {
+    DiagnosisWatcher(HealDependencies ports, EngineWatcher engine, StateFolder folder, Executor executor) {
         this.folder = folder;
         this.logEnd = folder.recall(FILE, LogEnd.class);
         this.ports = ports;

@@ -22,7 +22,7 @@ final class EngineWatcher {
     /** After this time a slow router no longer explains a missing address. */
     private static final Duration LATEST_ADDRESS = Duration.ofMinutes(30);
 
-    private final HealPorts ports;
+    private final HealDependencies ports;
     private final HealClock clock;
     private final StateFolder store;
     private final EngineHistory past;
@@ -43,7 +43,7 @@ final class EngineWatcher {
     private @Nullable Long pendingSince;
     private boolean wasStopped;
 
-    EngineWatcher(HealPorts ports, StateFolder store, StateVersionTracker versions, HealListener listener) {
+    EngineWatcher(HealDependencies ports, StateFolder store, StateVersionTracker versions, HealListener listener) {
         this.ports = ports;
         this.clock = ports.clock();
         this.store = store;
@@ -66,7 +66,7 @@ final class EngineWatcher {
 
     SwarmSnapshot poll() {
         long started = clock.nanos();
-        SwarmObservation observation = ports.gateway().observe();
+        EngineReplies observation = ports.gateway().observe();
         if (Thread.currentThread().isInterrupted()) {
             throw new CancellationException("the agent stopped during a poll");
         }
@@ -113,7 +113,7 @@ final class EngineWatcher {
      * The engine says {@code pending} after a start without a quorum, until it has seen a leader. A time-out keeps the
      * timer; a stopped engine resets it.
      */
-    private void watchBoot(SwarmObservation observation, SwarmSnapshot seen) {
+    private void watchBoot(EngineReplies observation, SwarmSnapshot seen) {
 
         if (observation.info() instanceof ApiReply.Ok<EngineInfo>(EngineInfo info)) {
             // A node that restarts itself meanwhile says "error" from then on.

@@ -42,7 +42,7 @@ final class EvidenceGatherer {
     private record Probe(
             CompletableFuture<ManagerProbe.Outcome> direct, Map<String, CompletableFuture<PeerReply>> asked) {}
 
-    private final HealPorts ports;
+    private final HealDependencies ports;
     private final Executor executor;
     private final Map<Endpoint, Evidence.Sighting> sightings = new HashMap<>();
     /** Since when each manager has been silent. */
@@ -53,7 +53,7 @@ final class EvidenceGatherer {
 
     private @Nullable Evidence latest;
 
-    EvidenceGatherer(HealPorts ports, Executor executor) {
+    EvidenceGatherer(HealDependencies ports, Executor executor) {
         this.ports = ports;
         this.executor = executor;
     }

@@ -55,7 +55,7 @@ final class HealCycle {
     record Authority(
             SwarmConfig config, @Nullable Long masterSinceNanos, BooleanSupplier configLasts, BooleanSupplier lasts) {}
 
-    private final HealPorts ports;
+    private final HealDependencies ports;
     private final HealClock clock;
     private final StateFolder folder;
     private final Executor executor;
@@ -81,7 +81,7 @@ final class HealCycle {
     private @Nullable Long addressesNanos;
 
     HealCycle(
-            HealPorts ports,
+            HealDependencies ports,
             StateFolder folder,
             Journal journal,
             HealRecorder recorder,

@@ -32,14 +32,14 @@ final class OverlayNetworkRecovery {
      */
     private record Ended(String id, SwarmGateway.ForceRequest request, String answer, long index, long untilNanos) {}
 
-    private final HealPorts ports;
+    private final HealDependencies ports;
     private final HealClock clock;
     private final EngineWatcher engine;
     private final Journal journal;
     private @Nullable Ended ended;
     private @Nullable Long retriedNanos;
 
-    OverlayNetworkRecovery(HealPorts ports, EngineWatcher engine, Journal journal) {
+    OverlayNetworkRecovery(HealDependencies ports, EngineWatcher engine, Journal journal) {
         this.ports = ports;
         this.clock = ports.clock();
         this.engine = engine;

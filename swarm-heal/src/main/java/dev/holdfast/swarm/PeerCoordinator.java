@@ -5,8 +5,8 @@ import dev.holdfast.swarm.peer.PeerReply;
 import dev.holdfast.swarm.peer.PeerRequest;
 import dev.holdfast.swarm.peer.Peers;
 import dev.holdfast.swarm.peer.StateVersion;
+import dev.holdfast.swarm.promise.LocalSwarmView;
 import dev.holdfast.swarm.promise.PromiseStore;
-import dev.holdfast.swarm.promise.PromiserView;
 import dev.holdfast.swarm.services.ReportedServices;
 import java.time.Duration;
 import java.util.Comparator;
@@ -32,7 +32,7 @@ final class PeerCoordinator {
 
     private static final Duration HEAL_WITHIN = Duration.ofSeconds(2);
 
-    private final HealPorts ports;
+    private final HealDependencies ports;
     private final EngineWatcher engine;
     private final StateVersionTracker versions;
     private final PromiseStore promises;
@@ -41,7 +41,7 @@ final class PeerCoordinator {
     private ReportedServices services = ReportedServices.NONE;
 
     PeerCoordinator(
-            HealPorts ports,
+            HealDependencies ports,
             EngineWatcher engine,
             StateVersionTracker versions,
             PromiseStore promises,
@@ -181,10 +181,10 @@ final class PeerCoordinator {
     }
 
     /** {@return what this agent sees, as the rules for promises need it; may be called from any thread} */
-    PromiserView view(String nodeId) {
+    LocalSwarmView view(String nodeId) {
         SwarmHealer.Poll poll = engine.latest();
         SwarmSnapshot seen = poll == null ? null : poll.snapshot();
         SwarmState state = seen == null || seen.isStale(ports.clock().nanos()) ? null : seen.state();
-        return new PromiserView(state, nodeId, versions.clusterId(), versions.stateVersion());
+        return new LocalSwarmView(state, nodeId, versions.clusterId(), versions.stateVersion());
     }
 }

@@ -35,7 +35,7 @@ public final class RaftReconnector {
 
     private final Connections connections;
     private final ManagerProbe probe;
-    private final OpenStatusProbe statuses;
+    private final PublicStatusProbe statuses;
     private final Journal journal;
     private final HealClock clock;
     private final Supplier<HealMode> policy;
@@ -44,7 +44,7 @@ public final class RaftReconnector {
     RaftReconnector(
             Connections connections,
             ManagerProbe probe,
-            OpenStatusProbe statuses,
+            PublicStatusProbe statuses,
             Journal journal,
             HealClock clock,
             Supplier<HealMode> policy) {

@@ -31,7 +31,7 @@ public final class SwarmClassifier {
     }
 
     /** Classifies one observation, completed at {@code observedNanos}. */
-    public static SwarmSnapshot classify(SwarmObservation observation, long observedNanos) {
+    public static SwarmSnapshot classify(EngineReplies observation, long observedNanos) {
         return switch (observation.info()) {
             case ApiReply.Ok<EngineInfo>(EngineInfo info) ->
                 new SwarmClassifier(info, observedNanos).byInfo(observation.nodes());

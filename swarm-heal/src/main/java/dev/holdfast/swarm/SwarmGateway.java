@@ -6,7 +6,7 @@ import java.net.InetAddress;
 public interface SwarmGateway extends AutoCloseable {
 
     /** Polls once. Changes nothing, throws nothing: a failure is part of the observation. */
-    SwarmObservation observe();
+    EngineReplies observe();
 
     /**
      * Calls {@code init} with {@code ForceNewCluster}: this node becomes the only manager of its cluster, keeping

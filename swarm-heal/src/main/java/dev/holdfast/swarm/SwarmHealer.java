@@ -2,9 +2,9 @@ package dev.holdfast.swarm;
 
 import dev.holdfast.swarm.condition.Conditions;
 import dev.holdfast.swarm.condition.Situation;
-import dev.holdfast.swarm.peer.PeerAnswers;
 import dev.holdfast.swarm.peer.PeerReply;
 import dev.holdfast.swarm.peer.PeerRequest;
+import dev.holdfast.swarm.peer.PeerRequestHandler;
 import dev.holdfast.swarm.peer.StateVersion;
 import dev.holdfast.swarm.promise.PromiseStore;
 import java.io.IOException;
@@ -81,7 +81,7 @@ public final class SwarmHealer implements AutoCloseable {
         }
     }
 
-    private final HealPorts ports;
+    private final HealDependencies ports;
     private final HealClock clock;
     private final ExecutorService probes;
     private final Journal journal;
@@ -114,7 +114,7 @@ public final class SwarmHealer implements AutoCloseable {
      */
     public SwarmHealer(
             SwarmConfig config,
-            HealPorts ports,
+            HealDependencies ports,
             StateFolder folder,
             HealListener listener,
             Maintenance maintenance,
@@ -280,7 +280,7 @@ public final class SwarmHealer implements AutoCloseable {
     }
 
     /** {@return the handler for healing requests: promises, a request to heal, and those about services} */
-    public PeerAnswers answers() {
+    public PeerRequestHandler answers() {
         return (from, request) -> switch (request) {
             case PeerRequest.Promise promise ->
                 promises.answer(

@@ -42,14 +42,14 @@ final class Agents {
     }
 
     /** Every engine shows the same, each as its own node. */
-    void allShow(SwarmObservation seen) {
+    void allShow(EngineReplies seen) {
         for (int i = 1; i <= rigs.size(); i++) {
             shows(i, seen);
         }
     }
 
-    void shows(int number, SwarmObservation seen) {
-        SwarmObservation own = Swarms.at(number, seen);
+    void shows(int number, EngineReplies seen) {
+        EngineReplies own = Swarms.at(number, seen);
         rig(number).engine = () -> own;
     }
 

@@ -38,7 +38,7 @@ class ConditionsTest {
         @Nullable
         Long masterSince = now - 300 * SECOND;
 
-        SwarmObservation observation = Swarms.noLeader(2);
+        EngineReplies observation = Swarms.noLeader(2);
         boolean neverLooked;
         long observedAt = now;
         long stateSince = now - 40 * SECOND;
@@ -206,11 +206,11 @@ class ConditionsTest {
     }
 
     private static Consumer<Case> engine(EngineInfo info, ApiReply<List<SwarmNode>> nodes) {
-        return s -> s.observation = new SwarmObservation(new ApiReply.Ok<>(info), nodes);
+        return s -> s.observation = new EngineReplies(new ApiReply.Ok<>(info), nodes);
     }
 
     private static Consumer<Case> fault(EngineFault fault) {
-        return s -> s.observation = new SwarmObservation(new ApiReply.Failed<>(fault, "x"), new ApiReply.NotAsked<>());
+        return s -> s.observation = new EngineReplies(new ApiReply.Failed<>(fault, "x"), new ApiReply.NotAsked<>());
     }
 
     static Stream<Row> rows() {
@@ -231,7 +231,7 @@ class ConditionsTest {
                 force("a cold boot: no leader was ever seen, only the engine knows managers", s -> {
                     s.byLeader = List.of();
                     s.cluster = null;
-                    s.observation = new SwarmObservation(
+                    s.observation = new EngineReplies(
                             new ApiReply.Ok<>(Swarms.engine("pending", true, Swarms.managers(2, 0))),
                             new ApiReply.Refused<>(500, Swarms.NO_LEADER_MESSAGE));
                 }),

@@ -107,7 +107,7 @@ class HealOrderTest {
     })
     void notEvenAnOrderDestroysSomething(String situation, String reason) throws IOException {
         Rig rig = new Rig(stateDir);
-        Supplier<SwarmObservation> engine = switch (situation) {
+        Supplier<EngineReplies> engine = switch (situation) {
             case "leader" -> () -> Swarms.hasLeader(2, 2);
             case "electing" -> () -> Swarms.electing(2);
             case "inactive" -> Swarms::inactive;

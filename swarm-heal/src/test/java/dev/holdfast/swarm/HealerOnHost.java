@@ -45,7 +45,7 @@ final class HealerOnHost implements Agent, SwarmGateway, Peers, HealListener, He
                 host.scenario().witness() == 0 ? new Witness.Gateway() : new Witness.Host(Swarms.ip("10.0.0.99"));
         this.healer = new SwarmHealer(
                 Rig.config(mode, patience, List.of(witness)),
-                new HealPorts(
+                new HealDependencies(
                         this,
                         new Services(),
                         this::answers,
@@ -199,7 +199,7 @@ final class HealerOnHost implements Agent, SwarmGateway, Peers, HealListener, He
     // ---- the engine
 
     @Override
-    public SwarmObservation observe() {
+    public EngineReplies observe() {
         Host.View view = host.poll();
         if (view.says() == Host.Says.DOWN) {
             return Swarms.down();
@@ -216,7 +216,7 @@ final class HealerOnHost implements Agent, SwarmGateway, Peers, HealListener, He
                 "",
                 managers,
                 leads ? Swarms.CLUSTER : null);
-        return new SwarmObservation(
+        return new EngineReplies(
                 new ApiReply.Ok<>(info),
                 switch (view.says()) {
                     case LEADER -> new ApiReply.Ok<>(nodes(view, managers));

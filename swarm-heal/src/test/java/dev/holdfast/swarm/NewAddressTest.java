@@ -73,7 +73,7 @@ class NewAddressTest {
         moved();
         EngineInfo info = new EngineInfo("active", true, "m1", "10.0.0.99", "", List.of(), Swarms.CLUSTER);
         rig.engine = () ->
-                new SwarmObservation(new ApiReply.Ok<>(info), new ApiReply.Ok<>(Swarms.nodes(Swarms.managers(1, 1))));
+                new EngineReplies(new ApiReply.Ok<>(info), new ApiReply.Ok<>(Swarms.nodes(Swarms.managers(1, 1))));
         rig.runSeconds(30);
         HealStatus status = rig.healer.status();
         assertThat(status.plan().reasonLabel()).isEqualTo("has-leader");

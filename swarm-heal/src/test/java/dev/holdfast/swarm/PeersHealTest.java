@@ -19,11 +19,11 @@ class PeersHealTest {
     Path stateDir;
 
     /** A cluster whose nodes were last changed at this index of raft. */
-    private static SwarmObservation hasLeader(int count, int leader, long index) {
+    private static EngineReplies hasLeader(int count, int leader, long index) {
         List<SwarmNode> nodes = Swarms.managers(count, leader).stream()
                 .map(m -> new SwarmNode(m.id(), m.hostname(), "manager", "active", "ready", "", index, m))
                 .toList();
-        return new SwarmObservation(Swarms.hasLeader(count, leader).info(), new ApiReply.Ok<>(nodes));
+        return new EngineReplies(Swarms.hasLeader(count, leader).info(), new ApiReply.Ok<>(nodes));
     }
 
     private Agents agents(int count, HealMode mode) {

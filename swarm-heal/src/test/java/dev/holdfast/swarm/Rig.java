@@ -33,7 +33,7 @@ final class Rig implements HealListener {
     final List<String> heard = new ArrayList<>();
     final Set<Endpoint> answering = ConcurrentHashMap.newKeySet();
     final Set<InetAddress> local = new HashSet<>(Set.of(Swarms.ip("10.0.0.1"), Swarms.ip("10.0.0.70")));
-    Supplier<SwarmObservation> engine = () -> Swarms.hasLeader(2, 2);
+    Supplier<EngineReplies> engine = () -> Swarms.hasLeader(2, 2);
     Function<SwarmGateway.ForceRequest, ApiReply<String>> onForce = request -> {
         engine = () -> Swarms.hasLeader(1, 1);
         return new ApiReply.Ok<>("m1");
@@ -128,7 +128,7 @@ final class Rig implements HealListener {
     SwarmHealer newHealer(HealMode mode) {
         SwarmGateway gateway = new SwarmGateway() {
             @Override
-            public SwarmObservation observe() {
+            public EngineReplies observe() {
                 return engine.get();
             }
 
@@ -156,7 +156,7 @@ final class Rig implements HealListener {
         };
         healer = new SwarmHealer(
                 config(mode),
-                new HealPorts(
+                new HealDependencies(
                         gateway,
                         services,
                         this::answers,

@@ -125,7 +125,7 @@ class SwarmClassifierTest {
     @MethodSource("observations")
     void everyObservationHasItsState(
             String name, ApiReply<EngineInfo> info, ApiReply<List<SwarmNode>> nodes, SwarmState expected) {
-        SwarmSnapshot snapshot = SwarmClassifier.classify(new SwarmObservation(info, nodes), 42);
+        SwarmSnapshot snapshot = SwarmClassifier.classify(new EngineReplies(info, nodes), 42);
         assertThat(snapshot.state()).isEqualTo(expected);
         assertThat(snapshot.detail()).isNotBlank();
         assertThat(snapshot.observedNanos()).isEqualTo(42);
@@ -134,7 +134,7 @@ class SwarmClassifierTest {
     @Test
     void aForbiddenSocketIsNamed() {
         SwarmSnapshot snapshot = SwarmClassifier.classify(
-                new SwarmObservation(
+                new EngineReplies(
                         new ApiReply.Failed<>(EngineFault.PERMISSION_DENIED, "/var/run/docker.sock"),
                         new ApiReply.NotAsked<>()),
                 0);

@@ -354,7 +354,7 @@ class SwarmHealerTest {
         for (int i = 0; i < 2; i++) {
             Rig rig = rigs.get(i);
             Rig other = rigs.get(1 - i);
-            SwarmObservation seen = Swarms.at(i + 1, Swarms.noLeader(5));
+            EngineReplies seen = Swarms.at(i + 1, Swarms.noLeader(5));
             rig.local.add(Swarms.ip("10.0.0." + (i + 1)));
             rig.engine = () -> seen;
             rig.answering.add(Swarms.endpoint(2 - i));
@@ -535,7 +535,7 @@ class SwarmHealerTest {
         rig.newHealer(HealMode.GUARDED);
         rig.master();
         for (String state : List.of("pending", "error")) {
-            rig.engine = () -> new SwarmObservation(
+            rig.engine = () -> new EngineReplies(
                     new ApiReply.Ok<>(Swarms.engine(state, true, Swarms.managers(2, 0))),
                     Swarms.noLeader(2).nodes());
             rig.runSeconds(40);
@@ -710,8 +710,7 @@ class SwarmHealerTest {
                     "",
                     Swarms.managers(2, 0),
                     new ClusterFacts("c", true, 4789, null));
-            return new SwarmObservation(
-                    new ApiReply.Ok<>(info), new ApiReply.Ok<>(Swarms.nodes(Swarms.managers(2, 2))));
+            return new EngineReplies(new ApiReply.Ok<>(info), new ApiReply.Ok<>(Swarms.nodes(Swarms.managers(2, 2))));
         };
         rig.runSeconds(20);
         rig.newHealer(HealMode.GUARDED);
@@ -728,7 +727,7 @@ class SwarmHealerTest {
         List<Manager> two = List.of(
                 new Manager("m1", "host1", new Endpoint("10.0.0.1", 4377), "", false),
                 new Manager("m2", "host2", new Endpoint("10.0.0.2", 4377), "", false));
-        rig.engine = () -> new SwarmObservation(
+        rig.engine = () -> new EngineReplies(
                 new ApiReply.Ok<>(Swarms.engine("active", true, two)),
                 new ApiReply.Refused<>(500, Swarms.NO_LEADER_MESSAGE));
         rig.master();
@@ -741,7 +740,7 @@ class SwarmHealerTest {
         Rig rig = new Rig(stateDir);
         rig.master();
         for (EngineFault fault : EngineFault.values()) {
-            rig.engine = () -> new SwarmObservation(new ApiReply.Failed<>(fault, "x"), new ApiReply.NotAsked<>());
+            rig.engine = () -> new EngineReplies(new ApiReply.Failed<>(fault, "x"), new ApiReply.NotAsked<>());
             rig.runSeconds(60);
             HealStatus status = rig.healer.status();
             assertThat(status.state()).isEqualTo(SwarmState.DOCKER_DOWN);
@@ -760,10 +759,10 @@ class SwarmHealerTest {
         Rig rig = new Rig(stateDir);
         SwarmHealer healer = new SwarmHealer(
                 Rig.config(HealMode.GUARDED),
-                new HealPorts(
+                new HealDependencies(
                         new SwarmGateway() {
                             @Override
-                            public SwarmObservation observe() {
+                            public EngineReplies observe() {
                                 return rig.forced.isEmpty() ? Swarms.noLeader(2) : Swarms.hasLeader(1, 1);
                             }
 

@@ -46,24 +46,24 @@ final class Swarms {
         return new EngineInfo(state, control, "m1", "10.0.0.1", "", remotes, null);
     }
 
-    static SwarmObservation hasLeader(int count, int leader) {
+    static EngineReplies hasLeader(int count, int leader) {
         return hasLeader(count, leader, 10);
     }
 
     /** The same with raft's index of the latest change. */
-    static SwarmObservation hasLeader(int count, int leader, long index) {
+    static EngineReplies hasLeader(int count, int leader, long index) {
         EngineInfo info = new EngineInfo("active", true, "m1", "10.0.0.1", "", managers(count, 0), CLUSTER);
         List<SwarmNode> nodes = managers(count, leader).stream()
                 .map(m -> new SwarmNode(m.id(), m.hostname(), "manager", "active", "ready", "", index, m))
                 .toList();
-        return new SwarmObservation(new ApiReply.Ok<>(info), new ApiReply.Ok<>(nodes));
+        return new EngineReplies(new ApiReply.Ok<>(info), new ApiReply.Ok<>(nodes));
     }
 
     /** What this observation shows, as the engine of m{@code number} would show it. */
-    static SwarmObservation at(int number, SwarmObservation seen) {
+    static EngineReplies at(int number, EngineReplies seen) {
         return seen.info() instanceof ApiReply.Ok<EngineInfo>(EngineInfo info)
                         && !info.nodeId().isEmpty()
-                ? new SwarmObservation(
+                ? new EngineReplies(
                         new ApiReply.Ok<>(new EngineInfo(
                                 info.localNodeState(),
                                 info.controlAvailable(),
@@ -76,25 +76,25 @@ final class Swarms {
                 : seen;
     }
 
-    static SwarmObservation noLeader(int count) {
-        return new SwarmObservation(
+    static EngineReplies noLeader(int count) {
+        return new EngineReplies(
                 new ApiReply.Ok<>(engine("active", true, managers(count, 0))),
                 new ApiReply.Refused<>(500, NO_LEADER_MESSAGE));
     }
 
     /** As after a start of the engine that was followed by no leader. */
-    static SwarmObservation booting(int count) {
-        return new SwarmObservation(
+    static EngineReplies booting(int count) {
+        return new EngineReplies(
                 new ApiReply.Ok<>(engine("pending", true, managers(count, 0))),
                 new ApiReply.Refused<>(500, NO_LEADER_MESSAGE));
     }
 
-    static SwarmObservation down() {
-        return new SwarmObservation(new ApiReply.Failed<>(EngineFault.NOT_RUNNING, "dead"), new ApiReply.NotAsked<>());
+    static EngineReplies down() {
+        return new EngineReplies(new ApiReply.Failed<>(EngineFault.NOT_RUNNING, "dead"), new ApiReply.NotAsked<>());
     }
 
-    static SwarmObservation electing(int count) {
-        return new SwarmObservation(
+    static EngineReplies electing(int count) {
+        return new EngineReplies(
                 new ApiReply.Ok<>(engine("active", true, managers(count, 0))),
                 new ApiReply.Refused<>(500, "rpc error: code = DeadlineExceeded desc = context deadline exceeded"));
     }
@@ -104,8 +104,8 @@ final class Swarms {
         return new Evidence.Sighting(true, nanos, null, "");
     }
 
-    static SwarmObservation inactive() {
-        return new SwarmObservation(
+    static EngineReplies inactive() {
+        return new EngineReplies(
                 new ApiReply.Ok<>(new EngineInfo("inactive", false, "", "", "", List.of(), null)),
                 new ApiReply.NotAsked<>());
     }

@@ -5,14 +5,14 @@ import dev.holdfast.agent.config.ConfigSource;
 import dev.holdfast.agent.config.Host;
 import dev.holdfast.agent.config.KeepalivedImporter;
 import dev.holdfast.agent.config.LoadedConfig;
-import dev.holdfast.agent.init.AddressSurvey;
-import dev.holdfast.agent.init.DefaultAnswers;
-import dev.holdfast.agent.init.FirstConfiguration;
 import dev.holdfast.agent.init.HostSurvey;
+import dev.holdfast.agent.init.InitConfigFile;
+import dev.holdfast.agent.init.InitDefaults;
 import dev.holdfast.agent.init.InitRefusal;
 import dev.holdfast.agent.init.InitRefusedException;
 import dev.holdfast.agent.init.LocalHostSurvey;
 import dev.holdfast.agent.init.OtherHost;
+import dev.holdfast.agent.init.VipUsage;
 import dev.holdfast.config.report.ConfigException;
 import dev.holdfast.config.report.ConfigWarning;
 import dev.holdfast.swarm.DefaultGateway;
@@ -183,12 +183,12 @@ record InitCommand(Output output, Path keepalivedConf) implements Subcommand {
                     "--vip",
                     "The virtual address, in this host's network: a free one, or the one that other hosts have already",
                     "",
-                    text -> DefaultAnswers.vip(text, host));
+                    text -> InitDefaults.vip(text, host));
             NetworkCard card = answer(
                     parsed,
                     "--interface",
                     "The network interface",
-                    DefaultAnswers.card(vip.address(), host)
+                    InitDefaults.card(vip.address(), host)
                             .map(NetworkCard::name)
                             .orElse(""),
                     name -> card(name, host));
@@ -198,11 +198,11 @@ record InitCommand(Output output, Path keepalivedConf) implements Subcommand {
             }
             Set<ObservedAdvert> heard = Set.of();
             try {
-                AddressSurvey found = LocalHostSurvey.find(vip.address(), card, host);
+                VipUsage found = LocalHostSurvey.find(vip.address(), card, host);
                 heard = found.heard();
                 Optional<ObservedAdvert> master = found.toJoin(vip.address(), id, parsed.hasMatchedOption("--peers"));
                 if (master.isPresent()) {
-                    AddressSurvey.checkAddresses(master.get(), vip.address(), host);
+                    VipUsage.checkAddresses(master.get(), vip.address(), host);
                 }
                 List<OtherHost> known = master.isPresent() ? OtherHost.knownTo(vip.address()) : List.of();
                 return new Place(
@@ -234,7 +234,7 @@ record InitCommand(Output output, Path keepalivedConf) implements Subcommand {
         master.ifPresent(router -> output.err()
                 .println(router.source() + " has " + address + " now, with the virtual router id "
                         + router.virtualRouterId() + ". This host joins it."));
-        DefaultAnswers.addresses(place.vip(), master, host).stream()
+        InitDefaults.addresses(place.vip(), master, host).stream()
                 .skip(1)
                 .forEach(more -> output.err()
                         .println("It also advertises " + more.address() + ", which this host will take over too."));
@@ -247,8 +247,8 @@ record InitCommand(Output output, Path keepalivedConf) implements Subcommand {
         List<IpAddress> peers = peers(parsed, host, place);
         int id = master.isPresent() ? master.get().virtualRouterId() : virtualRouterId(parsed, place);
         Map<String, Integer> priorities = priorities(parsed, host, place);
-        FirstConfiguration first = new FirstConfiguration(
-                DefaultAnswers.addresses(place.vip(), master, host),
+        InitConfigFile first = new InitConfigFile(
+                InitDefaults.addresses(place.vip(), master, host),
                 place.card().name(),
                 Host.isWireless(place.card().name()),
                 id,
@@ -280,7 +280,7 @@ record InitCommand(Output output, Path keepalivedConf) implements Subcommand {
     private Map<String, Integer> priorities(ParseResult parsed, HostSurvey host, Place place) {
         if (place.master().isPresent() && !parsed.hasMatchedOption("--nodes")) {
             return Map.of(
-                    host.hostName(), DefaultAnswers.priorityBelow(place.master().get(), place.known(), place.card()));
+                    host.hostName(), InitDefaults.priorityBelow(place.master().get(), place.known(), place.card()));
         }
         List<String> nodes = host.nodes().isEmpty() ? List.of(host.hostName()) : host.nodes();
         return answer(
@@ -288,7 +288,7 @@ record InitCommand(Output output, Path keepalivedConf) implements Subcommand {
                 "--nodes",
                 "The names of all nodes, highest priority first, as in cube01,cube02,cube03",
                 String.join(",", nodes),
-                text -> DefaultAnswers.priorities(list(text)));
+                text -> InitDefaults.priorities(list(text)));
     }
 
     private List<IpAddress> peers(ParseResult parsed, HostSurvey host, Place place) throws InitRefusedException {
@@ -301,7 +301,7 @@ record InitCommand(Output output, Path keepalivedConf) implements Subcommand {
                     host);
         }
         ObservedAdvert master = place.master().orElseThrow();
-        List<IpAddress> known = DefaultAnswers.peers(master, place.known(), place.card());
+        List<IpAddress> known = InitDefaults.peers(master, place.known(), place.card());
         if (known.isEmpty() && !parsed.hasMatchedOption("--peers") && !asks(parsed)) {
             throw new InitRefusedException(
                     InitRefusal.PEERS_UNKNOWN,
@@ -351,7 +351,7 @@ record InitCommand(Output output, Path keepalivedConf) implements Subcommand {
                 parsed,
                 "--virtual-router-id",
                 "The virtual router id",
-                String.valueOf(DefaultAnswers.virtualRouterId(place.heard())),
+                String.valueOf(InitDefaults.virtualRouterId(place.heard())),
                 InitCommand::virtualRouterId);
         place.heard().stream()
                 .filter(router -> router.virtualRouterId() == id)

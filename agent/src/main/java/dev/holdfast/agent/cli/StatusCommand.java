@@ -3,8 +3,8 @@ package dev.holdfast.agent.cli;
 import com.fasterxml.jackson.databind.JsonNode;
 import dev.holdfast.agent.control.ControlClient;
 import dev.holdfast.agent.control.ControlException;
-import dev.holdfast.agent.status.ClusterTable;
-import dev.holdfast.agent.status.StatusTable;
+import dev.holdfast.agent.status.ClusterStatusText;
+import dev.holdfast.agent.status.HostStatusText;
 import java.nio.file.Path;
 import java.time.Clock;
 import java.time.Duration;
@@ -84,8 +84,8 @@ record StatusCommand(Output output) implements Subcommand {
     private static String text(ParseResult parsed) throws ControlException {
         String host = parsed.matchedPositionalValue(0, "");
         return host.isEmpty()
-                ? ClusterTable.of(all(parsed), Clock.system(ZoneId.systemDefault()))
-                : StatusTable.of(one(parsed, host));
+                ? ClusterStatusText.of(all(parsed), Clock.system(ZoneId.systemDefault()))
+                : HostStatusText.of(one(parsed, host));
     }
 
     private static JsonNode all(ParseResult parsed) throws ControlException {
@@ -96,6 +96,6 @@ record StatusCommand(Output output) implements Subcommand {
         Path runDir = CommonOptions.runDir(parsed);
         return host.equals(THIS_HOST)
                 ? new ControlClient(runDir).ask("status")
-                : ClusterTable.statusOf(all(parsed), host);
+                : ClusterStatusText.statusOf(all(parsed), host);
     }
 }

@@ -1,23 +1,23 @@
 package dev.holdfast.agent.config;
 
 import dev.holdfast.vrrp.engine.neighbours.TokenBucket;
-import dev.holdfast.vrrp.engine.spec.Announcements;
+import dev.holdfast.vrrp.engine.spec.AnnounceSpec;
 import java.time.Duration;
 
 /** Reads how addresses are announced: the defaults for all instances, and the overrides of each instance. */
 final class AnnounceReader {
     /** The settings in {@code vrrp.announce}. */
-    record General(Announcements announcements, int perSecond) {}
+    record General(AnnounceSpec announcements, int perSecond) {}
 
     private AnnounceReader() {}
 
     /** Reads the defaults for all instances. */
     static General general(HoconSection section) {
-        Announcements usual = Announcements.DEFAULT;
+        AnnounceSpec usual = AnnounceSpec.DEFAULT;
         // By default, announcements after a lower-priority advert use the same values as those after a take-over.
         int repeat = repeat(section, "repeat", 1, usual.repeat());
         Duration delay = delay(section, "delay", usual.delay());
-        Announcements announcements = read(section, usual, repeat, delay, repeat, delay);
+        AnnounceSpec announcements = read(section, usual, repeat, delay, repeat, delay);
         int perSecond = section.integer(
                 "per-second", TokenBucket.MIN_PER_SECOND, TokenBucket.MAX_PER_SECOND, TokenBucket.DEFAULT_PER_SECOND);
         section.finish();
@@ -25,23 +25,23 @@ final class AnnounceReader {
     }
 
     /** Reads the settings of one instance. */
-    static Announcements ofInstance(HoconSection section, Announcements general) {
+    static AnnounceSpec ofInstance(HoconSection section, AnnounceSpec general) {
         int repeat = repeat(section, "repeat", 1, general.repeat());
         Duration delay = delay(section, "delay", general.delay());
-        Announcements announcements =
+        AnnounceSpec announcements =
                 read(section, general, repeat, delay, general.lowerPriorityRepeat(), general.lowerPriorityDelay());
         section.finish();
         return announcements;
     }
 
-    private static Announcements read(
+    private static AnnounceSpec read(
             HoconSection section,
-            Announcements fallback,
+            AnnounceSpec fallback,
             int repeat,
             Duration delay,
             int lowerPriorityRepeat,
             Duration lowerPriorityDelay) {
-        return new Announcements(
+        return new AnnounceSpec(
                 repeat,
                 delay,
                 interval(section, "spacing", fallback.spacing()),
@@ -54,14 +54,14 @@ final class AnnounceReader {
     }
 
     private static int repeat(HoconSection section, String key, int least, int fallback) {
-        return section.integer(key, least, Announcements.MAX_REPEAT, fallback);
+        return section.integer(key, least, AnnounceSpec.MAX_REPEAT, fallback);
     }
 
     private static Duration delay(HoconSection section, String key, Duration fallback) {
-        return section.duration(key, Duration.ZERO, Announcements.MAX_DELAY, fallback);
+        return section.duration(key, Duration.ZERO, AnnounceSpec.MAX_DELAY, fallback);
     }
 
     private static Duration interval(HoconSection section, String key, Duration fallback) {
-        return section.duration(key, Duration.ZERO, Announcements.MAX_INTERVAL, fallback);
+        return section.duration(key, Duration.ZERO, AnnounceSpec.MAX_INTERVAL, fallback);
     }
 }

@@ -115,7 +115,7 @@ public final class ConfigHostChecks {
         }
     }
 
-    private void runner(String key, Command command, Optional<String> user, ScriptWriters writers) {
+    private void runner(String key, Command command, Optional<String> user, ScriptWritePolicy writers) {
         user.filter(name -> !host.hasUser(name))
                 .ifPresent(name -> warn(WarningReason.USER_MISSING, key + ".user", "this host has no user " + name));
         if (user.isEmpty() || user.get().equals("root")) {

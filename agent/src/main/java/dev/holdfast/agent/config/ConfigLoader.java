@@ -166,7 +166,8 @@ public final class ConfigLoader {
 
         SecretFileReader keys = new SecretFileReader(environment);
         HoconSection vrrp = holdfast.section("vrrp");
-        ScriptWriters writers = vrrp.choice("script-writers", List.of(ScriptWriters.values()), ScriptWriters.GROUP);
+        ScriptWritePolicy writers =
+                vrrp.choice("script-writers", List.of(ScriptWritePolicy.values()), ScriptWritePolicy.GROUP);
         InstanceReader reader = new InstanceReader(
                 report,
                 node,

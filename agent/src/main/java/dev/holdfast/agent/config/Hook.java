@@ -11,7 +11,7 @@ import java.util.Optional;
  * @param timeout when it is killed with its children, 1 s..1 d; empty: never
  * @param writers who else may be able to change it if it runs as root
  */
-public record Hook(Command command, Optional<String> user, Optional<Duration> timeout, ScriptWriters writers) {
+public record Hook(Command command, Optional<String> user, Optional<Duration> timeout, ScriptWritePolicy writers) {
     /** Creates a hook that runs as the agent's user, without a timeout. */
     public static Hook of(String... argv) {
         return of(Command.of(argv));
@@ -19,6 +19,6 @@ public record Hook(Command command, Optional<String> user, Optional<Duration> ti
 
     /** The same for a command. */
     public static Hook of(Command command) {
-        return new Hook(command, Optional.empty(), Optional.empty(), ScriptWriters.GROUP);
+        return new Hook(command, Optional.empty(), Optional.empty(), ScriptWritePolicy.GROUP);
     }
 }

@@ -11,9 +11,9 @@ final class HookReader {
     private static final String TIMEOUT_FORM = "off, or a time 1s..1d";
     private static final Duration LONGEST_WAIT = Duration.ofHours(1);
 
-    private final ScriptWriters writers;
+    private final ScriptWritePolicy writers;
 
-    HookReader(ScriptWriters writers) {
+    HookReader(ScriptWritePolicy writers) {
         this.writers = writers;
     }
 

@@ -5,7 +5,7 @@ import dev.holdfast.config.report.FaultReason;
 import dev.holdfast.config.report.Suggestions;
 import dev.holdfast.config.report.WarningReason;
 import dev.holdfast.config.text.Durations;
-import dev.holdfast.vrrp.engine.spec.Announcements;
+import dev.holdfast.vrrp.engine.spec.AnnounceSpec;
 import dev.holdfast.vrrp.engine.spec.InstanceSpec;
 import dev.holdfast.vrrp.engine.spec.LinkAddress;
 import dev.holdfast.vrrp.engine.spec.Routing;
@@ -50,7 +50,7 @@ final class InstanceReader {
     private final ProtocolOptionsReader protocolReader;
     private boolean notifyPriorityChanges;
     private final VirtualMacReader virtualMacs;
-    private Announcements announcements = Announcements.DEFAULT;
+    private AnnounceSpec announcements = AnnounceSpec.DEFAULT;
 
     /** The identity of a virtual router (RFC 9568 section 5.2.3). */
     private record Router(String interfaceName, int virtualRouterId, IpFamily family) {}
@@ -172,7 +172,7 @@ final class InstanceReader {
                     section, Placed.values(addresses), priority, initialState, preemptDelay, proof.password());
         }
         Optional<VirtualMac> virtualMac = virtualMacs.read(section, name, family, virtualRouterId, transport);
-        Announcements announce = AnnounceReader.ofInstance(section.section("announce"), announcements);
+        AnnounceSpec announce = AnnounceReader.ofInstance(section.section("announce"), announcements);
         TrackConfig track = track(section.section("track"));
         priorities.checkFailover(section, track, preempt);
         NotifyConfig hooks = hookReader

@@ -3,7 +3,7 @@ package dev.holdfast.agent.config;
 import dev.holdfast.config.report.FaultReason;
 import dev.holdfast.config.report.WarningReason;
 import dev.holdfast.swarm.Secret;
-import dev.holdfast.swarm.managers.KeepMode;
+import dev.holdfast.swarm.managers.MaintenanceMode;
 import dev.holdfast.swarm.managers.ManagersConfig;
 import dev.holdfast.swarm.managers.RejoinMode;
 import java.time.Duration;
@@ -40,7 +40,7 @@ final class ManagersReader {
             report.fault(FaultReason.OUT_OF_RANGE, managers.path("target"), Integer.toString(target), TARGET);
             target = defaults.target();
         }
-        KeepMode mode = managers.choice("mode", List.of(KeepMode.values()), defaults.mode());
+        MaintenanceMode mode = managers.choice("mode", List.of(MaintenanceMode.values()), defaults.mode());
         Duration deadAfter =
                 managers.duration("dead-after", ManagersConfig.LEAST_DEAD_AFTER, DAY, defaults.deadAfter());
         managers.finish();

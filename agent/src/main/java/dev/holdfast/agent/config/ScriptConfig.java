@@ -29,7 +29,7 @@ public record ScriptConfig(
         boolean reverse,
         Init init,
         Optional<String> user,
-        ScriptWriters writers)
+        ScriptWritePolicy writers)
         implements TrackerConfig {
 
     /**
@@ -55,7 +55,7 @@ public record ScriptConfig(
             boolean reverse,
             Init init,
             Optional<String> user) {
-        this(name, command, interval, timeout, rise, fall, weight, reverse, init, user, ScriptWriters.GROUP);
+        this(name, command, interval, timeout, rise, fall, weight, reverse, init, user, ScriptWritePolicy.GROUP);
     }
 
     @Override

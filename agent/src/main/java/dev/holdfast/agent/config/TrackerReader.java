@@ -33,15 +33,15 @@ final class TrackerReader {
             "a process's name, and parameters if they matter: one string or a list of words";
 
     private final ConfigReport report;
-    private final ScriptWriters writers;
+    private final ScriptWritePolicy writers;
 
-    private TrackerReader(ConfigReport report, ScriptWriters writers) {
+    private TrackerReader(ConfigReport report, ScriptWritePolicy writers) {
         this.report = report;
         this.writers = writers;
     }
 
     /** Everything under {@code scripts}, {@code checks}, {@code files} and {@code processes}, in this order. */
-    static List<TrackerConfig> read(HoconSection vrrp, ScriptWriters writers, ConfigReport report) {
+    static List<TrackerConfig> read(HoconSection vrrp, ScriptWritePolicy writers, ConfigReport report) {
         TrackerReader reader = new TrackerReader(report, writers);
         List<TrackerConfig> trackers = new ArrayList<>();
         reader.all(vrrp, TrackerKind.SCRIPT, reader::script, trackers);

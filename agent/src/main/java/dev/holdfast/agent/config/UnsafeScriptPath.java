@@ -28,7 +28,7 @@ import org.jspecify.annotations.Nullable;
  * @param text a sentence that describes the problem, without a period
  * @param remedy how to fix it
  */
-public record UnsafeScriptPath(Path path, ScriptWriters who, String text, String remedy) {
+public record UnsafeScriptPath(Path path, ScriptWritePolicy who, String text, String remedy) {
     /** The PATH for programs that are named without a directory. */
     public static final String SEARCH_PATH = "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin";
 
@@ -58,7 +58,7 @@ public record UnsafeScriptPath(Path path, ScriptWriters who, String text, String
     private static final int BY_OTHERS = 0002;
 
     /** Describes the problem, and whether the program still runs as root under this setting. */
-    public String consequence(ScriptWriters accepted) {
+    public String consequence(ScriptWritePolicy accepted) {
         return text + (accepted.accept(who) ? ", which runs as root" : ", so it does not run as root");
     }
 
@@ -193,7 +193,7 @@ public record UnsafeScriptPath(Path path, ScriptWriters who, String text, String
         return isOpenToAll(folder)
                 ? Optional.of(new UnsafeScriptPath(
                         missing,
-                        ScriptWriters.EVERYBODY,
+                        ScriptWritePolicy.EVERYBODY,
                         missing + " does not exist, and any user can create it",
                         "keep programs where only root can write"))
                 : Optional.empty();
@@ -206,7 +206,7 @@ public record UnsafeScriptPath(Path path, ScriptWriters who, String text, String
         // In a sticky directory, users can't replace each other's files. A link has no permissions.
         boolean permissionsCount = type != LINK && !(type == FOLDER && (mode & STICKY) != 0);
         if (permissionsCount && (mode & BY_OTHERS) != 0) {
-            return found(path, ScriptWriters.EVERYBODY, "any user", "chmod o-w ");
+            return found(path, ScriptWritePolicy.EVERYBODY, "any user", "chmod o-w ");
         }
         if (number(attributes, "uid") != 0) {
             String owner = Files.getOwner(path, LinkOption.NOFOLLOW_LINKS).getName();
@@ -214,15 +214,15 @@ public record UnsafeScriptPath(Path path, ScriptWriters who, String text, String
             if (folder != null && isOpenToAll(folder)) {
                 return Optional.of(new UnsafeScriptPath(
                         path,
-                        ScriptWriters.EVERYBODY,
+                        ScriptWritePolicy.EVERYBODY,
                         "any user could have created " + path + ", and it belongs to " + owner,
                         "keep programs where only root can write"));
             }
-            return found(path, ScriptWriters.GROUP, "the user " + owner, "chown -h root ");
+            return found(path, ScriptWritePolicy.GROUP, "the user " + owner, "chown -h root ");
         }
         if (permissionsCount && (mode & BY_GROUP) != 0 && number(attributes, "gid") != 0) {
             Object group = Files.getAttribute(path, "unix:group", LinkOption.NOFOLLOW_LINKS);
-            return found(path, ScriptWriters.GROUP, "the group " + group, "chmod g-w ");
+            return found(path, ScriptWritePolicy.GROUP, "the group " + group, "chmod g-w ");
         }
         return Optional.empty();
     }
@@ -235,7 +235,7 @@ public record UnsafeScriptPath(Path path, ScriptWriters who, String text, String
         return (int) Objects.requireNonNull(attributes.get(name));
     }
 
-    private static Optional<UnsafeScriptPath> found(Path path, ScriptWriters who, String name, String remedy) {
+    private static Optional<UnsafeScriptPath> found(Path path, ScriptWritePolicy who, String name, String remedy) {
         return Optional.of(new UnsafeScriptPath(path, who, name + " can change " + path, remedy + path));
     }
 }

@@ -8,7 +8,7 @@ import dev.holdfast.agent.config.HoldfastConfig;
 import dev.holdfast.agent.config.Host;
 import dev.holdfast.agent.config.LoadedConfig;
 import dev.holdfast.agent.config.NotifyConfig;
-import dev.holdfast.agent.config.ScriptWriters;
+import dev.holdfast.agent.config.ScriptWritePolicy;
 import dev.holdfast.agent.control.ControlClient;
 import dev.holdfast.agent.control.ControlException;
 import dev.holdfast.agent.status.HostProblems;
@@ -133,7 +133,7 @@ public final class Doctor {
                     .host
                     .capabilities()
                     .ifPresent(set -> examination.add(
-                            SystemCheck.capabilities(set, config.vrrp().realTime())));
+                            SystemSettingsCheck.capabilities(set, config.vrrp().realTime())));
         }
         examination.docker(agents.isPresent());
         examination.network();
@@ -240,7 +240,7 @@ public final class Doctor {
     }
 
     /** Something that the agent runs. */
-    private record Run(String name, Command command, Optional<String> user, ScriptWriters writers) {}
+    private record Run(String name, Command command, Optional<String> user, ScriptWritePolicy writers) {}
 
     private void programs() throws InterruptedException {
         Host asked = Host.ofThisHost();
@@ -260,7 +260,7 @@ public final class Doctor {
             Path program = run.command().program();
             boolean folder = asked.hasDirectory(program);
             boolean asRoot = run.user().isEmpty() || run.user().get().equals("root");
-            add(ProgramCheck.judge(new ProgramCheck.Program(
+            add(ScriptCheck.judge(new ScriptCheck.Program(
                     program,
                     folder || asked.hasFile(program),
                     folder || asked.canExecute(program),
@@ -344,17 +344,18 @@ public final class Doctor {
         List<InstanceSpec> ofKeepalived = host.keepalived();
         Map<Wire, List<InstanceSpec>> wires = new LinkedHashMap<>();
         for (InstanceSpec spec : specs) {
-            add(NetworkCheck.card(spec, cards, virtual, setting));
-            add(SystemCheck.port(spec, Host.ofThisHost()::masterOf, setting));
+            add(InterfaceAndAdvertCheck.card(spec, cards, virtual, setting));
+            add(SystemSettingsCheck.port(spec, Host.ofThisHost()::masterOf, setting));
             if (Host.isWireless(spec.interfaceName())) {
-                add(SystemCheck.wireless(spec, setting));
+                add(SystemSettingsCheck.wireless(spec, setting));
             }
-            add(SystemCheck.kernel(spec, HostFacts::sysctl));
-            add(SystemCheck.keepalived(spec, ofKeepalived));
+            add(SystemSettingsCheck.kernel(spec, HostFacts::sysctl));
+            add(SystemSettingsCheck.keepalived(spec, ofKeepalived));
             for (NetworkCard card : cards) {
                 if (card.name().equals(spec.interfaceName())) {
                     host.networkd(card.index())
-                            .ifPresent(told -> add(SystemCheck.networkd(card.name(), told.link(), told.network())));
+                            .ifPresent(told ->
+                                    add(SystemSettingsCheck.networkd(card.name(), told.link(), told.network())));
                     if (card.up() && spec.transport() instanceof Transport.Multicast) {
                         wires.computeIfAbsent(new Wire(card.index(), spec.family()), _ -> new ArrayList<>())
                                 .add(spec);
@@ -385,7 +386,7 @@ public final class Doctor {
                 "adverts on " + specs.getFirst().interfaceName() + ", for " + Math.max(1, howLong.toSeconds()) + " s");
         try {
             Set<ObservedAdvert> heard = NetworkScan.overhear(wire.ifindex(), wire.family(), groups, howLong);
-            specs.forEach(spec -> add(NetworkCheck.wire(spec, heard, setting)));
+            specs.forEach(spec -> add(InterfaceAndAdvertCheck.wire(spec, heard, setting)));
         } catch (EngineException e) {
             unseen.add("adverts on " + specs.getFirst().interfaceName() + ": " + e.getMessage());
         }

@@ -46,7 +46,7 @@ final class FirewallAdvice {
     }
 
     /** A packet must pass every chain, so each gets a command. */
-    private String commands(Traffic traffic, String other, boolean in) {
+    private String commands(RequiredTraffic traffic, String other, boolean in) {
         String ip = (traffic.group().isEmpty() ? other : traffic.group()).contains(":") ? "ip6" : "ip";
         Set<String> commands = new LinkedHashSet<>();
         String table = "";
@@ -77,11 +77,11 @@ final class FirewallAdvice {
 
     /** The commands that open all ports of a configuration, one line for each kind of firewall. */
     static List<String> openAll(HoldfastConfig config) {
-        List<Traffic> all = new ArrayList<>(
-                config.vrrp().specs().stream().map(Traffic::adverts).toList());
-        all.addAll(Traffic.ofAgents(config, at -> !at.isLoopbackAddress()));
+        List<RequiredTraffic> all = new ArrayList<>(
+                config.vrrp().specs().stream().map(RequiredTraffic::adverts).toList());
+        all.addAll(RequiredTraffic.ofAgents(config, at -> !at.isLoopbackAddress()));
         if (config.swarm().enabled()) {
-            all.addAll(Traffic.ofSwarm(Traffic.OVERLAY_PORT));
+            all.addAll(RequiredTraffic.ofSwarm(RequiredTraffic.OVERLAY_PORT));
         }
         boolean ipv6 = config.vrrp().specs().stream().anyMatch(spec -> spec.family() == IpFamily.IPV6);
         return List.of(
@@ -93,31 +93,32 @@ final class FirewallAdvice {
     }
 
     /** firewall-cmd refuses protocols and ports in one call. */
-    private static String firewalld(List<Traffic> all) {
-        List<Traffic> ports = all.stream().filter(each -> each.port() != 0).toList();
+    private static String firewalld(List<RequiredTraffic> all) {
+        List<RequiredTraffic> ports =
+                all.stream().filter(each -> each.port() != 0).toList();
         String addPorts = join(ports, each -> "--add-port=" + each.port() + "/" + each.protocolName(), " ");
         return (ports.size() < all.size() ? "firewall-cmd --permanent --add-protocol=vrrp && " : "")
                 + (ports.isEmpty() ? "" : "firewall-cmd --permanent " + addPorts + " && ") + "firewall-cmd --reload";
     }
 
     /** Not every version of ufw knows VRRP. */
-    private static String ufw(Traffic traffic, String other, boolean in) {
+    private static String ufw(RequiredTraffic traffic, String other, boolean in) {
         String vrrp = traffic.group().isEmpty() ? (in ? "from " : "to ") + other : "to " + traffic.group();
         return "ufw allow " + (in ? "" : "out ")
                 + (traffic.port() == 0 ? vrrp : traffic.port() + "/" + traffic.protocolName());
     }
 
-    private static String nft(Traffic traffic) {
+    private static String nft(RequiredTraffic traffic) {
         return (traffic.port() == 0 ? "meta l4proto 112" : traffic.protocolName() + " dport " + traffic.port())
                 + " accept";
     }
 
-    private static String iptables(Traffic traffic) {
+    private static String iptables(RequiredTraffic traffic) {
         return "-p " + (traffic.port() == 0 ? "112" : traffic.protocolName() + " --dport " + traffic.port())
                 + " -j ACCEPT";
     }
 
-    private static String join(List<Traffic> all, Function<Traffic, String> text, String between) {
+    private static String join(List<RequiredTraffic> all, Function<RequiredTraffic, String> text, String between) {
         return all.stream().map(text).distinct().collect(Collectors.joining(between));
     }
 }

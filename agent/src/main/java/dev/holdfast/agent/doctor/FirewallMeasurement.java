@@ -45,7 +45,7 @@ final class FirewallMeasurement {
      * @param inbound whether this host was the receiver
      * @param atSender whether the sender's own firewall dropped it
      */
-    record Lost(Traffic traffic, String from, String to, String address, boolean inbound, boolean atSender) {}
+    record Lost(RequiredTraffic traffic, String from, String to, String address, boolean inbound, boolean atSender) {}
 
     FirewallMeasurement(FirewallProbePlan plan, FirewallProbes.Client client) {
         this.plan = plan;
@@ -71,9 +71,10 @@ final class FirewallMeasurement {
         }
         if (unmeasured.isEmpty()) {
             specs.stream()
-                    .filter(spec -> !measured.contains(key(Traffic.adverts(spec), plan.ifindex(spec), spec.family())))
-                    .forEach(spec -> unmeasured.add(Traffic.adverts(spec).text() + " on " + spec.interfaceName()
-                            + ": no other agent is known there"));
+                    .filter(spec ->
+                            !measured.contains(key(RequiredTraffic.adverts(spec), plan.ifindex(spec), spec.family())))
+                    .forEach(spec -> unmeasured.add(RequiredTraffic.adverts(spec)
+                                    .text() + " on " + spec.interfaceName() + ": no other agent is known there"));
             if (!plan.swarmTraffic().stream().allMatch(traffic -> measured.contains(traffic.id()))) {
                 unmeasured.add("the Swarm's ports: no other agent is known in its network");
             }
@@ -95,11 +96,11 @@ final class FirewallMeasurement {
     }
 
     /** A port is measured once for each host, VRRP once for each interface and family. */
-    private static String key(Traffic traffic, int ifindex, IpFamily family) {
+    private static String key(RequiredTraffic traffic, int ifindex, IpFamily family) {
         return traffic.port() == 0 ? traffic.id() + " " + ifindex + " " + family : traffic.id();
     }
 
-    private static String key(Traffic traffic, ProbePacket packet) {
+    private static String key(RequiredTraffic traffic, ProbePacket packet) {
         return key(traffic, packet.ifindex(), packet.remote().family());
     }
 
@@ -111,7 +112,7 @@ final class FirewallMeasurement {
         for (InetAddress remote : addresses) {
             try {
                 InetAddress local = plan.source(remote);
-                Map<Traffic, ProbePacket> packets = plan.packets(local, remote);
+                Map<RequiredTraffic, ProbePacket> packets = plan.packets(local, remote);
                 packets.entrySet().removeIf(each -> !tried.add(key(each.getKey(), each.getValue())));
                 if (!packets.isEmpty()) {
                     exchange(local, remote, packets);
@@ -127,11 +128,11 @@ final class FirewallMeasurement {
         }
     }
 
-    private void exchange(InetAddress local, InetAddress remote, Map<Traffic, ProbePacket> packets)
+    private void exchange(InetAddress local, InetAddress remote, Map<RequiredTraffic, ProbePacket> packets)
             throws IOException, InterruptedException {
         int token = ThreadLocalRandom.current().nextInt(1_000_000_000);
-        List<String> ids =
-                new ArrayList<>(packets.keySet().stream().map(Traffic::id).toList());
+        List<String> ids = new ArrayList<>(
+                packets.keySet().stream().map(RequiredTraffic::id).toList());
         try (FirewallProbeSession session = new FirewallProbeSession(token, packets)) {
             for (int round = 0; ; round++) {
                 JsonNode ours = session.report();
@@ -160,7 +161,7 @@ final class FirewallMeasurement {
     }
 
     private void compare(
-            String other, String address, Map<Traffic, ProbePacket> packets, JsonNode ours, JsonNode theirs) {
+            String other, String address, Map<RequiredTraffic, ProbePacket> packets, JsonNode ours, JsonNode theirs) {
         packets.forEach((traffic, packet) -> {
             if (!theirs.has(traffic.id())) {
                 unmeasured.add(traffic.text() + ": " + other + " does not expect them at " + address);

@@ -69,8 +69,8 @@ record FirewallProbePlan(HoldfastConfig config, Optional<SwarmSnapshot> swarm, L
     }
 
     /** Each packet goes to the other host, or to a group on its link, to which it could send by itself. */
-    Map<Traffic, ProbePacket> packets(InetAddress local, InetAddress remote) throws IOException {
-        Map<Traffic, ProbePacket> packets = new LinkedHashMap<>();
+    Map<RequiredTraffic, ProbePacket> packets(InetAddress local, InetAddress remote) throws IOException {
+        Map<RequiredTraffic, ProbePacket> packets = new LinkedHashMap<>();
         for (InstanceSpec spec : config.vrrp().specs()) {
             int ifindex = ifindex(spec);
             Optional<IpAddress> source = spec.transport().source();
@@ -78,19 +78,19 @@ record FirewallProbePlan(HoldfastConfig config, Optional<SwarmSnapshot> swarm, L
                     && cards.stream().anyMatch(card -> card.index() == ifindex && isOn(card, remote))) {
                 IpAddress from = source.orElseGet(() -> new IpAddress(spec.family(), 0, 0));
                 packets.put(
-                        Traffic.adverts(spec),
+                        RequiredTraffic.adverts(spec),
                         new ProbePacket(Linux.IPPROTO_VRRP, 0, 0, ifindex, from, to.group(spec.family())));
             } else if (peers(spec).contains(ip(remote)) && source.stream().allMatch(ip(local)::equals)) {
                 packets.put(
-                        Traffic.adverts(spec),
+                        RequiredTraffic.adverts(spec),
                         new ProbePacket(Linux.IPPROTO_VRRP, 0, 0, ifindex, ip(local), ip(remote)));
             }
         }
         if (remote.isLinkLocalAddress()) {
             return packets;
         }
-        List<Traffic> ports =
-                new ArrayList<>(Traffic.ofAgents(config, at -> at.isAnyLocalAddress() || at.equals(local)));
+        List<RequiredTraffic> ports =
+                new ArrayList<>(RequiredTraffic.ofAgents(config, at -> at.isAnyLocalAddress() || at.equals(local)));
         String inSwarm = swarm.map(SwarmSnapshot::nodeAddress).orElse("");
         if (config.swarm().enabled()
                 && (inSwarm.isEmpty() || inSwarm.equals(ip(local).toString()))) {
@@ -98,7 +98,7 @@ record FirewallProbePlan(HoldfastConfig config, Optional<SwarmSnapshot> swarm, L
         }
         NetworkInterface card = NetworkInterface.getByInetAddress(local);
         int large = card == null ? LARGEST : Math.min(LARGEST, card.getMTU());
-        for (Traffic each : ports) {
+        for (RequiredTraffic each : ports) {
             packets.put(
                     each,
                     new ProbePacket(each.protocol(), each.port(), each.large() ? large : 0, 0, ip(local), ip(remote)));
@@ -106,11 +106,13 @@ record FirewallProbePlan(HoldfastConfig config, Optional<SwarmSnapshot> swarm, L
         return packets;
     }
 
-    List<Traffic> swarmTraffic() {
+    List<RequiredTraffic> swarmTraffic() {
         int port = swarm.map(SwarmSnapshot::cluster)
                 .map(ClusterFacts::dataPathPort)
                 .orElse(0);
-        return config.swarm().enabled() ? Traffic.ofSwarm(port == 0 ? Traffic.OVERLAY_PORT : port) : List.of();
+        return config.swarm().enabled()
+                ? RequiredTraffic.ofSwarm(port == 0 ? RequiredTraffic.OVERLAY_PORT : port)
+                : List.of();
     }
 
     /** 0 if the interface is missing. */

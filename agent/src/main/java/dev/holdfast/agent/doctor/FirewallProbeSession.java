@@ -11,13 +11,13 @@ import java.util.function.Predicate;
 /** One host's side of a measurement. Both hosts derive the marks of their packets from the same token. */
 final class FirewallProbeSession implements AutoCloseable {
     private final int token;
-    private final Map<Traffic, ProbePacket> packets;
-    private final Map<Traffic, ProbePacket.Listener> listeners = new HashMap<>();
-    private final Map<Traffic, Integer> errors = new HashMap<>();
+    private final Map<RequiredTraffic, ProbePacket> packets;
+    private final Map<RequiredTraffic, ProbePacket.Listener> listeners = new HashMap<>();
+    private final Map<RequiredTraffic, Integer> errors = new HashMap<>();
     private int rounds;
 
     /** Starts listening. */
-    FirewallProbeSession(int token, Map<Traffic, ProbePacket> packets) {
+    FirewallProbeSession(int token, Map<RequiredTraffic, ProbePacket> packets) {
         this.token = token;
         this.packets = packets;
         try {
@@ -48,7 +48,7 @@ final class FirewallProbeSession implements AutoCloseable {
         return report;
     }
 
-    private int mark(Traffic traffic) {
+    private int mark(RequiredTraffic traffic) {
         return token + traffic.id().hashCode();
     }
 

@@ -103,7 +103,7 @@ public final class FirewallProbes {
                 if (!plan.allows(client)) {
                     return answer.put("refused", "unknown-host");
                 }
-                Map<Traffic, ProbePacket> packets = plan.packets(local, client);
+                Map<RequiredTraffic, ProbePacket> packets = plan.packets(local, client);
                 packets.keySet().removeIf(traffic -> !wanted.contains(traffic.id()));
                 session = new FirewallProbeSession(key.token(), packets);
                 sessions.put(key, session);

@@ -111,7 +111,7 @@ final class HostFacts {
         String state = text(link).orElse("");
         StringBuilder network = new StringBuilder();
         Stream.of("NETWORK_FILE", "NETWORK_FILE_DROPINS")
-                .flatMap(key -> SystemCheck.value(state, key).stream())
+                .flatMap(key -> SystemSettingsCheck.value(state, key).stream())
                 .flatMap(files -> Stream.of(files.replace("\"", "").split("[: ]", -1)))
                 .filter(file -> !file.isEmpty())
                 .forEach(file -> network.append(text(Path.of(file)).orElse("")).append('\n'));

@@ -34,7 +34,7 @@ public final class HttpApi implements AutoCloseable {
 
     /** Starts serving as soon as the address can be bound. */
     public HttpApi(InetSocketAddress listen, Pages pages, ServerSentEvents streams) {
-        this(listen, pages, streams, Duration.ofSeconds(5), SpareDescriptors::exist);
+        this(listen, pages, streams, Duration.ofSeconds(5), OpenFileLimit::exist);
     }
 
     HttpApi(

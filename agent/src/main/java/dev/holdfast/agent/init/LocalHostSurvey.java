@@ -4,8 +4,8 @@ import dev.holdfast.agent.config.ConfigLoader;
 import dev.holdfast.swarm.ApiReply;
 import dev.holdfast.swarm.DefaultGateway;
 import dev.holdfast.swarm.EngineInfo;
+import dev.holdfast.swarm.EngineReplies;
 import dev.holdfast.swarm.SwarmNode;
-import dev.holdfast.swarm.SwarmObservation;
 import dev.holdfast.swarm.docker.DockerSwarmGateway;
 import dev.holdfast.vrrp.engine.advert.NetworkScan;
 import dev.holdfast.vrrp.engine.advert.ObservedAdvert;
@@ -54,7 +54,7 @@ public final class LocalHostSurvey {
         boolean inSwarm = false;
         if (reachable) {
             try (DockerSwarmGateway gateway = new DockerSwarmGateway(docker)) {
-                SwarmObservation seen = gateway.observe();
+                EngineReplies seen = gateway.observe();
                 nodes = nodes(seen);
                 inSwarm = seen.info() instanceof ApiReply.Ok<EngineInfo>(EngineInfo info)
                         && !info.nodeId().isEmpty();
@@ -70,7 +70,7 @@ public final class LocalHostSurvey {
                 inSwarm);
     }
 
-    private static List<SwarmNode> nodes(SwarmObservation seen) {
+    private static List<SwarmNode> nodes(EngineReplies seen) {
         return seen.nodes() instanceof ApiReply.Ok<List<SwarmNode>>(List<SwarmNode> nodes)
                 ? nodes.stream()
                         .filter(node -> !node.hostname().isEmpty())
@@ -95,26 +95,26 @@ public final class LocalHostSurvey {
      *
      * @throws InitRefusedException if this process may not listen
      */
-    public static AddressSurvey find(IpAddress vip, NetworkCard card, HostSurvey host)
+    public static VipUsage find(IpAddress vip, NetworkCard card, HostSurvey host)
             throws InitRefusedException, InterruptedException {
         if (host.has(Set.of(vip))) {
-            return new AddressSurvey(holder(vip), Set.of(), false);
+            return new VipUsage(holder(vip), Set.of(), false);
         }
         Set<ObservedAdvert> heard = routersOn(card, vip.family(), LISTEN);
         if (heard.stream().anyMatch(router -> router.addresses().contains(vip)) || !answers(vip)) {
-            return new AddressSurvey(AddressSurvey.Here.NOTHING, heard, false);
+            return new VipUsage(VipUsage.Here.NOTHING, heard, false);
         }
-        return new AddressSurvey(AddressSurvey.Here.NOTHING, routersOn(card, vip.family(), LISTEN_ON), true);
+        return new VipUsage(VipUsage.Here.NOTHING, routersOn(card, vip.family(), LISTEN_ON), true);
     }
 
-    private static AddressSurvey.Here holder(IpAddress own) throws InterruptedException {
+    private static VipUsage.Here holder(IpAddress own) throws InterruptedException {
         if (OtherHost.knownTo(own).stream().anyMatch(host -> host.priority() > 0)) {
-            return AddressSurvey.Here.HOLDFAST;
+            return VipUsage.Here.HOLDFAST;
         }
         boolean keepalived = ProcessHandle.allProcesses()
                 .flatMap(process -> process.info().command().stream())
                 .anyMatch(command -> command.endsWith("/keepalived"));
-        return keepalived ? AddressSurvey.Here.KEEPALIVED : AddressSurvey.Here.HOST;
+        return keepalived ? VipUsage.Here.KEEPALIVED : VipUsage.Here.HOST;
     }
 
     private static Set<ObservedAdvert> routersOn(NetworkCard card, IpFamily family, Duration howLong)

@@ -16,7 +16,7 @@ import dev.holdfast.swarm.ForceResult;
 import dev.holdfast.swarm.Outage;
 import dev.holdfast.swarm.Reason;
 import dev.holdfast.swarm.SwarmState;
-import dev.holdfast.swarm.managers.KeepTask;
+import dev.holdfast.swarm.managers.MaintenanceTask;
 import dev.holdfast.swarm.managers.ManagersStatus;
 import dev.holdfast.swarm.once.OnceKeeper;
 import dev.holdfast.swarm.services.ServiceHealth;
@@ -281,7 +281,7 @@ public final class AgentMetrics {
             for (OnceKeeper.State state : OnceKeeper.State.values()) {
                 once.add(
                         kept.tasks().stream()
-                                .filter(task -> task.task() == KeepTask.ONCE
+                                .filter(task -> task.task() == MaintenanceTask.ONCE
                                         && task.plan().equals(state.label()))
                                 .count(),
                         "state",

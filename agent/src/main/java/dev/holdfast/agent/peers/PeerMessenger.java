@@ -2,19 +2,19 @@ package dev.holdfast.agent.peers;
 
 import dev.holdfast.agent.config.PeersConfig;
 import dev.holdfast.agent.status.PeersStatus;
-import dev.holdfast.peer.AgentKeys;
-import dev.holdfast.peer.PeerAnswer;
+import dev.holdfast.peer.ChannelResponse;
 import dev.holdfast.peer.PeerChannel;
 import dev.holdfast.peer.PeerCounters;
 import dev.holdfast.peer.PeerLimits;
 import dev.holdfast.peer.PeerRefusal;
 import dev.holdfast.peer.PeerState;
+import dev.holdfast.peer.PinnedAgentKeys;
 import dev.holdfast.swarm.Endpoint;
 import dev.holdfast.swarm.SwarmSnapshot;
 import dev.holdfast.swarm.peer.AgentReport;
-import dev.holdfast.swarm.peer.PeerAnswers;
 import dev.holdfast.swarm.peer.PeerReply;
 import dev.holdfast.swarm.peer.PeerRequest;
+import dev.holdfast.swarm.peer.PeerRequestHandler;
 import dev.holdfast.swarm.peer.Peers;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
@@ -53,11 +53,11 @@ public final class PeerMessenger implements Peers, AutoCloseable {
 
     private static final Logger LOG = LoggerFactory.getLogger(PeerMessenger.class);
 
-    private final PeerAnswers answers;
+    private final PeerRequestHandler answers;
     private final Supplier<AgentReport> own;
     private final Supplier<Set<InetAddress>> local;
     private final Supplier<Set<InetAddress>> swarm;
-    private final AgentKeys keys;
+    private final PinnedAgentKeys keys;
     private final PeerCounters counters = new PeerCounters();
     private final RequestCounts requests = new RequestCounts();
     private final PeerReports heard = new PeerReports();
@@ -66,7 +66,7 @@ public final class PeerMessenger implements Peers, AutoCloseable {
     private final Semaphore wake = new Semaphore(0);
     private volatile @Nullable Wanted wanted;
     private volatile @Nullable PeerChannel channel;
-    private volatile PeerDirectory directory = PeerDirectory.EMPTY;
+    private volatile ConfiguredPeers directory = ConfiguredPeers.EMPTY;
     private volatile String fault = "";
     private volatile boolean closed;
     private @Nullable Thread thread;
@@ -85,18 +85,18 @@ public final class PeerMessenger implements Peers, AutoCloseable {
     /**
      * A link that does nothing until the first {@link #apply}.
      *
-     * @param answers answers the others, see {@link OwnAnswers}
+     * @param answers answers the others, see {@link ReportRequestHandler}
      * @param own this agent's report
      * @param local this host's addresses
      * @param swarm where the Swarm's nodes are, see {@link SwarmAddresses}
      * @param keys the keys that identify agents
      */
     public PeerMessenger(
-            PeerAnswers answers,
+            PeerRequestHandler answers,
             Supplier<AgentReport> own,
             Supplier<Set<InetAddress>> local,
             Supplier<Set<InetAddress>> swarm,
-            AgentKeys keys) {
+            PinnedAgentKeys keys) {
         this.answers = answers;
         this.own = own;
         this.local = local;
@@ -153,7 +153,7 @@ public final class PeerMessenger implements Peers, AutoCloseable {
         closeChannel();
         selves.clear();
         if (closed || !now.config().isOn()) {
-            directory = PeerDirectory.EMPTY;
+            directory = ConfiguredPeers.EMPTY;
             return;
         }
         try {
@@ -191,7 +191,7 @@ public final class PeerMessenger implements Peers, AutoCloseable {
         int port = now.config().listen().getPort();
         Set<InetAddress> others = new java.util.HashSet<>(swarm.get());
         others.removeAll(now.virtualAddresses());
-        PeerDirectory next = PeerDirectory.of(
+        ConfiguredPeers next = ConfiguredPeers.of(
                 now.config(),
                 now.unicastPeers(),
                 others,
@@ -234,11 +234,11 @@ public final class PeerMessenger implements Peers, AutoCloseable {
     public Roster roster() {
         PeerChannel open = channel;
         Wanted now = wanted;
-        PeerDirectory known = directory;
+        ConfiguredPeers known = directory;
         if (open == null || now == null) {
             return Roster.NONE;
         }
-        List<String> silent = PeerTable.of(open.peers(), known.counting(), heard.all(), System.nanoTime()).stream()
+        List<String> silent = PeerStatusRows.of(open.peers(), known.counting(), heard.all(), System.nanoTime()).stream()
                 .filter(peer -> peer.counts() && !isHeard(peer))
                 .map(peer -> (peer.name().isEmpty() ? peer.address() : peer.name())
                         + (peer.reason().isEmpty() ? "" : " (" + peer.reason() + ")"))
@@ -313,9 +313,9 @@ public final class PeerMessenger implements Peers, AutoCloseable {
             return new PeerReply.NoAnswer("the channel between the agents is not open");
         }
         return switch (open.ask(agent, PeerCodec.encode(request), within)) {
-            case PeerAnswer.None(PeerRefusal reason, String detail) ->
+            case ChannelResponse.None(PeerRefusal reason, String detail) ->
                 new PeerReply.NoAnswer(detail.isEmpty() ? reason.text() : reason.text() + ": " + detail);
-            case PeerAnswer.Answer(String body) -> understood(agent, body);
+            case ChannelResponse.Answer(String body) -> understood(agent, body);
         };
     }
 
@@ -382,15 +382,16 @@ public final class PeerMessenger implements Peers, AutoCloseable {
             return PeersStatus.OFF;
         }
         String trouble = open == null ? fault : open.fault();
-        PeerDirectory known = directory;
+        ConfiguredPeers known = directory;
         return new PeersStatus(
                 true,
                 trouble.isEmpty()
-                        ? "listening at " + PeerTable.text(now.config().listen())
+                        ? "listening at " + PeerStatusRows.text(now.config().listen())
                         : trouble,
                 // Before the first round, use the number of configured agents.
-                known.equals(PeerDirectory.EMPTY) ? now.config().agents().size() : known.configured(),
-                PeerTable.of(open == null ? List.of() : open.peers(), known.counting(), heard.all(), System.nanoTime()),
+                known.equals(ConfiguredPeers.EMPTY) ? now.config().agents().size() : known.configured(),
+                PeerStatusRows.of(
+                        open == null ? List.of() : open.peers(), known.counting(), heard.all(), System.nanoTime()),
                 requests.all(),
                 counters.all());
     }

@@ -1,9 +1,9 @@
 package dev.holdfast.agent.peers;
 
 import dev.holdfast.peer.PeerRefusal;
-import dev.holdfast.swarm.peer.PeerAnswers;
 import dev.holdfast.swarm.peer.PeerReply;
 import dev.holdfast.swarm.peer.PeerRequest;
+import dev.holdfast.swarm.peer.PeerRequestHandler;
 import java.util.Map;
 
 /**
@@ -11,8 +11,9 @@ import java.util.Map;
  *
  * @param parts the handlers by request type
  */
-public record PeerRequestRouter(Map<Class<? extends PeerRequest>, PeerAnswers> parts) implements PeerAnswers {
-    private static final PeerAnswers NOBODY =
+public record PeerRequestRouter(Map<Class<? extends PeerRequest>, PeerRequestHandler> parts)
+        implements PeerRequestHandler {
+    private static final PeerRequestHandler NOBODY =
             (_, _) -> new PeerReply.Refused(PeerRefusal.UNKNOWN_REQUEST.label(), PeerRefusal.UNKNOWN_REQUEST.text());
 
     public PeerRequestRouter {

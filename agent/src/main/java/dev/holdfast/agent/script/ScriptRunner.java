@@ -1,7 +1,7 @@
 package dev.holdfast.agent.script;
 
 import dev.holdfast.agent.config.Command;
-import dev.holdfast.agent.config.ScriptWriters;
+import dev.holdfast.agent.config.ScriptWritePolicy;
 import dev.holdfast.agent.config.UnsafeScriptPath;
 import java.io.File;
 import java.io.IOException;
@@ -41,7 +41,7 @@ public final class ScriptRunner {
     public static void run(
             Command command,
             Optional<String> user,
-            ScriptWriters writers,
+            ScriptWritePolicy writers,
             Duration limit,
             Consumer<? super ScriptResult> outcome)
             throws InterruptedException {

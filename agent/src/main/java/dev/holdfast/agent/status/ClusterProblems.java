@@ -189,7 +189,7 @@ public final class ClusterProblems {
     /** {@return "not responding", with the time if that is known and a minute or more} */
     static String notResponding(JsonNode agent, Instant now) {
         long minutes = age(agent.path("answeredAt"), now).toMinutes();
-        return "not responding" + (minutes < 1 ? "" : " for " + StatusTable.span(minutes * 60));
+        return "not responding" + (minutes < 1 ? "" : " for " + HostStatusText.span(minutes * 60));
     }
 
     private void checkClock(JsonNode agent) {

@@ -41,12 +41,12 @@ public final class HealText {
                 .append('\n');
         text.append("Next: ").append(next(swarm, now)).append('\n');
         diagnosis(text, swarm.path("diagnosis"));
-        StatusTable.services(text, swarm.path("services"), "Services: ");
+        HostStatusText.services(text, swarm.path("services"), "Services: ");
         conditions(text, swarm.path("conditions"));
         text.append(forces(swarm, now)).append('\n');
         refusals(text, swarm.path("refusals"));
         managers(text, swarm);
-        String tasks = StatusTable.tasks(heal.path("managers"));
+        String tasks = HostStatusText.tasks(heal.path("managers"));
         if (!tasks.isEmpty()) {
             text.append("Maintenance tasks:\n").append(tasks);
         }

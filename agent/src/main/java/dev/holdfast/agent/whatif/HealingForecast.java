@@ -1,7 +1,7 @@
 package dev.holdfast.agent.whatif;
 
 import com.fasterxml.jackson.databind.JsonNode;
-import dev.holdfast.agent.status.StatusTable;
+import dev.holdfast.agent.status.HostStatusText;
 import dev.holdfast.swarm.Action;
 import dev.holdfast.swarm.Plan;
 import dev.holdfast.swarm.Reason;
@@ -56,7 +56,7 @@ record HealingForecast(String host, String plan, String reason, long afterSecond
         String text = switch (plan) {
             case Plan.Act act when act.dryRun() -> host + " could heal it, but its policy is observe.";
             case Plan.Act _ ->
-                host + " heals it " + StatusTable.span(seconds)
+                host + " heals it " + HostStatusText.span(seconds)
                         + " after Docker reports the loss, which takes 15 to 45 s." + waited
                         + " Healing stops the service containers on " + host + " for about 40 s.";
             default -> host + " does not heal it: " + plan.explanation() + " [" + plan.reasonLabel() + "].";

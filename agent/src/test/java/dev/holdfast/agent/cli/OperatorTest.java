@@ -8,7 +8,7 @@ import com.fasterxml.jackson.databind.node.ObjectNode;
 import dev.holdfast.agent.control.ControlServer;
 import dev.holdfast.agent.control.RunDir;
 import dev.holdfast.agent.status.ClusterProblems;
-import dev.holdfast.agent.status.ClusterTable;
+import dev.holdfast.agent.status.ClusterStatusText;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.io.StringWriter;
@@ -219,7 +219,7 @@ class OperatorTest {
                     {"name": "VI_1", "state": "BACKUP", "effectivePriority": 80, "addresses": ["10.0.0.70/24"]}]}},
                   {"address": "10.0.0.4", "error": "connection refused"}]}""");
 
-        assertThat(ClusterTable.of(all, ONE_O_CLOCK)).isEqualTo("""
+        assertThat(ClusterStatusText.of(all, ONE_O_CLOCK)).isEqualTo("""
                 ADDRESS    HOST  SINCE                           NEXT
                 10.0.0.9   a     9 min ago (12:50:00)            b
                 10.0.0.70  a     9 min ago (12:50:00)            b
@@ -246,7 +246,7 @@ class OperatorTest {
                 {"agents": [{"address": "this host", "status": {"node": "a", %1$s}}, {"address": "b", "status": {"node": "b", %1$s}}]}
                 """.formatted(problem));
 
-        assertThat(ClusterTable.of(ClusterProblems.addTo((ObjectNode) all, ONE_O_CLOCK.instant()), ONE_O_CLOCK))
+        assertThat(ClusterStatusText.of(ClusterProblems.addTo((ObjectNode) all, ONE_O_CLOCK.instant()), ONE_O_CLOCK))
                 .endsWith("""
 
                         error: the Swarm has no leader [swarm-no-leader]

@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.holdfast.config.report.ConfigException;
-import dev.holdfast.vrrp.engine.spec.Announcements;
+import dev.holdfast.vrrp.engine.spec.AnnounceSpec;
 import dev.holdfast.vrrp.engine.spec.InstanceSpec;
 import java.time.Duration;
 import java.util.Map;
@@ -29,11 +29,11 @@ class AnnounceReaderTest {
                 .vrrp();
     }
 
-    private static Announcements announcements(String general, String instance) throws ConfigException {
+    private static AnnounceSpec announcements(String general, String instance) throws ConfigException {
         return load(general, instance).specs().getFirst().announcements();
     }
 
-    private static Announcements imported(String globals, String instance) throws ConfigException {
+    private static AnnounceSpec imported(String globals, String instance) throws ConfigException {
         return spec(globals, instance).announcements();
     }
 
@@ -64,7 +64,7 @@ class AnnounceReaderTest {
                 repeat = 3, delay = 7s, spacing = 20ms, lower-priority-repeat = 0, lower-priority-delay = 9s
                 refresh = 1m, refresh-repeat = 2, arp-interval = 1ms, na-interval = 2ms
                 """;
-        Announcements expected = new Announcements(
+        AnnounceSpec expected = new AnnounceSpec(
                 3,
                 Duration.ofSeconds(7),
                 Duration.ofMillis(20),
@@ -76,7 +76,7 @@ class AnnounceReaderTest {
                 Duration.ofMillis(2));
         assertThat(announcements("", all)).isEqualTo(expected);
         assertThat(announcements(all, "")).isEqualTo(expected);
-        assertThat(announcements("", "")).isEqualTo(Announcements.DEFAULT);
+        assertThat(announcements("", "")).isEqualTo(AnnounceSpec.DEFAULT);
         assertThat(load("", "").announcementsPerSecond()).isEqualTo(1000);
         assertThat(load("per-second = 50", "").announcementsPerSecond()).isEqualTo(50);
     }
@@ -84,10 +84,10 @@ class AnnounceReaderTest {
     @Test
     void anInstanceOverridesKeyByKeyAndARivalIsContradictedAsTheGeneralBlockSays() throws ConfigException {
         assertThat(announcements("repeat = 2, delay = 3s", "repeat = 9"))
-                .returns(9, Announcements::repeat)
-                .returns(Duration.ofSeconds(3), Announcements::delay)
-                .returns(2, Announcements::lowerPriorityRepeat)
-                .returns(Duration.ofSeconds(3), Announcements::lowerPriorityDelay);
+                .returns(9, AnnounceSpec::repeat)
+                .returns(Duration.ofSeconds(3), AnnounceSpec::delay)
+                .returns(2, AnnounceSpec::lowerPriorityRepeat)
+                .returns(Duration.ofSeconds(3), AnnounceSpec::lowerPriorityDelay);
     }
 
     @ParameterizedTest
@@ -110,7 +110,7 @@ class AnnounceReaderTest {
 
     @Test
     void keepalivedsKeywordsAreCarriedOver() throws ConfigException {
-        Announcements expected = new Announcements(
+        AnnounceSpec expected = new AnnounceSpec(
                 2,
                 Duration.ofSeconds(10),
                 Duration.ofMillis(100),
@@ -146,21 +146,21 @@ class AnnounceReaderTest {
     @Test
     void minGarpSaysItOnceUnlessSomethingElseIsSaid() throws ConfigException {
         assertThat(imported("vrrp_min_garp", ""))
-                .returns(1, Announcements::repeat)
-                .returns(Duration.ZERO, Announcements::delay)
-                .returns(1, Announcements::lowerPriorityRepeat)
-                .returns(Duration.ZERO, Announcements::refresh);
-        assertThat(imported("vrrp_min_garp\nvrrp_garp_master_repeat 4", "")).returns(4, Announcements::repeat);
-        assertThat(imported("vrrp_min_garp false", "")).isEqualTo(Announcements.DEFAULT);
+                .returns(1, AnnounceSpec::repeat)
+                .returns(Duration.ZERO, AnnounceSpec::delay)
+                .returns(1, AnnounceSpec::lowerPriorityRepeat)
+                .returns(Duration.ZERO, AnnounceSpec::refresh);
+        assertThat(imported("vrrp_min_garp\nvrrp_garp_master_repeat 4", "")).returns(4, AnnounceSpec::repeat);
+        assertThat(imported("vrrp_min_garp false", "")).isEqualTo(AnnounceSpec.DEFAULT);
     }
 
     @Test
     void anExtraInterfaceIsServedByTheRefresh() throws ConfigException {
-        assertThat(imported("", "garp_extra_if all 100")).returns(Duration.ofSeconds(100), Announcements::refresh);
-        assertThat(imported("vrrp_garp_extra_if 100", "")).returns(Duration.ofSeconds(100), Announcements::refresh);
+        assertThat(imported("", "garp_extra_if all 100")).returns(Duration.ofSeconds(100), AnnounceSpec::refresh);
+        assertThat(imported("vrrp_garp_extra_if 100", "")).returns(Duration.ofSeconds(100), AnnounceSpec::refresh);
         assertThat(imported("", "garp_master_refresh 60\ngarp_extra_if 100"))
-                .returns(Duration.ofSeconds(60), Announcements::refresh);
-        assertThat(imported("", "garp_extra_if 0")).isEqualTo(Announcements.DEFAULT);
+                .returns(Duration.ofSeconds(60), AnnounceSpec::refresh);
+        assertThat(imported("", "garp_extra_if 0")).isEqualTo(AnnounceSpec.DEFAULT);
     }
 
     @Test
@@ -177,7 +177,7 @@ class AnnounceReaderTest {
                   interface eth1
                 """;
         assertThat(imported("vrrp_garp_interval 1\n" + groups, ""))
-                .returns(Duration.ofMillis(200), Announcements::arpInterval)
-                .returns(Duration.ofMillis(300), Announcements::naInterval);
+                .returns(Duration.ofMillis(200), AnnounceSpec::arpInterval)
+                .returns(Duration.ofMillis(300), AnnounceSpec::naInterval);
     }
 }

@@ -101,7 +101,7 @@ class ConfigHostChecksTest {
         public Optional<UnsafeScriptPath> writable(Command command) {
             return command.program().endsWith("open.sh")
                     ? Optional.of(new UnsafeScriptPath(
-                            command.program(), ScriptWriters.GROUP, "the user ann can change it", "chown root it"))
+                            command.program(), ScriptWritePolicy.GROUP, "the user ann can change it", "chown root it"))
                     : Optional.empty();
         }
 

@@ -44,13 +44,13 @@ class HookReaderTest {
         assertThat(hooks)
                 .isEqualTo(new NotifyConfig(
                         List.of(
-                                new Hook(Command.of("/bin/a"), nobody, minute, ScriptWriters.ROOT),
-                                new Hook(Command.of("/bin/b", "c"), nobody, minute, ScriptWriters.ROOT)),
+                                new Hook(Command.of("/bin/a"), nobody, minute, ScriptWritePolicy.ROOT),
+                                new Hook(Command.of("/bin/b", "c"), nobody, minute, ScriptWritePolicy.ROOT)),
                         List.of(),
                         List.of(),
                         List.of(),
                         List.of(new Hook(
-                                Command.of("/bin/d"), Optional.of("root"), Optional.empty(), ScriptWriters.ROOT)),
+                                Command.of("/bin/d"), Optional.of("root"), Optional.empty(), ScriptWritePolicy.ROOT)),
                         Duration.ofSeconds(10),
                         false));
     }

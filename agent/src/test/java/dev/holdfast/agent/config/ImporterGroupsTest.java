@@ -88,7 +88,7 @@ class ImporterGroupsTest {
     }
 
     private static Hook hook(String... argv) {
-        return new Hook(Command.of(argv), Optional.empty(), Optional.empty(), ScriptWriters.EVERYBODY);
+        return new Hook(Command.of(argv), Optional.empty(), Optional.empty(), ScriptWritePolicy.EVERYBODY);
     }
 
     @Test

@@ -150,7 +150,7 @@ class KeepalivedImporterTest {
                         false,
                         ScriptConfig.Init.UNKNOWN,
                         Optional.of("root"),
-                        ScriptWriters.EVERYBODY));
+                        ScriptWritePolicy.EVERYBODY));
         assertThat(vrrp.instances().getFirst().track().scripts())
                 .containsExactly(new TrackerReference("apiserver", 0, false));
     }
@@ -470,7 +470,7 @@ class KeepalivedImporterTest {
 
     @ParameterizedTest
     @CsvSource({"enable_script_security, ROOT", "vrrp_version 2, EVERYBODY"})
-    void whoMayChangeScriptsIsAsInKeepalived(String line, ScriptWriters writers) throws ConfigException {
+    void whoMayChangeScriptsIsAsInKeepalived(String line, ScriptWritePolicy writers) throws ConfigException {
         VrrpConfig vrrp = load("global_defs {\n" + line + "\n}\nvrrp_script a {\nscript /bin/a\n}\n"
                         + INSTANCE.formatted("track_script {\na\n}\nnotify /bin/n"))
                 .config()

@@ -7,7 +7,7 @@ import dev.holdfast.config.report.ConfigException;
 import dev.holdfast.config.report.Fault;
 import dev.holdfast.config.report.FaultReason;
 import dev.holdfast.swarm.Secret;
-import dev.holdfast.swarm.managers.KeepMode;
+import dev.holdfast.swarm.managers.MaintenanceMode;
 import dev.holdfast.swarm.managers.ManagersConfig;
 import dev.holdfast.swarm.managers.RejoinMode;
 import java.nio.file.Files;
@@ -58,7 +58,13 @@ class ManagersReaderTest {
                         "managers { target = 5, mode = observe, dead-after = 90s }, heal.rejoin = force, bootstrap = true, services.rebalance = true, unlock-key.file = \""
                                 + file + "\""))
                 .isEqualTo(new ManagersConfig(
-                        5, KeepMode.OBSERVE, Duration.ofSeconds(90), RejoinMode.FORCE, new Secret(KEY), true, true));
+                        5,
+                        MaintenanceMode.OBSERVE,
+                        Duration.ofSeconds(90),
+                        RejoinMode.FORCE,
+                        new Secret(KEY),
+                        true,
+                        true));
     }
 
     @Test

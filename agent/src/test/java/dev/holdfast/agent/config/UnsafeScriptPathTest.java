@@ -40,7 +40,7 @@ class UnsafeScriptPathTest {
         Files.setAttribute(path, "unix:" + attribute, NOBODY, LinkOption.NOFOLLOW_LINKS);
     }
 
-    private static void assertWritable(Path program, ScriptWriters who, Path what) {
+    private static void assertWritable(Path program, ScriptWritePolicy who, Path what) {
         assertThat(UnsafeScriptPath.of(Command.of(program.toString()))).hasValueSatisfying(found -> {
             assertThat(found.who()).isEqualTo(who);
             assertThat(found.path()).isEqualTo(what);
@@ -60,12 +60,12 @@ class UnsafeScriptPathTest {
     void theFileAndEveryFolderOnItsWayCount() throws IOException {
         own(script, "gid");
         mode(script, "rwxrwxr-x");
-        assertWritable(script, ScriptWriters.GROUP, script);
+        assertWritable(script, ScriptWritePolicy.GROUP, script);
         own(inner, "uid");
         mode(script, "rwxr-xr-x");
-        assertWritable(script, ScriptWriters.GROUP, inner);
+        assertWritable(script, ScriptWritePolicy.GROUP, inner);
         mode(folder, "rwxrwxrwx");
-        assertWritable(script, ScriptWriters.EVERYBODY, folder);
+        assertWritable(script, ScriptWritePolicy.EVERYBODY, folder);
     }
 
     /** Else a user makes it between the look and the start. */
@@ -75,7 +75,7 @@ class UnsafeScriptPathTest {
         assertThat(UnsafeScriptPath.of(Command.of(missing.toString()))).isEmpty();
         mode(inner, "rwxrwxrwx");
         Files.setAttribute(inner, "unix:mode", 01777);
-        assertWritable(missing, ScriptWriters.EVERYBODY, missing);
+        assertWritable(missing, ScriptWritePolicy.EVERYBODY, missing);
     }
 
     @Test
@@ -84,10 +84,10 @@ class UnsafeScriptPathTest {
         Path link = Files.createSymbolicLink(elsewhere.resolve("link"), Path.of("../inner/check.sh"));
         assertThat(UnsafeScriptPath.of(Command.of(link.toString()))).isEmpty();
         own(link, "uid");
-        assertWritable(link, ScriptWriters.GROUP, link);
+        assertWritable(link, ScriptWritePolicy.GROUP, link);
         own(inner, "uid");
         mode(inner, "rwxrwxrwx");
-        assertWritable(link, ScriptWriters.EVERYBODY, inner);
+        assertWritable(link, ScriptWritePolicy.EVERYBODY, inner);
     }
 
     @Test
@@ -126,7 +126,7 @@ class UnsafeScriptPathTest {
         mode(python, "rwxrwxrwx");
         for (String line : List.of("#!%s", "#! %s -u", "#!.%s", "#!/usr/bin/env %s")) {
             Files.writeString(script, line.formatted(python) + "\n");
-            assertWritable(script, ScriptWriters.EVERYBODY, python);
+            assertWritable(script, ScriptWritePolicy.EVERYBODY, python);
         }
         Files.writeString(script, "#!" + script + "\0\n");
         assertThat(UnsafeScriptPath.of(Command.of(script.toString())))

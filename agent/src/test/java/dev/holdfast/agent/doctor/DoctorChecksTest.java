@@ -3,7 +3,7 @@ package dev.holdfast.agent.doctor;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.holdfast.agent.Fixtures;
-import dev.holdfast.agent.config.ScriptWriters;
+import dev.holdfast.agent.config.ScriptWritePolicy;
 import dev.holdfast.agent.config.UnsafeScriptPath;
 import dev.holdfast.agent.status.Problem;
 import dev.holdfast.vrrp.engine.advert.ObservedAdvert;
@@ -60,26 +60,27 @@ class DoctorChecksTest {
                 carrier,
                 Stream.of(addresses.split(" ", -1)).map(VipAddress::parse).toList());
         Set<IpAddress> virtual = Set.of(IpAddress.parse("10.0.0.70"));
-        assertThat(String.join(" ", labels(NetworkCheck.card(SPEC, List.of(card), virtual, SETTING))))
+        assertThat(String.join(" ", labels(InterfaceAndAdvertCheck.card(SPEC, List.of(card), virtual, SETTING))))
                 .isEqualTo(expected);
     }
 
     @Test
     void anInterfaceThatIsAPortOfABridge() {
-        assertThat(SystemCheck.port(SPEC, _ -> Optional.empty(), SETTING)).isEmpty();
-        List<Problem> port =
-                SystemCheck.port(SPEC, name -> name.equals("eth0") ? Optional.of("br0") : Optional.empty(), SETTING);
+        assertThat(SystemSettingsCheck.port(SPEC, _ -> Optional.empty(), SETTING))
+                .isEmpty();
+        List<Problem> port = SystemSettingsCheck.port(
+                SPEC, name -> name.equals("eth0") ? Optional.of("br0") : Optional.empty(), SETTING);
         assertThat(labels(port)).containsExactly("interface-is-port");
         assertThat(port.getFirst().remedy()).contains("write br0 as interface of VI_1");
     }
 
     @Test
     void anIdIsTakenWhereAnotherRouterAdvertisesOtherAddressesWithIt() {
-        assertThat(NetworkCheck.wire(SPEC, List.of(advert("10.0.0.61", 51, 90, "10.0.0.70")), SETTING))
+        assertThat(InterfaceAndAdvertCheck.wire(SPEC, List.of(advert("10.0.0.61", 51, 90, "10.0.0.70")), SETTING))
                 .isEmpty();
-        assertThat(NetworkCheck.wire(SPEC, List.of(advert("10.0.0.1", 50, 90, "10.0.0.99")), SETTING))
+        assertThat(InterfaceAndAdvertCheck.wire(SPEC, List.of(advert("10.0.0.1", 50, 90, "10.0.0.99")), SETTING))
                 .isEmpty();
-        List<Problem> taken = NetworkCheck.wire(
+        List<Problem> taken = InterfaceAndAdvertCheck.wire(
                 SPEC,
                 List.of(advert("10.0.0.1", 51, 90, "10.0.0.99"), advert("10.0.0.1", 52, 90, "10.0.0.98")),
                 SETTING);
@@ -93,9 +94,10 @@ class DoctorChecksTest {
     @Test
     void twoWhoAdvertiseTheSameAddressesAreTwoMastersUnlessOneResigns() {
         ObservedAdvert one = advert("10.0.0.61", 51, 90, "10.0.0.70");
-        assertThat(labels(NetworkCheck.wire(SPEC, List.of(one, advert("10.0.0.62", 51, 80, "10.0.0.70")), SETTING)))
+        assertThat(labels(InterfaceAndAdvertCheck.wire(
+                        SPEC, List.of(one, advert("10.0.0.62", 51, 80, "10.0.0.70")), SETTING)))
                 .containsExactly("two-masters");
-        assertThat(NetworkCheck.wire(SPEC, List.of(one, advert("10.0.0.62", 51, 0, "10.0.0.70")), SETTING))
+        assertThat(InterfaceAndAdvertCheck.wire(SPEC, List.of(one, advert("10.0.0.62", 51, 0, "10.0.0.70")), SETTING))
                 .isEmpty();
     }
 
@@ -110,38 +112,39 @@ class DoctorChecksTest {
             """)
     void capabilities(String set, boolean realTime, String expected) {
         long effective = Long.parseUnsignedLong(set, 16);
-        assertThat(String.join(" ", labels(SystemCheck.capabilities(effective, realTime))))
+        assertThat(String.join(" ", labels(SystemSettingsCheck.capabilities(effective, realTime))))
                 .isEqualTo(expected);
     }
 
     @Test
     void arpThatIsNeverAnsweredIsComplainedOf() {
         Map<String, String> kernel = Map.of("net.ipv4.conf.all.arp_ignore", "8", "net.ipv4.conf.eth0.arp_ignore", "1");
-        assertThat(SystemCheck.kernel(SPEC, key -> Optional.ofNullable(kernel.get(key))))
+        assertThat(SystemSettingsCheck.kernel(SPEC, key -> Optional.ofNullable(kernel.get(key))))
                 .extracting(Problem::remedy)
                 .containsExactly("sysctl -w net.ipv4.conf.all.arp_ignore=0");
-        assertThat(SystemCheck.kernel(SPEC, _ -> Optional.of("1"))).isEmpty();
+        assertThat(SystemSettingsCheck.kernel(SPEC, _ -> Optional.of("1"))).isEmpty();
     }
 
     @ParameterizedTest
     @ValueSource(strings = {"KeepConfiguration=static", " KeepConfiguration = yes "})
     void networkdThatKeepsAddressesIsLeftAlone(String line) {
         String link = "ADMIN_STATE=configured\nNETWORK_FILE=/etc/systemd/network/10-lan.network\n";
-        assertThat(SystemCheck.networkd("eth0", link, "[Network]\n" + line + "\n"))
+        assertThat(SystemSettingsCheck.networkd("eth0", link, "[Network]\n" + line + "\n"))
                 .isEmpty();
-        assertThat(SystemCheck.networkd("eth0", link, "[Network]\nDHCP=yes\n# " + line + "\n"))
+        assertThat(SystemSettingsCheck.networkd("eth0", link, "[Network]\nDHCP=yes\n# " + line + "\n"))
                 .extracting(Problem::remedy)
                 .containsExactly("mkdir -p /etc/systemd/network/10-lan.network.d && printf"
                         + " '[Network]\\nKeepConfiguration=static\\n' >"
                         + " /etc/systemd/network/10-lan.network.d/holdfast.conf && networkctl reload");
-        assertThat(SystemCheck.networkd("eth0", "ADMIN_STATE=unmanaged\n", "")).isEmpty();
+        assertThat(SystemSettingsCheck.networkd("eth0", "ADMIN_STATE=unmanaged\n", ""))
+                .isEmpty();
     }
 
     @Test
     void aKeepalivedBesideUsIsComplainedOfWhereItHasOurRouter() {
-        assertThat(labels(SystemCheck.keepalived(SPEC, List.of(Fixtures.spec("other", 51, 1)))))
+        assertThat(labels(SystemSettingsCheck.keepalived(SPEC, List.of(Fixtures.spec("other", 51, 1)))))
                 .containsExactly("keepalived-beside");
-        assertThat(SystemCheck.keepalived(SPEC, List.of(Fixtures.spec("other", 52, 1))))
+        assertThat(SystemSettingsCheck.keepalived(SPEC, List.of(Fixtures.spec("other", 52, 1))))
                 .isEmpty();
     }
 
@@ -166,15 +169,18 @@ class DoctorChecksTest {
     void programs(boolean exists, boolean executable, boolean writable, String expected) {
         assertThat(String.join(
                         " ",
-                        labels(ProgramCheck.judge(new ProgramCheck.Program(
+                        labels(ScriptCheck.judge(new ScriptCheck.Program(
                                 Path.of("/x"),
                                 exists,
                                 executable,
                                 writable
                                         ? Optional.of(new UnsafeScriptPath(
-                                                Path.of("/x"), ScriptWriters.GROUP, "any user can change /x", "chmod"))
+                                                Path.of("/x"),
+                                                ScriptWritePolicy.GROUP,
+                                                "any user can change /x",
+                                                "chmod"))
                                         : Optional.empty(),
-                                ScriptWriters.GROUP)))))
+                                ScriptWritePolicy.GROUP)))))
                 .isEqualTo(expected);
     }
 }

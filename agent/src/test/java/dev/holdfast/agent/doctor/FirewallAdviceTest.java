@@ -8,7 +8,7 @@ import org.junit.jupiter.api.Test;
 /** The firewalls that lab hosts do not have. */
 class FirewallAdviceTest {
     private static String fix(Map<String, String> outputs) {
-        Traffic overlay = new Traffic("packets", 17, 4789, "");
+        RequiredTraffic overlay = new RequiredTraffic("packets", 17, 4789, "");
         return new FirewallAdvice(command -> outputs.getOrDefault(command, ""))
                 .problem(new FirewallMeasurement.Lost(overlay, "b", "a", "10.0.0.61", true, false))
                 .remedy();

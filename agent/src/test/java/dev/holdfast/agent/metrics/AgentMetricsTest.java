@@ -18,7 +18,7 @@ import dev.holdfast.swarm.HealStatus;
 import dev.holdfast.swarm.Plan;
 import dev.holdfast.swarm.Reason;
 import dev.holdfast.swarm.SwarmState;
-import dev.holdfast.swarm.managers.KeepMode;
+import dev.holdfast.swarm.managers.MaintenanceMode;
 import dev.holdfast.swarm.managers.ManagersStatus;
 import dev.holdfast.swarm.peer.StateVersion;
 import dev.holdfast.swarm.services.Check;
@@ -259,7 +259,7 @@ class AgentMetricsTest {
                 new NotifyTotals(Map.of("VI_1", 2L, "group G1", 4L), Map.of("VI_1", 1L), Map.of("VI_1", 9L), List.of()),
                 Optional.of(heal),
                 Optional.of(new ManagersStatus(
-                        KeepMode.ON, 3, List.of(), Map.of(Action.PROMOTE, new ManagersStatus.Count(2, 1)))),
+                        MaintenanceMode.ON, 3, List.of(), Map.of(Action.PROMOTE, new ManagersStatus.Count(2, 1)))),
                 new PeersStatus(
                         true,
                         "",

@@ -8,7 +8,7 @@ import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import dev.holdfast.agent.config.Hook;
 import dev.holdfast.agent.config.NotifyConfig;
-import dev.holdfast.agent.config.ScriptWriters;
+import dev.holdfast.agent.config.ScriptWritePolicy;
 import dev.holdfast.agent.notify.NotifyEvent.State;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -186,7 +186,7 @@ class NotifierTest {
                         sh("id -un >>$1", log.toString()),
                         Optional.of("nobody"),
                         Optional.empty(),
-                        ScriptWriters.ROOT))));
+                        ScriptWritePolicy.ROOT))));
         notifier.transition(new NotifyEvent("VI_1", State.MASTER, 1));
         notifier.close(LIMIT);
         assertThat(read(log)).isEqualTo("nobody\n");
@@ -211,8 +211,8 @@ class NotifierTest {
 
     @Test
     void aHungHookIsKilledAtItsLimit() throws InterruptedException {
-        Hook hung =
-                new Hook(sh("sleep 600"), Optional.empty(), Optional.of(Duration.ofMillis(300)), ScriptWriters.GROUP);
+        Hook hung = new Hook(
+                sh("sleep 600"), Optional.empty(), Optional.of(Duration.ofMillis(300)), ScriptWritePolicy.GROUP);
         notifier.replaceHooks(Map.of("VI_1", onlyAny(hung, writing("next"))));
         notifier.transition(new NotifyEvent("VI_1", State.MASTER, 100));
         notifier.close(LIMIT);

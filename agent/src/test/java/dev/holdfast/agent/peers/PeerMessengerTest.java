@@ -5,9 +5,9 @@ import static org.awaitility.Awaitility.await;
 
 import dev.holdfast.agent.config.PeersConfig;
 import dev.holdfast.agent.status.PeersStatus;
-import dev.holdfast.peer.AgentKeys;
 import dev.holdfast.peer.ClusterSecret;
 import dev.holdfast.peer.PeerRefusal;
+import dev.holdfast.peer.PinnedAgentKeys;
 import dev.holdfast.swarm.Endpoint;
 import dev.holdfast.swarm.SwarmState;
 import dev.holdfast.swarm.peer.AgentReport;
@@ -80,7 +80,7 @@ class PeerMessengerTest {
 
     private static PeerMessenger link(String name) {
         return new PeerMessenger(
-                new OwnAnswers(
+                new ReportRequestHandler(
                         () -> report(name),
                         () -> Set.of(MANAGER),
                         manager -> name.equals("b"),
@@ -88,7 +88,7 @@ class PeerMessengerTest {
                 () -> report(name),
                 () -> Set.of(HERE),
                 Set::of,
-                new AgentKeys(null));
+                new PinnedAgentKeys(null));
     }
 
     private void apply(int index, ClusterSecret... secrets) {
@@ -144,7 +144,7 @@ class PeerMessengerTest {
         assertThat(a.ask("b", new PeerRequest.Reach(new Endpoint("10.0.0.1", 22)), SOON))
                 .isInstanceOfSatisfying(
                         PeerReply.Refused.class,
-                        refused -> assertThat(refused.reason()).isEqualTo(OwnAnswers.NOT_A_MANAGER));
+                        refused -> assertThat(refused.reason()).isEqualTo(ReportRequestHandler.NOT_A_MANAGER));
         assertThat(a.ask("nobody", new PeerRequest.Reach(MANAGER), SOON)).isInstanceOf(PeerReply.NoAnswer.class);
         assertThat(a.status().requests().get("reach"))
                 .isEqualTo(Map.of("answered", 2L, "refused", 1L, "no-answer", 1L));

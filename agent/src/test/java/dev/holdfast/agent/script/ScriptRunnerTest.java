@@ -7,7 +7,7 @@ import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import dev.holdfast.agent.config.Command;
-import dev.holdfast.agent.config.ScriptWriters;
+import dev.holdfast.agent.config.ScriptWritePolicy;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -75,7 +75,7 @@ class ScriptRunnerTest {
     @Test
     void aUserThatDoesNotExistIsSaidSo() throws InterruptedException {
         AtomicReference<ScriptResult> result = new AtomicReference<>();
-        ScriptRunner.run(sh("exit 0"), Optional.of("nobody-of-that-name"), ScriptWriters.GROUP, LONG, result::set);
+        ScriptRunner.run(sh("exit 0"), Optional.of("nobody-of-that-name"), ScriptWritePolicy.GROUP, LONG, result::set);
         assertThat(result.get().success()).isFalse();
         assertThat(result.get().describe()).contains("no user \"nobody-of-that-name\"");
     }
@@ -88,7 +88,7 @@ class ScriptRunnerTest {
         ScriptRunner.run(
                 sh("[ $(id -u) = " + nobody.uid() + " ] && [ $(id -g) = " + nobody.gid() + " ]"),
                 Optional.of("nobody"),
-                ScriptWriters.GROUP,
+                ScriptWritePolicy.GROUP,
                 LONG,
                 result::set);
         assertThat(result.get()).isEqualTo(new ScriptResult.Exited(0));
@@ -148,7 +148,7 @@ class ScriptRunnerTest {
         assumeTrue(Posix.effectiveUser() == 0, "only root can become somebody else");
         AtomicReference<ScriptResult> result = new AtomicReference<>();
         ScriptRunner.run(
-                sh("echo me >/dev/stderr && exit 5"), Optional.of("nobody"), ScriptWriters.ROOT, LONG, result::set);
+                sh("echo me >/dev/stderr && exit 5"), Optional.of("nobody"), ScriptWritePolicy.ROOT, LONG, result::set);
         assertThat(result.get()).isEqualTo(new ScriptResult.Exited(5, "me"));
     }
 
@@ -164,15 +164,15 @@ class ScriptRunnerTest {
                 .isEqualTo(new ScriptResult.Unsafe("any user can change " + script + "; chmod o-w " + script));
         assertThat(run(sh(script + " >/dev/null"), LONG)).isInstanceOf(ScriptResult.Unsafe.class);
         AtomicReference<ScriptResult> result = new AtomicReference<>();
-        ScriptRunner.run(command, Optional.of("nobody"), ScriptWriters.ROOT, LONG, result::set);
+        ScriptRunner.run(command, Optional.of("nobody"), ScriptWritePolicy.ROOT, LONG, result::set);
         assertThat(result.get()).isEqualTo(new ScriptResult.Exited(0));
-        ScriptRunner.run(command, Optional.empty(), ScriptWriters.EVERYBODY, LONG, result::set);
+        ScriptRunner.run(command, Optional.empty(), ScriptWritePolicy.EVERYBODY, LONG, result::set);
         assertThat(result.get()).isEqualTo(new ScriptResult.Exited(0));
     }
 
     private static ScriptResult run(Command command, Duration limit) throws InterruptedException {
         AtomicReference<ScriptResult> result = new AtomicReference<>();
-        ScriptRunner.run(command, Optional.empty(), ScriptWriters.GROUP, limit, result::set);
+        ScriptRunner.run(command, Optional.empty(), ScriptWritePolicy.GROUP, limit, result::set);
         return result.get();
     }
 
@@ -200,7 +200,7 @@ class ScriptRunnerTest {
                 ScriptRunner.run(
                         sh("echo $$ >$1; sleep 600", pid.toString()),
                         Optional.empty(),
-                        ScriptWriters.GROUP,
+                        ScriptWritePolicy.GROUP,
                         Duration.ofSeconds(4),
                         outcome::complete);
             } catch (InterruptedException e) {

@@ -146,7 +146,7 @@ class ClusterProblemsTest {
         }
 
         assertThat(ClusterProblems.addTo(all, NOW).toString().length()).isLessThan(1 << 20);
-        assertThat(ClusterTable.of(all, Clock.systemUTC()).length()).isLessThan(2 << 20);
+        assertThat(ClusterStatusText.of(all, Clock.systemUTC()).length()).isLessThan(2 << 20);
     }
 
     @Test

@@ -12,7 +12,7 @@ import dev.holdfast.agent.config.TrackerReference;
 import dev.holdfast.agent.config.VrrpConfig;
 import dev.holdfast.config.report.ConfigException;
 import dev.holdfast.vrrp.engine.spec.AddressOptions;
-import dev.holdfast.vrrp.engine.spec.Announcements;
+import dev.holdfast.vrrp.engine.spec.AnnounceSpec;
 import dev.holdfast.vrrp.engine.spec.InstanceSpec;
 import dev.holdfast.vrrp.engine.spec.Transport;
 import dev.holdfast.vrrp.engine.spec.VipAddress;
@@ -113,7 +113,7 @@ final class HoldfastReader {
         all.put("routes", lines(spec.routing().routes()));
         all.put("rules", lines(spec.routing().rules()));
         all.put("down timer adverts", String.valueOf(spec.downTimerAdverts()));
-        Announcements announcements = spec.announcements();
+        AnnounceSpec announcements = spec.announcements();
         all.put("announce repeat", String.valueOf(announcements.repeat()));
         all.put("announce delay", String.valueOf(announcements.delay().toSeconds()));
         all.put("announce refresh", String.valueOf(announcements.refresh().toSeconds()));

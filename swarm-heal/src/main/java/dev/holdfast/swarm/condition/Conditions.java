@@ -35,10 +35,10 @@ public final class Conditions {
             new ManagersAsked(),
             new NoQuorumAlive(),
             new NoManagerHidden(),
-            new NobodyComesOrGoes(),
+            new ManagersAreStable(),
             new CopyIsCurrent(),
             new NewestCopyHere(),
-            new FirstOfTheMasters(),
+            new OnlyOneMasterHeals(),
             new WitnessesAnswer(),
             new AddressToAdvertise(),
             new WorthTheOutage());

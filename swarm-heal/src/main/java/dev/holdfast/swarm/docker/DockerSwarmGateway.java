@@ -9,10 +9,10 @@ import dev.holdfast.swarm.ClusterFacts;
 import dev.holdfast.swarm.Endpoint;
 import dev.holdfast.swarm.EngineFault;
 import dev.holdfast.swarm.EngineInfo;
+import dev.holdfast.swarm.EngineReplies;
 import dev.holdfast.swarm.Manager;
 import dev.holdfast.swarm.SwarmGateway;
 import dev.holdfast.swarm.SwarmNode;
-import dev.holdfast.swarm.SwarmObservation;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.ServerSocket;
@@ -60,7 +60,7 @@ public final class DockerSwarmGateway implements SwarmGateway {
     }
 
     @Override
-    public SwarmObservation observe() {
+    public EngineReplies observe() {
         ApiReply<EngineInfo> info = poll.get("/info", answer -> {
             String folder = text(answer, "DockerRootDir");
             dataFolder = folder.isEmpty() ? dataFolder : folder;
@@ -68,15 +68,15 @@ public final class DockerSwarmGateway implements SwarmGateway {
         });
         if (here && info instanceof ApiReply.Failed<EngineInfo>(EngineFault fault, String detail)) {
             String words = fault == EngineFault.NOT_RUNNING ? log.lastWords() : "";
-            return new SwarmObservation(
+            return new EngineReplies(
                     words.isEmpty() ? info : new ApiReply.Failed<>(fault, detail + "; its log ends with: " + words),
                     new ApiReply.NotAsked<>());
         }
         log.forget();
         if (!(info instanceof ApiReply.Ok<EngineInfo>(EngineInfo engine)) || !isWorthAsking(engine)) {
-            return new SwarmObservation(info, new ApiReply.NotAsked<>());
+            return new EngineReplies(info, new ApiReply.NotAsked<>());
         }
-        return new SwarmObservation(info, poll.get("/nodes", DockerSwarmGateway::nodes));
+        return new EngineReplies(info, poll.get("/nodes", DockerSwarmGateway::nodes));
     }
 
     /** Only a manager answers GET /nodes; and one that has just waited 20 s for the control plane would wait once more. */

@@ -38,9 +38,9 @@ final class BootstrapKeeper implements Keeper {
             EnumSet.of(SwarmState.HAS_LEADER, SwarmState.NO_LEADER, SwarmState.ELECTING, SwarmState.WORKER);
     private static final Logger LOG = LoggerFactory.getLogger(Keepers.class);
 
-    private final KeeperPorts ports;
+    private final KeeperDependencies ports;
     private final StateFolder folder;
-    private final Repairs repairs;
+    private final RepairRunner repairs;
     private final Function<String, AdvertiseAddress> addresses;
 
     // Guarded by this. Request handlers share it with the healer's thread: an agent yields, or begins, never both.
@@ -64,7 +64,10 @@ final class BootstrapKeeper implements Keeper {
     private @Nullable Long refusedNanos;
 
     BootstrapKeeper(
-            KeeperPorts ports, StateFolder folder, Repairs repairs, Function<String, AdvertiseAddress> addresses) {
+            KeeperDependencies ports,
+            StateFolder folder,
+            RepairRunner repairs,
+            Function<String, AdvertiseAddress> addresses) {
         this.ports = ports;
         this.folder = folder;
         this.repairs = repairs;

@@ -214,7 +214,7 @@ final class BootstrapPolicy {
         int reached = seen.reachedManagers().size();
         int most = Math.min(target, agents > 2 && agents % 2 == 0 ? agents - 1 : agents);
         // If a manager is down, the quorum must survive a failure of the new one.
-        boolean risky = reached < members && reached < RedundancyPolicy.quorum(members + 1);
+        boolean risky = reached < members && reached < ManagerCountPolicy.quorum(members + 1);
         if (members >= most || risky) {
             return Entry.WORKER;
         }

@@ -42,7 +42,7 @@ sealed interface JoinAccess {
      * @param own the CA that the Swarm must have; null if any will do
      */
     static JoinAccess find(
-            KeeperPorts ports,
+            KeeperDependencies ports,
             List<AgentReport> members,
             String formerNodeId,
             InetAddress advertise,

@@ -32,8 +32,8 @@ final class JoinBroker {
 
     private static final Logger LOG = LoggerFactory.getLogger(Keepers.class);
 
-    private final KeeperPorts ports;
-    private final Repairs repairs;
+    private final KeeperDependencies ports;
+    private final RepairRunner repairs;
     private final RoleMemory roles;
     private volatile ManagersConfig config = ManagersConfig.defaults();
     private volatile @Nullable SwarmSnapshot latest;
@@ -42,7 +42,7 @@ final class JoinBroker {
     /** A fresh host that was given the token for managers. */
     private record LetIn(String agent, long atNanos) {}
 
-    JoinBroker(KeeperPorts ports, StateFolder folder, Repairs repairs) {
+    JoinBroker(KeeperDependencies ports, StateFolder folder, RepairRunner repairs) {
         this.ports = ports;
         this.roles = new RoleMemory(folder);
         this.repairs = repairs;
@@ -120,7 +120,7 @@ final class JoinBroker {
                 seen.managers().stream().anyMatch(member -> member.id().equals(formerNodeId));
         // Its old entry still counts in raft: if the newcomer failed at once, there must still be a quorum. So of three
         // managers the one that dropped out leaves raft first.
-        if (manager && stillMember && reached < RedundancyPolicy.quorum(members + 1)) {
+        if (manager && stillMember && reached < ManagerCountPolicy.quorum(members + 1)) {
             String numbers = "%d of %d managers reached".formatted(reached, members);
             return config.rejoin() != RejoinMode.OFF && !repairs.isObserving() && makeRoom(formerNodeId, numbers)
                     ? PeerReply.refused(Reason.CHANGE_UNDER_WAY, "the former entry leaves raft first")

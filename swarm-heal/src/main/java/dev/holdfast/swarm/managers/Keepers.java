@@ -9,9 +9,9 @@ import dev.holdfast.swarm.Plan;
 import dev.holdfast.swarm.Reason;
 import dev.holdfast.swarm.StateFolder;
 import dev.holdfast.swarm.SwarmConfig;
-import dev.holdfast.swarm.peer.PeerAnswers;
 import dev.holdfast.swarm.peer.PeerReply;
 import dev.holdfast.swarm.peer.PeerRequest;
+import dev.holdfast.swarm.peer.PeerRequestHandler;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.util.ArrayList;
@@ -23,13 +23,13 @@ import org.jspecify.annotations.Nullable;
 /**
  * Runs each {@link Keeper} in turn and logs changes. At most one acts in a round, so that the next one sees the result.
  */
-public final class Keepers implements Maintenance, PeerAnswers, AutoCloseable {
+public final class Keepers implements Maintenance, PeerRequestHandler, AutoCloseable {
 
-    private final KeeperPorts ports;
-    private final Repairs repairs;
-    private final Map<KeepTask, Keeper> keepers = new EnumMap<>(KeepTask.class);
-    private final EnumMap<KeepTask, Plan> plans = new EnumMap<>(KeepTask.class);
-    private final EnumMap<KeepTask, Keeper.Obstacle> obstacles = new EnumMap<>(KeepTask.class);
+    private final KeeperDependencies ports;
+    private final RepairRunner repairs;
+    private final Map<MaintenanceTask, Keeper> keepers = new EnumMap<>(MaintenanceTask.class);
+    private final EnumMap<MaintenanceTask, Plan> plans = new EnumMap<>(MaintenanceTask.class);
+    private final EnumMap<MaintenanceTask, Keeper.Obstacle> obstacles = new EnumMap<>(MaintenanceTask.class);
     private final JoinBroker answers;
     private final BootstrapKeeper bootstrap;
     private volatile ManagersConfig config;
@@ -41,19 +41,21 @@ public final class Keepers implements Maintenance, PeerAnswers, AutoCloseable {
      *
      * @param folder for what must outlive the process
      */
-    public Keepers(ManagersConfig config, SwarmConfig swarm, KeeperPorts ports, StateFolder folder) {
+    public Keepers(ManagersConfig config, SwarmConfig swarm, KeeperDependencies ports, StateFolder folder) {
         this.config = config;
         this.swarm = swarm;
         this.ports = ports;
-        this.repairs = new Repairs(new Journal(folder, ports.clock()), ports.administration(), ports.clock());
+        this.repairs = new RepairRunner(new Journal(folder, ports.clock()), ports.administration(), ports.clock());
         this.answers = new JoinBroker(ports, folder, repairs);
         this.bootstrap = new BootstrapKeeper(ports, folder, repairs, this::advertise);
-        keepers.put(KeepTask.UNLOCK, new UnlockKeeper(folder, repairs));
-        keepers.put(KeepTask.REJOIN, new RejoinKeeper(ports, folder, repairs, this::advertiseAnew));
-        keepers.put(KeepTask.BOOTSTRAP, bootstrap);
-        keepers.put(KeepTask.MANAGERS, new RedundancyKeeper(RedundancyPolicy::decide, ports.peers(), repairs));
-        keepers.put(KeepTask.OLD_ENTRIES, new RedundancyKeeper(StaleNodePolicy::decide, ports.peers(), repairs));
-        keepers.put(KeepTask.REBALANCE, new RebalanceKeeper(ports.administration(), repairs));
+        keepers.put(MaintenanceTask.UNLOCK, new UnlockKeeper(folder, repairs));
+        keepers.put(MaintenanceTask.REJOIN, new RejoinKeeper(ports, folder, repairs, this::advertiseAnew));
+        keepers.put(MaintenanceTask.BOOTSTRAP, bootstrap);
+        keepers.put(
+                MaintenanceTask.MANAGERS, new ManagerCountKeeper(ManagerCountPolicy::decide, ports.peers(), repairs));
+        keepers.put(
+                MaintenanceTask.OLD_ENTRIES, new ManagerCountKeeper(StaleNodePolicy::decide, ports.peers(), repairs));
+        keepers.put(MaintenanceTask.REBALANCE, new TaskRebalanceKeeper(ports.administration(), repairs));
         this.status = describe(config);
     }
 
@@ -99,8 +101,8 @@ public final class Keepers implements Maintenance, PeerAnswers, AutoCloseable {
         repairs.follow(round.observing());
         answers.polled(round.snapshot(), now);
         boolean acted = false;
-        for (Map.Entry<KeepTask, Keeper> entry : keepers.entrySet()) {
-            KeepTask task = entry.getKey();
+        for (Map.Entry<MaintenanceTask, Keeper> entry : keepers.entrySet()) {
+            MaintenanceTask task = entry.getKey();
             Plan plan = plan(task, entry.getValue(), round, now);
             Journal.logChange(task.label(), plans.getOrDefault(task, Plan.allWell()), plan);
             plans.put(task, plan);
@@ -113,7 +115,7 @@ public final class Keepers implements Maintenance, PeerAnswers, AutoCloseable {
         status = describe(now);
     }
 
-    private Plan plan(KeepTask task, Keeper keeper, Round round, ManagersConfig now) {
+    private Plan plan(MaintenanceTask task, Keeper keeper, Round round, ManagersConfig now) {
         Plan plan;
         try {
             plan = keeper.plan(round, now);
@@ -137,7 +139,7 @@ public final class Keepers implements Maintenance, PeerAnswers, AutoCloseable {
         try {
             return keeper.act(act, now);
         } catch (IOException e) {
-            return repairs.stop(new Plan.Refuse(Reason.STATE_NOT_SAVED, e.toString()), Repairs.PAUSE);
+            return repairs.stop(new Plan.Refuse(Reason.STATE_NOT_SAVED, e.toString()), RepairRunner.PAUSE);
         }
     }
 
@@ -149,7 +151,8 @@ public final class Keepers implements Maintenance, PeerAnswers, AutoCloseable {
                 plan.reasonLabel(),
                 plan.explanation(),
                 plan instanceof Plan.Wait wait ? ports.clock().wall(wait.untilNanos()) : null)));
-        return new ManagersStatus(now.mode(), now.mode() == KeepMode.OFF ? 0 : now.target(), tasks, repairs.counts());
+        return new ManagersStatus(
+                now.mode(), now.mode() == MaintenanceMode.OFF ? 0 : now.target(), tasks, repairs.counts());
     }
 
     @Override

@@ -26,12 +26,12 @@ final class LeaderSearch {
     /** Minimum interval between identical requests. */
     private static final Duration EVERY = Duration.ofSeconds(10);
 
-    private final KeeperPorts ports;
+    private final KeeperDependencies ports;
     private List<RejoinPolicy.Survivor> last = List.of();
     private List<String> lastAsked = List.of();
     private long lastNanos;
 
-    LeaderSearch(KeeperPorts ports) {
+    LeaderSearch(KeeperDependencies ports) {
         this.ports = ports;
     }
 

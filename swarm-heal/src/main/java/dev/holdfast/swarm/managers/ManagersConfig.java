@@ -17,7 +17,7 @@ import org.jspecify.annotations.Nullable;
  */
 public record ManagersConfig(
         int target,
-        KeepMode mode,
+        MaintenanceMode mode,
         Duration deadAfter,
         RejoinMode rejoin,
         @Nullable Secret unlockKey,
@@ -38,6 +38,6 @@ public record ManagersConfig(
 
     /** {@return the defaults of the configuration file} */
     public static ManagersConfig defaults() {
-        return new ManagersConfig(3, KeepMode.OFF, Duration.ofMinutes(5), RejoinMode.AUTO, null, false, false);
+        return new ManagersConfig(3, MaintenanceMode.OFF, Duration.ofMinutes(5), RejoinMode.AUTO, null, false, false);
     }
 }

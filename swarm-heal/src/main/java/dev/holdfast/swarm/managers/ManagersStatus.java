@@ -11,10 +11,10 @@ import org.jspecify.annotations.Nullable;
  *
  * @param mode whether the number of managers is kept
  * @param wanted the wanted number of managers; 0 if the mode is off
- * @param tasks one for each that was checked, in the order of {@link KeepTask}
+ * @param tasks one for each that was checked, in the order of {@link MaintenanceTask}
  * @param repairs the calls made since the start
  */
-public record ManagersStatus(KeepMode mode, int wanted, List<Task> tasks, Map<Action, Count> repairs) {
+public record ManagersStatus(MaintenanceMode mode, int wanted, List<Task> tasks, Map<Action, Count> repairs) {
 
     public ManagersStatus {
         tasks = List.copyOf(tasks);
@@ -30,7 +30,7 @@ public record ManagersStatus(KeepMode mode, int wanted, List<Task> tasks, Map<Ac
      * @param waitingUntil null unless it waits
      */
     public record Task(
-            KeepTask task,
+            MaintenanceTask task,
             String plan,
             String reason,
             String explanation,

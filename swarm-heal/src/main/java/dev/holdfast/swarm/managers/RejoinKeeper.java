@@ -48,9 +48,9 @@ final class RejoinKeeper implements Keeper {
     /** Somebody else may have changed the node in the same moment. */
     private static final int MOST_LABEL_TRIES = 2;
 
-    private final KeeperPorts ports;
+    private final KeeperDependencies ports;
     private final StateFolder folder;
-    private final Repairs repairs;
+    private final RepairRunner repairs;
     private final Function<String, AdvertiseAddress> addresses;
     private final LeaderSearch survivors;
 
@@ -69,7 +69,11 @@ final class RejoinKeeper implements Keeper {
     private @Nullable Obstacle loss;
 
     /** @param addresses chooses the address to join with, given the one that the Swarm knew this node by */
-    RejoinKeeper(KeeperPorts ports, StateFolder folder, Repairs repairs, Function<String, AdvertiseAddress> addresses) {
+    RejoinKeeper(
+            KeeperDependencies ports,
+            StateFolder folder,
+            RepairRunner repairs,
+            Function<String, AdvertiseAddress> addresses) {
         this.ports = ports;
         this.folder = folder;
         this.repairs = repairs;
@@ -198,7 +202,7 @@ final class RejoinKeeper implements Keeper {
         }
         Plan informed = RejoinPolicy.decide(inputs(round, config, survivor, lost(survivor)));
         // Cache only a refusal: leaving needs a fresh inventory.
-        loss = informed instanceof Plan.Refuse ? repairs.stop(informed, Repairs.PAUSE) : null;
+        loss = informed instanceof Plan.Refuse ? repairs.stop(informed, RepairRunner.PAUSE) : null;
         return informed;
     }
 
@@ -271,7 +275,7 @@ final class RejoinKeeper implements Keeper {
             }
             default ->
                 switch (wayBack(join)) {
-                    case JoinAccess.Closed(Plan plan) -> repairs.stop(plan, Repairs.PAUSE);
+                    case JoinAccess.Closed(Plan plan) -> repairs.stop(plan, RepairRunner.PAUSE);
                     case JoinAccess.Open way -> waiting(repairs.perform(act, swarm -> swarm.join(way.request())));
                 };
         };
@@ -279,7 +283,7 @@ final class RejoinKeeper implements Keeper {
 
     private @Nullable Obstacle leave(Plan.Act act) throws IOException {
         if (own.authority() == null) {
-            return repairs.stop(new Plan.Refuse(Reason.AUTHORITY_UNKNOWN, ""), Repairs.PAUSE);
+            return repairs.stop(new Plan.Refuse(Reason.AUTHORITY_UNKNOWN, ""), RepairRunner.PAUSE);
         }
         long newest = survivors.members(own.clusterId()).stream()
                 .mapToLong(report -> report.lineage().epoch())
@@ -292,7 +296,7 @@ final class RejoinKeeper implements Keeper {
                 isTokenOfOwnCopy(way.request().token()) ? null : new Plan.Refuse(Reason.ANOTHER_TOKEN, "");
         };
         if (refusal != null) {
-            return repairs.stop(refusal, Repairs.PAUSE);
+            return repairs.stop(refusal, RepairRunner.PAUSE);
         }
         folder.save(PendingJoin.FILE, next);
         pending = next;

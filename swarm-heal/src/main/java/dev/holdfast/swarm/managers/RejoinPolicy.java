@@ -22,7 +22,7 @@ import org.jspecify.annotations.Nullable;
  * must first report, over the channel and for a whole grace period (normally {@link #GRACE}), that it does not reach
  * this node as a manager.
  *
- * <p><b>A demoted node stays a worker.</b> Only an API call changes a role, so a person or {@link RedundancyPolicy}
+ * <p><b>A demoted node stays a worker.</b> Only an API call changes a role, so a person or {@link ManagerCountPolicy}
  * demoted it on purpose. A node that is no longer listed was also removed on purpose, unless the cluster was forced
  * since: the forced copy may never have had it.
  *

@@ -12,7 +12,7 @@ import org.jspecify.annotations.Nullable;
  * stays in the list, down for ever, and if it was a manager it still counts in raft and makes the quorum larger.
  *
  * <p>An old entry is one that is down, while another node of the same host name and the same address is ready: on one
- * address there is one engine. Both must have been so for {@link RedundancyPolicy#STABLE}. A member of raft is demoted
+ * address there is one engine. Both must have been so for {@link ManagerCountPolicy#STABLE}. A member of raft is demoted
  * first, and never if the leader reaches it.
  *
  * <p>An entry is also removed if its node has reported no name or address for {@link #NEVER}. A manager's join leaves
@@ -26,8 +26,8 @@ final class StaleNodePolicy {
     private StaleNodePolicy() {}
 
     /** {@return what to do about the first old entry; nothing if there is none, or this agent is not responsible} */
-    static Plan decide(RedundancyPolicy.Inputs in) {
-        if (in.config().rejoin() == RejoinMode.OFF || RedundancyPolicy.mayChange(in) != null) {
+    static Plan decide(ManagerCountPolicy.Inputs in) {
+        if (in.config().rejoin() == RejoinMode.OFF || ManagerCountPolicy.mayChange(in) != null) {
             return Plan.allWell();
         }
         for (SwarmNode node : in.snapshot().nodes()) {
@@ -45,11 +45,11 @@ final class StaleNodePolicy {
                 // Demoted already; raft has not removed it yet.
                 return Plan.allWell();
             }
-            long stableAt = in.history().membersSince() + RedundancyPolicy.STABLE.toNanos();
+            long stableAt = in.history().membersSince() + ManagerCountPolicy.STABLE.toNanos();
             if (stableAt - in.nowNanos() > 0) {
                 return new Plan.Wait(Reason.STABILISING, name(node, successor), stableAt);
             }
-            Plan plan = RedundancyPolicy.demotion(node, Reason.OLD_ENTRY, in);
+            Plan plan = ManagerCountPolicy.demotion(node, Reason.OLD_ENTRY, in);
             return plan instanceof Plan.Act act
                     ? new Plan.Act(act.action(), act.subject(), act.reason(), name(node, successor), false)
                     : plan;
@@ -57,7 +57,7 @@ final class StaleNodePolicy {
         return Plan.allWell();
     }
 
-    private static boolean hasNeverCome(SwarmNode node, RedundancyPolicy.Inputs in) {
+    private static boolean hasNeverCome(SwarmNode node, ManagerCountPolicy.Inputs in) {
         return node.state().equals("unknown")
                 && node.hostname().isEmpty()
                 && node.address().isEmpty()
@@ -65,9 +65,9 @@ final class StaleNodePolicy {
                 && in.history().goneFor(node, in.nowNanos()) >= NEVER.toNanos();
     }
 
-    private static @Nullable SwarmNode successorOf(SwarmNode old, RedundancyPolicy.Inputs in) {
+    private static @Nullable SwarmNode successorOf(SwarmNode old, ManagerCountPolicy.Inputs in) {
         String address = old.reachedAt();
-        long stable = RedundancyPolicy.STABLE.toNanos();
+        long stable = ManagerCountPolicy.STABLE.toNanos();
         long now = in.nowNanos();
         if (!old.state().equals("down")
                 || old.hostname().isEmpty()
@@ -85,6 +85,6 @@ final class StaleNodePolicy {
     }
 
     private static String name(SwarmNode old, SwarmNode successor) {
-        return RedundancyPolicy.name(old) + ", " + old.id() + ", is now " + successor.id();
+        return ManagerCountPolicy.name(old) + ", " + old.id() + ", is now " + successor.id();
     }
 }

@@ -45,11 +45,11 @@ final class UnlockKeeper implements Keeper {
     }
 
     private final StateFolder folder;
-    private final Repairs repairs;
+    private final RepairRunner repairs;
     private @Nullable Tries tries;
     private long lastNanos;
 
-    UnlockKeeper(StateFolder folder, Repairs repairs) {
+    UnlockKeeper(StateFolder folder, RepairRunner repairs) {
         this.folder = folder;
         this.repairs = repairs;
     }

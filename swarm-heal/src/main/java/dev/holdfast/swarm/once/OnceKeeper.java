@@ -6,11 +6,11 @@ import dev.holdfast.swarm.Labelled;
 import dev.holdfast.swarm.Reason;
 import dev.holdfast.swarm.StateFolder;
 import dev.holdfast.swarm.SwarmState;
-import dev.holdfast.swarm.managers.KeepTask;
+import dev.holdfast.swarm.managers.MaintenanceTask;
 import dev.holdfast.swarm.managers.ManagersStatus;
-import dev.holdfast.swarm.peer.PeerAnswers;
 import dev.holdfast.swarm.peer.PeerReply;
 import dev.holdfast.swarm.peer.PeerRequest;
+import dev.holdfast.swarm.peer.PeerRequestHandler;
 import dev.holdfast.swarm.peer.Peers;
 import dev.holdfast.swarm.peer.TaskAssignments;
 import dev.holdfast.swarm.services.TaskContainer;
@@ -32,7 +32,7 @@ import org.slf4j.LoggerFactory;
  * Keeps tasks of services with the label {@value OnceEngine#LABEL} from running twice: asks the leader about them each
  * second, and freezes them when there is no answer in time.
  */
-public final class OnceKeeper implements PeerAnswers, AutoCloseable {
+public final class OnceKeeper implements PeerRequestHandler, AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(OnceKeeper.class);
     private static final String FILE = "once.json";
     private static final Duration EVERY = Duration.ofSeconds(1);
@@ -207,7 +207,7 @@ public final class OnceKeeper implements PeerAnswers, AutoCloseable {
                         : outOfReach.contains(task.container()) ? Reason.ONCE_NOT_PERMITTED : Reason.AS_IT_SHOULD_BE;
         State state = still ? State.FROZEN : reason == Reason.AS_IT_SHOULD_BE ? State.RUNNING : State.NOT_GUARDED;
         return new ManagersStatus.Task(
-                KeepTask.ONCE, state.label(), reason.label(), task.service() + ": " + reason.text(), null);
+                MaintenanceTask.ONCE, state.label(), reason.label(), task.service() + ": " + reason.text(), null);
     }
 
     private void conclude(List<ManagersStatus.Task> now) {

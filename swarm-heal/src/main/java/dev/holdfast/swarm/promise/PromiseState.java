@@ -86,7 +86,7 @@ public record PromiseState(
      *
      * @param holder the name of the agent that asks
      */
-    public Answer answer(String holder, PeerRequest.Promise ask, PromiserView own) {
+    public Answer answer(String holder, PeerRequest.Promise ask, LocalSwarmView own) {
         if (ask.epoch() - highest > MOST_AHEAD) {
             return new Answer(
                     heardOf(highest + MOST_AHEAD),
@@ -130,7 +130,7 @@ public record PromiseState(
     }
 
     /** Checks the request against this agent's own engine state. */
-    private @Nullable Answer bySight(PeerRequest.Promise ask, PromiserView own) {
+    private @Nullable Answer bySight(PeerRequest.Promise ask, LocalSwarmView own) {
         SwarmState state = own.state();
         Reason refusal = switch (state) {
             case HAS_LEADER -> Reason.PEER_SEES_LEADER;

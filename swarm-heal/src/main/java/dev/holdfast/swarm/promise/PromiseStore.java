@@ -73,7 +73,7 @@ public final class PromiseStore {
      * @param own what this agent sees of the Swarm now
      * @param agents how many agents are configured here
      */
-    public synchronized PeerReply answer(String from, PeerRequest.Promise request, PromiserView own, int agents) {
+    public synchronized PeerReply answer(String from, PeerRequest.Promise request, LocalSwarmView own, int agents) {
         if (state == null) {
             return refused(Reason.PROMISES_UNREADABLE, unreadable);
         }
@@ -117,7 +117,7 @@ public final class PromiseStore {
     }
 
     /** Takes the next epoch for this agent itself, under the same rules as for others. */
-    synchronized Proposal propose(PromiserView own, int agents) {
+    synchronized Proposal propose(LocalSwarmView own, int agents) {
         if (state == null) {
             return new Proposal(null, Reason.PROMISES_UNREADABLE, unreadable);
         }

@@ -9,8 +9,8 @@ import dev.holdfast.swarm.ApiReply;
 import dev.holdfast.swarm.Endpoint;
 import dev.holdfast.swarm.HealClock;
 import dev.holdfast.swarm.HealConfig;
+import dev.holdfast.swarm.HealDependencies;
 import dev.holdfast.swarm.HealListener;
-import dev.holdfast.swarm.HealPorts;
 import dev.holdfast.swarm.LocalAddresses;
 import dev.holdfast.swarm.Manager;
 import dev.holdfast.swarm.ManagerProbe;
@@ -21,10 +21,10 @@ import dev.holdfast.swarm.SwarmHealer;
 import dev.holdfast.swarm.SwarmSnapshot;
 import dev.holdfast.swarm.SwarmState;
 import dev.holdfast.swarm.WitnessProbe;
-import dev.holdfast.swarm.managers.KeepMode;
-import dev.holdfast.swarm.managers.KeepTask;
-import dev.holdfast.swarm.managers.KeeperPorts;
+import dev.holdfast.swarm.managers.KeeperDependencies;
 import dev.holdfast.swarm.managers.Keepers;
+import dev.holdfast.swarm.managers.MaintenanceMode;
+import dev.holdfast.swarm.managers.MaintenanceTask;
 import dev.holdfast.swarm.managers.ManagersConfig;
 import dev.holdfast.swarm.managers.ManagersStatus;
 import dev.holdfast.swarm.managers.RejoinMode;
@@ -119,7 +119,7 @@ class KeepersRealEngineTest {
         Keepers keepers = new Keepers(
                 managers,
                 config,
-                new KeeperPorts(
+                new KeeperDependencies(
                         new DockerSwarmAdministration(engine.uri(), gateway, StateFolder.in(stateDir)),
                         peers,
                         () -> lineage,
@@ -127,7 +127,7 @@ class KeepersRealEngineTest {
                         addresses,
                         clock),
                 StateFolder.in(stateDir));
-        HealPorts ports = new HealPorts(
+        HealDependencies ports = new HealDependencies(
                 gateway,
                 new FakeServices(),
                 everybody,
@@ -188,14 +188,14 @@ class KeepersRealEngineTest {
             ManagersConfig without = ManagersConfig.defaults();
             ManagersConfig wrong = new ManagersConfig(
                     3,
-                    KeepMode.OFF,
+                    MaintenanceMode.OFF,
                     Duration.ofMinutes(5),
                     RejoinMode.AUTO,
                     new Secret("SWMKEY-1-7c37Cc8654o6p38HnroywCi19pllOnGtbdZEgtKxZu8"),
                     false,
                     false);
             ManagersConfig right = new ManagersConfig(
-                    3, KeepMode.OFF, Duration.ofMinutes(5), RejoinMode.AUTO, new Secret(key), false, false);
+                    3, MaintenanceMode.OFF, Duration.ofMinutes(5), RejoinMode.AUTO, new Secret(key), false, false);
             try (Agent agent = agent(cluster.engine(1), 1, without, NoPeers.NONE)) {
                 awaitTask(agent, task -> task.reason().equals("no-key"));
                 assertThat(agent.keepers().status().repairs().get(Action.UNLOCK))
@@ -209,7 +209,8 @@ class KeepersRealEngineTest {
                 awaitPoll(cluster, 1, SwarmSnapshot::selfIsLeader);
                 awaitTask(
                         agent,
-                        task -> task.task() == KeepTask.UNLOCK && task.reason().equals("as-it-should-be"));
+                        task -> task.task() == MaintenanceTask.UNLOCK
+                                && task.reason().equals("as-it-should-be"));
                 // Others see it unlocked before the engine has answered to who did it.
                 await().atMost(Duration.ofSeconds(90))
                         .untilAsserted(() -> assertThat(
@@ -255,7 +256,7 @@ class KeepersRealEngineTest {
             awaitPoll(cluster, 1, seen -> managers(seen) == 3 && seen.nodes().size() == 4);
             String dead = cluster.poll(3).nodeId();
             ManagersConfig config = new ManagersConfig(
-                    3, KeepMode.ON, ManagersConfig.LEAST_DEAD_AFTER, RejoinMode.AUTO, null, false, false);
+                    3, MaintenanceMode.ON, ManagersConfig.LEAST_DEAD_AFTER, RejoinMode.AUTO, null, false, false);
             try (Agent agent = agent(cluster.engine(1), 1, config, NoPeers.NONE)) {
                 cluster.cut(3);
                 await().atMost(Duration.ofMinutes(5))
@@ -493,7 +494,8 @@ class KeepersRealEngineTest {
                 Agent two = agents.two();
                 awaitTask(
                         two,
-                        task -> task.task() == KeepTask.REJOIN && task.reason().equals("grace"));
+                        task -> task.task() == MaintenanceTask.REJOIN
+                                && task.reason().equals("grace"));
                 awaitTask(
                         two,
                         task -> task.reason().equals("would-be-lost")

@@ -9,9 +9,9 @@ import dev.holdfast.swarm.Endpoint;
 import dev.holdfast.swarm.EngineFault;
 import dev.holdfast.swarm.HealClock;
 import dev.holdfast.swarm.HealConfig;
+import dev.holdfast.swarm.HealDependencies;
 import dev.holdfast.swarm.HealListener;
 import dev.holdfast.swarm.HealMode;
-import dev.holdfast.swarm.HealPorts;
 import dev.holdfast.swarm.HealStatus;
 import dev.holdfast.swarm.Manager;
 import dev.holdfast.swarm.Secret;
@@ -158,7 +158,7 @@ class RealEngineTest {
                             Duration.ZERO,
                             List.of()),
                     Set.of());
-            HealPorts ports = new HealPorts(
+            HealDependencies ports = new HealDependencies(
                     gateway,
                     new FakeServices(),
                     // From the root namespace nobody here can be reached; the other engine is dead.

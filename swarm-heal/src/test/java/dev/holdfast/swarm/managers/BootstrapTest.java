@@ -35,7 +35,7 @@ import org.junit.jupiter.api.io.TempDir;
 class BootstrapTest {
 
     private static final ManagersConfig CONFIG =
-            new ManagersConfig(3, KeepMode.OFF, Duration.ofMinutes(5), RejoinMode.AUTO, null, true, false);
+            new ManagersConfig(3, MaintenanceMode.OFF, Duration.ofMinutes(5), RejoinMode.AUTO, null, true, false);
 
     @TempDir
     Path directory;
@@ -81,7 +81,7 @@ class BootstrapTest {
             keepers = new Keepers(
                     CONFIG,
                     Looks.SWARM,
-                    new KeeperPorts(
+                    new KeeperDependencies(
                             engine,
                             this,
                             () -> StateVersion.NONE,
@@ -161,7 +161,7 @@ class BootstrapTest {
 
         String reason() {
             return keepers.status().tasks().stream()
-                    .filter(task -> task.task() == KeepTask.BOOTSTRAP)
+                    .filter(task -> task.task() == MaintenanceTask.BOOTSTRAP)
                     .map(ManagersStatus.Task::reason)
                     .findFirst()
                     .orElse("");

@@ -31,7 +31,7 @@ class KeepersTest {
     private final FakeClock clock = new FakeClock();
     private final FakeAdministration administration = new FakeAdministration();
 
-    private Keepers keepers(KeepMode mode) {
+    private Keepers keepers(MaintenanceMode mode) {
         return new Keepers(
                 new ManagersConfig(3, mode, Duration.ofMinutes(1), RejoinMode.AUTO, null, false, false),
                 Looks.SWARM,
@@ -43,7 +43,7 @@ class KeepersTest {
         administration.placed = new ApiReply.Ok<>(
                 List.of(Looks.placed("s1", "web", 3, false, false, 10, Map.of("n1", 2, "n2", 1), Map.of("n3", 20L))));
         return new Keepers(
-                new ManagersConfig(3, KeepMode.OFF, Duration.ofMinutes(1), RejoinMode.AUTO, null, false, true),
+                new ManagersConfig(3, MaintenanceMode.OFF, Duration.ofMinutes(1), RejoinMode.AUTO, null, false, true),
                 Looks.SWARM,
                 Looks.ports(administration, NoPeers.NONE, clock),
                 StateFolder.in(stateDir));
@@ -62,7 +62,7 @@ class KeepersTest {
 
     @Test
     void underObserveItIsOnlySaid() {
-        Keepers keepers = keepers(KeepMode.ON);
+        Keepers keepers = keepers(MaintenanceMode.ON);
         for (int i = 0; i < 60; i++) {
             clock.advance(Duration.ofSeconds(2));
             SwarmSnapshot seen = poll(clock.nanos(), manager(1), manager(2), gone(3), worker(4));
@@ -81,14 +81,14 @@ class KeepersTest {
 
     private static ManagersStatus.Task task(Keepers keepers) {
         return keepers.status().tasks().stream()
-                .filter(task -> task.task() == KeepTask.MANAGERS)
+                .filter(task -> task.task() == MaintenanceTask.MANAGERS)
                 .findFirst()
                 .orElseThrow();
     }
 
     @Test
     void aDeadManagerIsDemotedAndAWorkerTakesItsPlace() {
-        Keepers keepers = keepers(KeepMode.ON);
+        Keepers keepers = keepers(MaintenanceMode.ON);
         administration.answer = call -> new ApiReply.Ok<>("done");
         lookFor(keepers, Duration.ofSeconds(58), true, manager(1), manager(2), gone(3), worker(4));
         assertThat(administration.calls).isEmpty();
@@ -118,7 +118,7 @@ class KeepersTest {
 
     @Test
     void whoIsNotMasterOnlyRemembersForHowLongItHasBeenGone() {
-        Keepers keepers = keepers(KeepMode.ON);
+        Keepers keepers = keepers(MaintenanceMode.ON);
         lookFor(keepers, Duration.ofMinutes(5), false, manager(1), manager(2), gone(3), worker(4));
         assertThat(administration.calls).isEmpty();
         lookFor(keepers, Duration.ZERO, true, manager(1), manager(2), gone(3), worker(4));
@@ -127,7 +127,7 @@ class KeepersTest {
 
     @Test
     void observeSaysItAndOffDoesNot() {
-        Keepers keepers = keepers(KeepMode.OBSERVE);
+        Keepers keepers = keepers(MaintenanceMode.OBSERVE);
         lookFor(keepers, Duration.ofMinutes(5), true, manager(1), manager(2), gone(3), worker(4));
         assertThat(administration.calls).isEmpty();
         assertThat(task(keepers).plan()).isEqualTo("would-demote");
@@ -140,7 +140,7 @@ class KeepersTest {
 
     @Test
     void aRefusedCallIsFollowedByAPauseAndAnotherNode() {
-        Keepers keepers = keepers(KeepMode.ON);
+        Keepers keepers = keepers(MaintenanceMode.ON);
         administration.answer = call -> new ApiReply.Refused<>(500, "update out of sequence");
         lookFor(keepers, Duration.ofSeconds(40), true, manager(1), worker(4), worker(5), worker(6));
         assertThat(administration.calls).containsExactly("n4 manager");

@@ -47,8 +47,8 @@ final class Looks {
     }
 
     /** A world in which every manager answers; this host is 10.0.0.1. */
-    static KeeperPorts ports(SwarmAdministration administration, Peers peers, HealClock clock) {
-        return new KeeperPorts(
+    static KeeperDependencies ports(SwarmAdministration administration, Peers peers, HealClock clock) {
+        return new KeeperDependencies(
                 administration,
                 peers,
                 () -> StateVersion.NONE,

@@ -91,9 +91,9 @@ class LyingAgentTest {
 
     private Keepers keepers() {
         return new Keepers(
-                new ManagersConfig(3, KeepMode.OFF, Duration.ofMinutes(5), mode, null, false, false),
+                new ManagersConfig(3, MaintenanceMode.OFF, Duration.ofMinutes(5), mode, null, false, false),
                 Looks.SWARM,
-                new KeeperPorts(
+                new KeeperDependencies(
                         engine,
                         peers,
                         () -> StateVersion.NONE,
@@ -147,7 +147,7 @@ class LyingAgentTest {
 
     private static String reason(Keepers keepers) {
         return keepers.status().tasks().stream()
-                .filter(task -> task.task() == KeepTask.REJOIN)
+                .filter(task -> task.task() == MaintenanceTask.REJOIN)
                 .map(ManagersStatus.Task::reason)
                 .findFirst()
                 .orElseThrow();

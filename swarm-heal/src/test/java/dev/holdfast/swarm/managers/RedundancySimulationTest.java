@@ -121,10 +121,10 @@ class RedundancySimulationTest {
             }
             SwarmSnapshot poll = hasQuorum() ? Looks.poll(now, nodes) : Looks.poll(SwarmState.NO_LEADER, now);
             history = history.after(poll);
-            ManagersConfig config =
-                    new ManagersConfig(target, KeepMode.ON, Duration.ofMinutes(5), RejoinMode.AUTO, null, false, false);
-            Plan plan = RedundancyPolicy.decide(
-                    new RedundancyPolicy.Inputs(config, true, poll, history, Set.of(), Set.of(), now));
+            ManagersConfig config = new ManagersConfig(
+                    target, MaintenanceMode.ON, Duration.ofMinutes(5), RejoinMode.AUTO, null, false, false);
+            Plan plan = ManagerCountPolicy.decide(
+                    new ManagerCountPolicy.Inputs(config, true, poll, history, Set.of(), Set.of(), now));
             if (plan instanceof Plan.Act act) {
                 apply(act);
             }

@@ -135,7 +135,7 @@ class RejoinTest {
         keepers.maintain(Looks.round(seen, false));
         clock.advance(Duration.ofSeconds(2));
         return keepers.status().tasks().stream()
-                .filter(task -> task.task() == KeepTask.REJOIN)
+                .filter(task -> task.task() == MaintenanceTask.REJOIN)
                 .map(ManagersStatus.Task::reason)
                 .findFirst()
                 .orElseThrow();

@@ -47,7 +47,7 @@ class UnlockTest {
     private static ManagersConfig config(String key) {
         return new ManagersConfig(
                 3,
-                KeepMode.ON,
+                MaintenanceMode.ON,
                 Duration.ofMinutes(5),
                 RejoinMode.AUTO,
                 key.isEmpty() ? null : new Secret(key),

@@ -373,7 +373,7 @@ final class PromiseModel {
                 : agent.seesLeader() && mutant != Mutant.PROMISE_DESPITE_LEADER
                         ? SwarmState.HAS_LEADER
                         : SwarmState.NO_LEADER;
-        PromiserView view = new PromiserView(seen, "", "c", new StateVersion(agent.label(), 0));
+        LocalSwarmView view = new LocalSwarmView(seen, "", "c", new StateVersion(agent.label(), 0));
         PeerRequest.Promise told = mutant == Mutant.LINEAGE_IGNORED
                 ? new PeerRequest.Promise(
                         request.identity(),

@@ -46,11 +46,11 @@ final class PromiseSchedule {
             return engine >= 0 || engine == OLD_LEADER;
         }
 
-        PromiserView view() {
+        LocalSwarmView view() {
             SwarmState state = engine == DOWN
                     ? SwarmState.DOCKER_DOWN
                     : seesLeader() ? SwarmState.HAS_LEADER : SwarmState.NO_LEADER;
-            return new PromiserView(state, "node" + number, "c", new StateVersion(label, 0));
+            return new LocalSwarmView(state, "node" + number, "c", new StateVersion(label, 0));
         }
     }
 

@@ -20,7 +20,7 @@ import org.junit.jupiter.params.provider.NullSource;
 /** Who is promised what. */
 class PromiseStateTest {
 
-    private static final PromiserView ALONE = new PromiserView(SwarmState.NO_LEADER, "", "c", StateVersion.NONE);
+    private static final LocalSwarmView ALONE = new LocalSwarmView(SwarmState.NO_LEADER, "", "c", StateVersion.NONE);
 
     private PromiseState book = PromiseState.fresh("me");
 
@@ -32,7 +32,7 @@ class PromiseStateTest {
         return new PeerRequest.Promise(who, epoch, called, who + "-node", cluster, lineage, 3);
     }
 
-    private @Nullable Reason answer(PeerRequest.Promise ask, PromiserView view) {
+    private @Nullable Reason answer(PeerRequest.Promise ask, LocalSwarmView view) {
         PromiseState.Answer answer = book.answer(ask.identity(), ask, view);
         book = answer.state();
         return answer.refusal();
@@ -59,7 +59,7 @@ class PromiseStateTest {
         "BROKEN, "
     })
     void whoeverMayHaveALeaderDoesNotPromise(SwarmState state, @Nullable Reason refusal) {
-        assertThat(answer(ask("a", 1), new PromiserView(state, "", "c", StateVersion.NONE)))
+        assertThat(answer(ask("a", 1), new LocalSwarmView(state, "", "c", StateVersion.NONE)))
                 .isEqualTo(refusal);
         assertThat(book.grants()).hasSize(refusal == null ? 1 : 0);
     }
@@ -68,8 +68,8 @@ class PromiseStateTest {
     @NullSource
     @EnumSource(names = {"HAS_LEADER", "ELECTING"})
     void whatItDidNotLookAtLatelyItIsNotSureOf(@Nullable SwarmState state) {
-        PromiserView elsewhere = new PromiserView(state, "", "other", new StateVersion(0, 9));
-        PromiserView unknown = new PromiserView(state, "", "", StateVersion.NONE);
+        LocalSwarmView elsewhere = new LocalSwarmView(state, "", "other", new StateVersion(0, 9));
+        LocalSwarmView unknown = new LocalSwarmView(state, "", "", StateVersion.NONE);
         assertThat(answer(ask("a", 1), unknown)).isNotNull();
         // The leader of another cluster has nothing to do with it.
         assertThat(answer(ask("a", 1), elsewhere)).isNull();
@@ -88,7 +88,7 @@ class PromiseStateTest {
     })
     void anOlderCopyThanItsOwnIsNotPromised(
             SwarmState state, long epoch, long index, long askedEpoch, long askedIndex, boolean stale) {
-        PromiserView own = new PromiserView(state, "", "c", new StateVersion(epoch, index));
+        LocalSwarmView own = new LocalSwarmView(state, "", "c", new StateVersion(epoch, index));
         PeerRequest.Promise ask = ask("a", 9, 0, "c", new StateVersion(askedEpoch, askedIndex));
         assertThat(answer(ask, own)).isEqualTo(stale ? Reason.STALE_COPY : null);
     }
@@ -164,7 +164,7 @@ class PromiseStateTest {
         assertThat(answer(ask("b", 9))).isNull();
         assertThat(answer(
                         ask("d", 10, 0, "", StateVersion.NONE),
-                        new PromiserView(SwarmState.NO_LEADER, "", "", StateVersion.NONE)))
+                        new LocalSwarmView(SwarmState.NO_LEADER, "", "", StateVersion.NONE)))
                 .isEqualTo(Reason.STALE_COPY);
         assertThat(answer(ask("d", 11, 0, "", new StateVersion(7, 0)))).isEqualTo(Reason.PROMISE_OUTSTANDING);
     }

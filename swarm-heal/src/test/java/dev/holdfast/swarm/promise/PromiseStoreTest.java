@@ -26,8 +26,8 @@ import org.junit.jupiter.api.io.TempDir;
 /** The book on its disk. */
 class PromiseStoreTest {
 
-    private static final PromiserView ALONE = new PromiserView(SwarmState.NO_LEADER, "own", "c", StateVersion.NONE);
-    private static final PromiserView OWN = new PromiserView(SwarmState.NO_LEADER, "node", "c", StateVersion.NONE);
+    private static final LocalSwarmView ALONE = new LocalSwarmView(SwarmState.NO_LEADER, "own", "c", StateVersion.NONE);
+    private static final LocalSwarmView OWN = new LocalSwarmView(SwarmState.NO_LEADER, "node", "c", StateVersion.NONE);
 
     @TempDir
     Path directory;

@@ -74,8 +74,8 @@ class ProposerTest {
             all.put(name, this);
         }
 
-        PromiserView view() {
-            return new PromiserView(state, node, "c", StateVersion.NONE);
+        LocalSwarmView view() {
+            return new LocalSwarmView(state, node, "c", StateVersion.NONE);
         }
 
         Plan.@Nullable Refuse ask() {

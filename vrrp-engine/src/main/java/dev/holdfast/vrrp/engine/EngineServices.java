@@ -9,8 +9,8 @@ import dev.holdfast.vrrp.engine.host.RoutingKeeper;
 import dev.holdfast.vrrp.engine.host.SecondaryPromotion;
 import dev.holdfast.vrrp.engine.host.VipKeeper;
 import dev.holdfast.vrrp.engine.loop.DeadlineQueue;
-import dev.holdfast.vrrp.engine.loop.Watches;
-import dev.holdfast.vrrp.engine.neighbours.AnnouncePacer;
+import dev.holdfast.vrrp.engine.loop.DescriptorWatcher;
+import dev.holdfast.vrrp.engine.neighbours.AnnounceRateLimiter;
 import dev.holdfast.vrrp.engine.neighbours.ArpSocket;
 import dev.holdfast.vrrp.engine.netlink.NetlinkClient;
 import dev.holdfast.vrrp.engine.raw.SendBatch;
@@ -40,7 +40,7 @@ import java.util.function.BiPredicate;
 record EngineServices(
         Libc libc,
         DeadlineQueue deadlines,
-        Watches watches,
+        DescriptorWatcher watches,
         Sockets sockets,
         SendBatch outbox,
         HostNetwork network,
@@ -48,7 +48,7 @@ record EngineServices(
         RoutingKeeper.RoutingTables routing,
         SecondaryPromotion promotion,
         ArpSocket arp,
-        AnnouncePacer pacer,
+        AnnounceRateLimiter pacer,
         NetlinkClient requests,
         ArpSettings arpSettings,
         SafeListener listener,

@@ -1,9 +1,9 @@
 package dev.holdfast.vrrp.engine;
 
 import dev.holdfast.vrrp.engine.advert.AdvertAdapter;
+import dev.holdfast.vrrp.engine.advert.AdvertDispatcher;
 import dev.holdfast.vrrp.engine.advert.AdvertPublisher;
 import dev.holdfast.vrrp.engine.advert.AdvertReceiver;
-import dev.holdfast.vrrp.engine.advert.InterfacePort;
 import dev.holdfast.vrrp.engine.advert.LastAdvert;
 import dev.holdfast.vrrp.engine.advert.SendingInterface;
 import dev.holdfast.vrrp.engine.ffi.Errno;
@@ -12,8 +12,8 @@ import dev.holdfast.vrrp.engine.loop.DeadlineQueue;
 import dev.holdfast.vrrp.engine.loop.EngineLoop;
 import dev.holdfast.vrrp.engine.loop.EventTime;
 import dev.holdfast.vrrp.engine.neighbours.Announcer;
-import dev.holdfast.vrrp.engine.neighbours.ConflictProbe;
-import dev.holdfast.vrrp.engine.neighbours.DeviceClaims;
+import dev.holdfast.vrrp.engine.neighbours.DuplicateAddressProbe;
+import dev.holdfast.vrrp.engine.neighbours.OtherInterfaceClaims;
 import dev.holdfast.vrrp.engine.raw.RawSocket;
 import dev.holdfast.vrrp.engine.raw.ReceivedDatagram;
 import dev.holdfast.vrrp.engine.raw.SendBatch;
@@ -65,13 +65,13 @@ final class Instance implements AdvertReceiver, Announcer.Owner {
     private static final VrrpState[] STATES = VrrpState.values();
 
     private final EngineServices host;
-    private final InterfacePort port;
+    private final AdvertDispatcher port;
     private final VirtualRouter router;
     private final SendingInterface link;
     private final InstanceAddresses addresses;
     private final Announcer announcer;
-    private final ConflictProbe conflicts;
-    private final DeviceClaims claims;
+    private final DuplicateAddressProbe conflicts;
+    private final OtherInterfaceClaims claims;
     private final AdvertPublisher publisher;
     private final AdvertAdapter adapter;
     private final LastAdvert heard;
@@ -103,7 +103,7 @@ final class Instance implements AdvertReceiver, Announcer.Owner {
     private EventTime since = EventTime.now();
     private TransitionReason reason = TransitionReason.STARTED;
 
-    Instance(EngineServices host, InterfacePort port, InstanceSpec spec) {
+    Instance(EngineServices host, AdvertDispatcher port, InstanceSpec spec) {
         this.host = host;
         this.port = port;
         this.spec = spec;
@@ -112,8 +112,8 @@ final class Instance implements AdvertReceiver, Announcer.Owner {
         this.link = new SendingInterface(host, port, spec);
         this.addresses = new InstanceAddresses(host, link::ifindex, troubles, spec);
         this.announcer = new Announcer(host, this);
-        this.conflicts = new ConflictProbe(host);
-        this.claims = new DeviceClaims(host, this);
+        this.conflicts = new DuplicateAddressProbe(host);
+        this.claims = new OtherInterfaceClaims(host, this);
         this.router = new VirtualRouter(settings(spec, null), this::execute);
         this.publisher = new AdvertPublisher(host.outbox(), port, link, router, spec, this::trouble);
         this.adapter = new AdvertAdapter(host, router, publisher, spec, this::trouble);

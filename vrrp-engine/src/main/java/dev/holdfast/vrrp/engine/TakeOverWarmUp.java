@@ -1,7 +1,7 @@
 package dev.holdfast.vrrp.engine;
 
+import dev.holdfast.vrrp.engine.advert.AdvertDispatcher;
 import dev.holdfast.vrrp.engine.advert.AdvertSender;
-import dev.holdfast.vrrp.engine.advert.InterfacePort;
 import dev.holdfast.vrrp.engine.advert.Sockets;
 import dev.holdfast.vrrp.engine.ffi.Layouts;
 import dev.holdfast.vrrp.engine.ffi.Libc;
@@ -13,9 +13,9 @@ import dev.holdfast.vrrp.engine.host.SecondaryPromotion;
 import dev.holdfast.vrrp.engine.host.VipKeeper;
 import dev.holdfast.vrrp.engine.loop.DeadlineQueue;
 import dev.holdfast.vrrp.engine.loop.EngineLoop;
-import dev.holdfast.vrrp.engine.neighbours.AnnouncePacer;
+import dev.holdfast.vrrp.engine.neighbours.AddressClaimSocket;
+import dev.holdfast.vrrp.engine.neighbours.AnnounceRateLimiter;
 import dev.holdfast.vrrp.engine.neighbours.ArpSocket;
-import dev.holdfast.vrrp.engine.neighbours.ClaimListener;
 import dev.holdfast.vrrp.engine.netlink.AddressRequest;
 import dev.holdfast.vrrp.engine.netlink.HostAddress;
 import dev.holdfast.vrrp.engine.netlink.Link;
@@ -109,7 +109,7 @@ final class TakeOverWarmUp implements AutoCloseable {
     private final NetlinkClient requests;
     private final SendBatch outbox;
     private final ArpSocket arp;
-    private final InterfacePort port;
+    private final AdvertDispatcher port;
     private final Instance instance;
 
     /**
@@ -142,7 +142,7 @@ final class TakeOverWarmUp implements AutoCloseable {
                 new NoRoutes(),
                 new SecondaryPromotion(requests),
                 arp,
-                new AnnouncePacer(deadlines),
+                new AnnounceRateLimiter(deadlines),
                 requests,
                 new ArpSettings(requests),
                 new SafeListener(new NobodyToTell()),
@@ -150,7 +150,7 @@ final class TakeOverWarmUp implements AutoCloseable {
         network.accept(new NetlinkMessage.LinkIs(
                 new Link(NOWHERE, LINK, Link.IFF_UP | Link.IFF_RUNNING | Link.IFF_LOWER_UP, MAC)));
         network.accept(new NetlinkMessage.AddressIs(new HostAddress(NOWHERE, scene.self, 128, 0, 0, 0)));
-        this.port = new InterfacePort(host, LINK, scene.family());
+        this.port = new AdvertDispatcher(host, LINK, scene.family());
         this.instance = new Instance(host, port, scene.spec());
         port.attach(instance);
         instance.start();
@@ -263,7 +263,7 @@ final class TakeOverWarmUp implements AutoCloseable {
         }
 
         @Override
-        public ClaimListener claims(IpFamily family, int ifindex) {
+        public AddressClaimSocket claims(IpFamily family, int ifindex) {
             return Sockets.of(libc).claims(family, LOOPBACK);
         }
     }

@@ -41,7 +41,7 @@ public final class VrrpEngine implements AutoCloseable {
     private static final long CLOSE_LIMIT_SECONDS = 10;
 
     private final EngineLoop loop;
-    private final HostRouters routers;
+    private final InstanceManager routers;
     private @Nullable CompletableFuture<Void> stopping;
 
     /**
@@ -58,7 +58,7 @@ public final class VrrpEngine implements AutoCloseable {
     VrrpEngine(EngineListener listener, ThreadFactory threads) {
         this.loop = new EngineLoop(threads);
         try {
-            this.routers = loop.call(() -> HostRouters.open(loop, listener)).join();
+            this.routers = loop.call(() -> InstanceManager.open(loop, listener)).join();
         } catch (CompletionException e) {
             loop.shutdown().join();
             throw e.getCause() instanceof EngineException known

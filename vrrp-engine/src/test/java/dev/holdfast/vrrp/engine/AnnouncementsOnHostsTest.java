@@ -4,7 +4,7 @@ import static dev.holdfast.vrrp.engine.SpecBuilder.spec;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import dev.holdfast.vrrp.engine.spec.Announcements;
+import dev.holdfast.vrrp.engine.spec.AnnounceSpec;
 import dev.holdfast.vrrp.fsm.VrrpState;
 import dev.holdfast.vrrp.net.IpAddress;
 import dev.holdfast.vrrp.net.IpFamily;
@@ -27,8 +27,8 @@ class AnnouncementsOnHostsTest extends TwoEngines {
     }
 
     /** Once, and nothing more. */
-    private static Announcements once(int repeat, Duration refresh, Duration interval) {
-        return new Announcements(
+    private static AnnounceSpec once(int repeat, Duration refresh, Duration interval) {
+        return new AnnounceSpec(
                 repeat, Duration.ZERO, Duration.ofMillis(50), 1, Duration.ZERO, refresh, 1, interval, interval);
     }
 

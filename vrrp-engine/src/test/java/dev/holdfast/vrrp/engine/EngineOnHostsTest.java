@@ -10,7 +10,7 @@ import dev.holdfast.vrrp.engine.host.RepairLimit;
 import dev.holdfast.vrrp.engine.loop.FloodLimiter;
 import dev.holdfast.vrrp.engine.neighbours.ArpSocket;
 import dev.holdfast.vrrp.engine.raw.RawSocket;
-import dev.holdfast.vrrp.engine.spec.Announcements;
+import dev.holdfast.vrrp.engine.spec.AnnounceSpec;
 import dev.holdfast.vrrp.engine.spec.InstanceSpec;
 import dev.holdfast.vrrp.engine.spec.VipAddress;
 import dev.holdfast.vrrp.engine.status.HandOverResult;
@@ -152,7 +152,7 @@ class EngineOnHostsTest extends TwoEngines {
 
     @Test
     void aRoleThatComesBackInAHandOverIsAnnouncedAnew() {
-        Announcements noAnswers = new Announcements(
+        AnnounceSpec noAnswers = new AnnounceSpec(
                 1,
                 Duration.ZERO,
                 Duration.ZERO,

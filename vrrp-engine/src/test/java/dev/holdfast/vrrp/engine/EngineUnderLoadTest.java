@@ -9,7 +9,7 @@ import dev.holdfast.vrrp.engine.ffi.Layouts;
 import dev.holdfast.vrrp.engine.ffi.Libc;
 import dev.holdfast.vrrp.engine.ffi.Linux;
 import dev.holdfast.vrrp.engine.loop.FloodLimiter;
-import dev.holdfast.vrrp.engine.spec.Announcements;
+import dev.holdfast.vrrp.engine.spec.AnnounceSpec;
 import dev.holdfast.vrrp.engine.spec.InstanceSpec;
 import dev.holdfast.vrrp.engine.status.InstanceStatus;
 import dev.holdfast.vrrp.fsm.VrrpState;
@@ -35,7 +35,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 @Timeout(120)
 class EngineUnderLoadTest {
     private static final int INSTANCES = 50;
-    private static final Announcements NO_REFRESH = new Announcements(
+    private static final AnnounceSpec NO_REFRESH = new AnnounceSpec(
             5,
             Duration.ofSeconds(5),
             Duration.ofMillis(100),

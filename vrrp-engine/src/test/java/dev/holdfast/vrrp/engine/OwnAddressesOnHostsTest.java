@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import dev.holdfast.vrrp.engine.spec.AddressOptions;
-import dev.holdfast.vrrp.engine.spec.Announcements;
+import dev.holdfast.vrrp.engine.spec.AnnounceSpec;
 import dev.holdfast.vrrp.engine.spec.VipAddress;
 import dev.holdfast.vrrp.engine.status.HandOverResult;
 import dev.holdfast.vrrp.fsm.TransitionReason;
@@ -225,7 +225,7 @@ class OwnAddressesOnHostsTest extends TwoEngines {
 
     @Test
     void neighboursLearnAnotherMacOfTheInterfaceAtOnce() {
-        Announcements once = new Announcements(
+        AnnounceSpec once = new AnnounceSpec(
                 1, Duration.ZERO, Duration.ZERO, 1, Duration.ZERO, Duration.ZERO, 1, Duration.ZERO, Duration.ZERO);
         one.apply(List.of(spec().v3(TENTH).announcements(once).build())).join();
         awaitState(one, VrrpState.MASTER);

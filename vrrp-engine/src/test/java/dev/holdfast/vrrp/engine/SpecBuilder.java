@@ -1,6 +1,6 @@
 package dev.holdfast.vrrp.engine;
 
-import dev.holdfast.vrrp.engine.spec.Announcements;
+import dev.holdfast.vrrp.engine.spec.AnnounceSpec;
 import dev.holdfast.vrrp.engine.spec.InstanceSpec;
 import dev.holdfast.vrrp.engine.spec.ReceiveChecks;
 import dev.holdfast.vrrp.engine.spec.RivalPolicy;
@@ -45,7 +45,7 @@ public final class SpecBuilder {
     ReceiveChecks checks = ReceiveChecks.USUAL;
     Optional<Duration> vipLifetime = Optional.empty();
     Optional<VirtualMac.Transmit> virtualMac = Optional.empty();
-    Announcements announcements = Announcements.DEFAULT;
+    AnnounceSpec announcements = AnnounceSpec.DEFAULT;
 
     public static SpecBuilder spec() {
         return new SpecBuilder();
@@ -191,7 +191,7 @@ public final class SpecBuilder {
         return this;
     }
 
-    SpecBuilder announcements(Announcements value) {
+    SpecBuilder announcements(AnnounceSpec value) {
         announcements = value;
         return this;
     }

@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.holdfast.vrrp.engine.advert.Sockets;
 import dev.holdfast.vrrp.engine.ffi.Errno;
 import dev.holdfast.vrrp.engine.ffi.SystemCallException;
-import dev.holdfast.vrrp.engine.neighbours.ClaimListener;
+import dev.holdfast.vrrp.engine.neighbours.AddressClaimSocket;
 import dev.holdfast.vrrp.engine.raw.RawSocket;
 import dev.holdfast.vrrp.net.IpAddress;
 import dev.holdfast.vrrp.net.IpFamily;
@@ -113,7 +113,7 @@ class TakeOverWarmUpTest {
         }
 
         @Override
-        public ClaimListener claims(IpFamily family, int ifindex) {
+        public AddressClaimSocket claims(IpFamily family, int ifindex) {
             throw new SystemCallException("a packet socket cannot be opened", -Errno.EMFILE.number());
         }
     }

@@ -2,8 +2,8 @@ package dev.holdfast.vrrp.engine;
 
 import dev.holdfast.vrrp.engine.ffi.Libc;
 import dev.holdfast.vrrp.engine.loop.RealTimeScheduling;
+import dev.holdfast.vrrp.engine.neighbours.AddressClaimSocket;
 import dev.holdfast.vrrp.engine.neighbours.ArpListener;
-import dev.holdfast.vrrp.engine.neighbours.ClaimListener;
 import dev.holdfast.vrrp.engine.neighbours.NeighborListener;
 import dev.holdfast.vrrp.net.IpAddress;
 import dev.holdfast.vrrp.net.IpFamily;
@@ -37,7 +37,7 @@ final class Tap implements AutoCloseable {
         CountDownLatch open = new CountDownLatch(1);
         thread = net.threads(host).newThread(() -> {
             try (Arena arena = Arena.ofConfined();
-                    ClaimListener listener = family == IpFamily.IPV4
+                    AddressClaimSocket listener = family == IpFamily.IPV4
                             ? new ArpListener(new Libc(arena), ifindex)
                             : new NeighborListener(new Libc(arena), ifindex)) {
                 // A frame has the time at which it is read here.

@@ -4,7 +4,7 @@ import static dev.holdfast.vrrp.engine.SpecBuilder.spec;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import dev.holdfast.vrrp.engine.spec.Announcements;
+import dev.holdfast.vrrp.engine.spec.AnnounceSpec;
 import dev.holdfast.vrrp.engine.spec.InstanceSpec;
 import dev.holdfast.vrrp.engine.status.InstanceStatus;
 import dev.holdfast.vrrp.engine.status.VipConflict;
@@ -23,7 +23,7 @@ import org.junit.jupiter.params.provider.EnumSource;
 @Timeout(180)
 class VipConflictTest {
     private static final Duration TENTH = Duration.ofMillis(100);
-    private static final Announcements ONCE = new Announcements(
+    private static final AnnounceSpec ONCE = new AnnounceSpec(
             1, Duration.ZERO, Duration.ZERO, 1, Duration.ZERO, Duration.ZERO, 1, Duration.ZERO, Duration.ZERO);
     private static final String FIRST_MAC = "02:00:0a:4d:00:0b";
     private static final String SECOND_MAC = "02:00:0a:4d:00:0c";

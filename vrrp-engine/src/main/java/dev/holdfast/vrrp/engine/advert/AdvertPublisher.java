@@ -17,7 +17,7 @@ public final class AdvertPublisher {
     private static final int LOWEST_PRIORITY = 1;
 
     private final SendBatch outbox;
-    private final InterfacePort port;
+    private final AdvertDispatcher port;
     private final SendingInterface link;
     private final VirtualRouter router;
     private final AdvertSigner signer;
@@ -29,7 +29,7 @@ public final class AdvertPublisher {
     /** @param errors receives a sentence for each failure */
     public AdvertPublisher(
             SendBatch outbox,
-            InterfacePort port,
+            AdvertDispatcher port,
             SendingInterface link,
             VirtualRouter router,
             InstanceSpec spec,

@@ -6,7 +6,7 @@ import dev.holdfast.vrrp.engine.raw.ReceivedDatagram;
 import dev.holdfast.vrrp.wire.RejectReason;
 import org.jspecify.annotations.Nullable;
 
-/** An instance, as an {@link InterfacePort} sees it. */
+/** An instance, as an {@link AdvertDispatcher} sees it. */
 public interface AdvertReceiver extends ClaimReceiver {
     /** Handles a datagram with its virtual router id; returns why it was refused, or null. Must not allocate. */
     @Nullable

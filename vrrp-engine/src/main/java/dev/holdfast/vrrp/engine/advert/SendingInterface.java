@@ -21,7 +21,7 @@ public final class SendingInterface {
     private static final long RETRY_NANOS = 1_000_000_000;
 
     private final AdvertServices host;
-    private final InterfacePort port;
+    private final AdvertDispatcher port;
     private final @Nullable VirtualMacLink virtual;
     private int ifindex;
     private @Nullable IpAddress source;
@@ -33,7 +33,7 @@ public final class SendingInterface {
     private long retryAtNanos = Long.MAX_VALUE;
 
     /** Starts without an interface; {@link #look} finds it. */
-    public SendingInterface(AdvertServices host, InterfacePort port, InstanceSpec spec) {
+    public SendingInterface(AdvertServices host, AdvertDispatcher port, InstanceSpec spec) {
         this.host = host;
         this.port = port;
         this.virtual =

@@ -2,9 +2,9 @@ package dev.holdfast.vrrp.engine.advert;
 
 import dev.holdfast.vrrp.engine.ffi.Libc;
 import dev.holdfast.vrrp.engine.ffi.SystemCallException;
+import dev.holdfast.vrrp.engine.neighbours.AddressClaimSocket;
+import dev.holdfast.vrrp.engine.neighbours.AddressClaimSocketFactory;
 import dev.holdfast.vrrp.engine.neighbours.ArpListener;
-import dev.holdfast.vrrp.engine.neighbours.ClaimListener;
-import dev.holdfast.vrrp.engine.neighbours.ClaimSockets;
 import dev.holdfast.vrrp.engine.neighbours.NeighborListener;
 import dev.holdfast.vrrp.engine.raw.RawSocket;
 import dev.holdfast.vrrp.net.IpAddress;
@@ -12,7 +12,7 @@ import dev.holdfast.vrrp.net.IpFamily;
 import java.util.Collection;
 
 /** Opens the sockets that listen on a link. */
-public interface Sockets extends ClaimSockets {
+public interface Sockets extends AddressClaimSocketFactory {
     /**
      * For advertisements.
      *
@@ -41,7 +41,7 @@ public interface Sockets extends ClaimSockets {
             }
 
             @Override
-            public ClaimListener claims(IpFamily family, int ifindex) {
+            public AddressClaimSocket claims(IpFamily family, int ifindex) {
                 return switch (family) {
                     case IPV4 -> new ArpListener(libc, ifindex);
                     case IPV6 -> new NeighborListener(libc, ifindex);

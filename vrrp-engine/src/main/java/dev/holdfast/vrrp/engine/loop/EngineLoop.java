@@ -31,7 +31,7 @@ import org.slf4j.LoggerFactory;
  * a channel around them, so nothing is allocated between the kernel and {@link Watched}. All deadlines share one timerfd:
  * exact to the timer hardware, and it wakes the loop like any other descriptor.
  */
-public final class EngineLoop implements Watches {
+public final class EngineLoop implements DescriptorWatcher {
     private static final Logger LOG = LoggerFactory.getLogger(EngineLoop.class);
     private static final long STOP_LIMIT_SECONDS = 5;
 

@@ -1,6 +1,6 @@
 package dev.holdfast.vrrp.engine.neighbours;
 
-import dev.holdfast.vrrp.engine.spec.Announcements;
+import dev.holdfast.vrrp.engine.spec.AnnounceSpec;
 
 /**
  * When to announce: a burst that begins at once, a second one some time later, and a refresh whenever nothing has been
@@ -20,7 +20,7 @@ public final class AnnounceSchedule {
 
     private static final long NEVER = Long.MAX_VALUE;
 
-    private Announcements how;
+    private AnnounceSpec how;
     private boolean begun;
 
     /** What is left of the running burst, and when the next of it is due. */
@@ -33,12 +33,12 @@ public final class AnnounceSchedule {
     private int secondRepeat;
     private long lastNanos;
 
-    public AnnounceSchedule(Announcements how) {
+    public AnnounceSchedule(AnnounceSpec how) {
         this.how = how;
     }
 
     /** Applies new settings; a running burst finishes with the old ones. */
-    public void configure(Announcements changed) {
+    public void configure(AnnounceSpec changed) {
         how = changed;
     }
 

@@ -2,7 +2,7 @@ package dev.holdfast.vrrp.engine.neighbours;
 
 import dev.holdfast.vrrp.engine.neighbours.AnnounceSchedule.Due;
 import dev.holdfast.vrrp.engine.netlink.Link;
-import dev.holdfast.vrrp.engine.spec.Announcements;
+import dev.holdfast.vrrp.engine.spec.AnnounceSpec;
 import dev.holdfast.vrrp.engine.spec.InstanceSpec;
 import dev.holdfast.vrrp.engine.spec.VipAddress;
 import java.io.IOException;
@@ -11,7 +11,7 @@ import java.nio.file.Path;
 import java.util.List;
 
 /** Tells the neighbours that an instance's addresses are here. */
-public final class Announcer implements AnnouncePacer.Voice {
+public final class Announcer implements AnnounceRateLimiter.Voice {
     /** The instance whose addresses are announced. */
     public interface Owner {
         /** The current configuration. */
@@ -106,14 +106,18 @@ public final class Announcer implements AnnouncePacer.Voice {
     }
 
     private void announce(long now, boolean news) {
-        Announcements how = instance.spec().announcements();
+        AnnounceSpec how = instance.spec().announcements();
         for (VipAddress vip : instance.addresses()) {
             long interval = switch (vip.address().family()) {
                 case IPV4 -> how.arpInterval().toNanos();
                 case IPV6 -> how.naInterval().toNanos();
             };
             host.pacer()
-                    .announce(now, news, instance.spec().deviceOf(vip), new AnnouncePacer.Waiting(this, vip, interval));
+                    .announce(
+                            now,
+                            news,
+                            instance.spec().deviceOf(vip),
+                            new AnnounceRateLimiter.Waiting(this, vip, interval));
         }
     }
 

@@ -15,7 +15,7 @@ import java.util.Collection;
 import java.util.function.Consumer;
 
 /** Hears the ARP frames whose sender claims one of some IPv4 addresses. */
-public final class ArpListener implements ClaimListener {
+public final class ArpListener implements AddressClaimSocket {
     private static final byte[] ANY = new byte[6];
     private static final int RECEIVE_BYTES = 128;
 

@@ -5,7 +5,7 @@ import dev.holdfast.vrrp.engine.spec.VipAddress;
 import dev.holdfast.vrrp.wire.AddressClaim;
 import java.util.List;
 
-/** An instance, as a {@link ClaimPort} sees it. */
+/** An instance, as a {@link AddressClaimDispatcher} sees it. */
 public interface ClaimReceiver {
     /** The current configuration. */
     InstanceSpec spec();

@@ -20,7 +20,7 @@ import java.util.function.Consumer;
  * Hears the neighbour advertisements for some IPv6 addresses, solicited and unsolicited ones, through a raw ICMPv6 socket:
  * unlike on a packet socket, no filter has to run for each IPv6 packet of the link.
  */
-public final class NeighborListener implements ClaimListener {
+public final class NeighborListener implements AddressClaimSocket {
     private static final int RECEIVE_BYTES = 256;
 
     /** A turn ends after so many messages. */

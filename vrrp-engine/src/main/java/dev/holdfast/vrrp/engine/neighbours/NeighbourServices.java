@@ -2,7 +2,7 @@ package dev.holdfast.vrrp.engine.neighbours;
 
 import dev.holdfast.vrrp.engine.host.HostNetwork;
 import dev.holdfast.vrrp.engine.loop.DeadlineQueue;
-import dev.holdfast.vrrp.engine.loop.Watches;
+import dev.holdfast.vrrp.engine.loop.DescriptorWatcher;
 import dev.holdfast.vrrp.engine.status.SafeListener;
 import dev.holdfast.vrrp.net.IpAddress;
 import java.util.function.BiPredicate;
@@ -13,10 +13,10 @@ public interface NeighbourServices {
     DeadlineQueue deadlines();
 
     /** Watches descriptors for input. */
-    Watches watches();
+    DescriptorWatcher watches();
 
     /** Opens listening sockets. */
-    ClaimSockets sockets();
+    AddressClaimSocketFactory sockets();
 
     /** The current links and addresses. */
     HostNetwork network();
@@ -25,7 +25,7 @@ public interface NeighbourServices {
     ArpSocket arp();
 
     /** Limits the rate of announcements. */
-    AnnouncePacer pacer();
+    AnnounceRateLimiter pacer();
 
     /** Receives the engine's events. */
     SafeListener listener();

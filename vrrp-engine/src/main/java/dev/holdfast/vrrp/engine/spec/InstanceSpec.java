@@ -65,7 +65,7 @@ public record InstanceSpec(
         boolean promoteSecondaries,
         boolean followsInterface,
         Duration vipLifetime,
-        Announcements announcements,
+        AnnounceSpec announcements,
         Optional<HmacSettings> hmac,
         RivalPolicy rivals,
         ReceiveChecks receiveChecks,
@@ -134,7 +134,7 @@ public record InstanceSpec(
         private boolean promoteSecondaries = true;
         private boolean followsInterface = true;
         private @Nullable Duration vipLifetime;
-        private Announcements announcements = Announcements.DEFAULT;
+        private AnnounceSpec announcements = AnnounceSpec.DEFAULT;
         private Optional<VirtualMac> virtualMac = Optional.empty();
 
         private RivalPolicy rivals = RivalPolicy.USUAL;
@@ -234,7 +234,7 @@ public record InstanceSpec(
             return this;
         }
 
-        public Builder announcements(Announcements value) {
+        public Builder announcements(AnnounceSpec value) {
             announcements = value;
             return this;
         }

@@ -3,7 +3,7 @@ package dev.holdfast.vrrp.engine.neighbours;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.holdfast.vrrp.engine.neighbours.AnnounceSchedule.Due;
-import dev.holdfast.vrrp.engine.spec.Announcements;
+import dev.holdfast.vrrp.engine.spec.AnnounceSpec;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -25,7 +25,7 @@ class AnnounceScheduleTest {
             int lowerDelaySeconds,
             int refreshSeconds,
             int refreshRepeat) {
-        return new AnnounceSchedule(new Announcements(
+        return new AnnounceSchedule(new AnnounceSpec(
                 repeat,
                 Duration.ofSeconds(delaySeconds),
                 Duration.ofMillis(spacingMillis),
@@ -75,7 +75,7 @@ class AnnounceScheduleTest {
     /** A MASTER that was cut off can't know who else announced its addresses, nor when the cut was mended. */
     @Test
     void byDefaultNoNeighbourIsLedWrongForLongerThanASecond() {
-        AnnounceSchedule schedule = new AnnounceSchedule(Announcements.DEFAULT);
+        AnnounceSchedule schedule = new AnnounceSchedule(AnnounceSpec.DEFAULT);
         schedule.start(START);
         long last = START;
         while (last < START + 60_000 * MILLI) {

@@ -1,0 +1,157 @@
+package dev.holdfast.agent;
+
+import dev.holdfast.agent.config.HoldfastConfig;
+import dev.holdfast.agent.config.InstanceConfig;
+import dev.holdfast.agent.peers.OwnReport;
+import dev.holdfast.agent.peers.PeerMessenger;
+import dev.holdfast.agent.peers.PeerRequestRouter;
+import dev.holdfast.agent.peers.ReportRequestHandler;
+import dev.holdfast.agent.peers.SwarmAddresses;
+import dev.holdfast.agent.status.PeersStatus;
+import dev.holdfast.peer.PinnedAgentKeys;
+import dev.holdfast.swarm.HealStatus;
+import dev.holdfast.swarm.LocalAddresses;
+import dev.holdfast.swarm.Reason;
+import dev.holdfast.swarm.SwarmHealer;
+import dev.holdfast.swarm.TcpManagerProbe;
+import dev.holdfast.swarm.peer.AgentReport;
+import dev.holdfast.swarm.peer.PeerReply;
+import dev.holdfast.swarm.peer.PeerRequest;
+import dev.holdfast.swarm.peer.PeerRequestHandler;
+import dev.holdfast.swarm.peer.Peers;
+import dev.holdfast.swarm.peer.StateVersion;
+import dev.holdfast.vrrp.engine.spec.InstanceSpec;
+import dev.holdfast.vrrp.engine.spec.Transport;
+import dev.holdfast.vrrp.engine.spec.VipAddress;
+import dev.holdfast.vrrp.net.IpAddress;
+import java.net.InetAddress;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.function.BooleanSupplier;
+import java.util.function.Supplier;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+
+/** Connects the channel between agents to this agent's state and configuration. */
+final class PeerChannelWiring implements AutoCloseable {
+    private final SwarmAddresses nodes = new SwarmAddresses();
+    private final BooleanSupplier master;
+    private final Supplier<Optional<SwarmHealer>> healer;
+    private final PeerMessenger link;
+    private volatile String node = "";
+
+    /**
+     * Closed until the first {@link #apply}.
+     *
+     * @param master whether this host is MASTER of anything
+     * @param healer empty while the Swarm is not watched
+     * @param managers answers requests about the managers of the Swarm
+     * @param stateDir for what the channel must remember
+     */
+    PeerChannelWiring(
+            BooleanSupplier master,
+            Supplier<Optional<SwarmHealer>> healer,
+            PeerRequestHandler managers,
+            Path stateDir) {
+        this.master = master;
+        this.healer = healer;
+        // An agent that does not watch the Swarm can't make promises.
+        PeerRequestHandler healing = (from, request) -> healer.get()
+                .map(SwarmHealer::answers)
+                .orElse((_, _) -> new PeerReply.Refused(Reason.DISABLED.label(), Reason.DISABLED.text()))
+                .answer(from, request);
+        PeerRequestRouter others = new PeerRequestRouter(Map.of(
+                PeerRequest.Promise.class,
+                healing,
+                PeerRequest.Release.class,
+                healing,
+                PeerRequest.Services.class,
+                healing,
+                PeerRequest.CheckServices.class,
+                healing,
+                PeerRequest.Heal.class,
+                healing,
+                PeerRequest.Standing.class,
+                managers,
+                PeerRequest.Word.class,
+                managers,
+                PeerRequest.Tokens.class,
+                managers,
+                PeerRequest.Inventory.class,
+                managers,
+                PeerRequest.Bootstrap.class,
+                managers));
+        this.link = new PeerMessenger(
+                new ReportRequestHandler(
+                        this::report, () -> SwarmAddresses.managers(status(), poll()), new TcpManagerProbe(), others),
+                this::report,
+                LocalAddresses.ofThisHost()::current,
+                () -> nodes.of(status(), poll()),
+                new PinnedAgentKeys(stateDir.resolve("agent-keys")));
+    }
+
+    /** Applies the configuration to the channel. */
+    void apply(HoldfastConfig config) {
+        node = config.node();
+        List<InstanceSpec> specs =
+                config.vrrp().instances().stream().map(InstanceConfig::spec).toList();
+        link.apply(config.node(), config.peers(), unicastPeers(specs), virtualAddresses(specs));
+    }
+
+    /** The other agents, for healing. */
+    Peers peers() {
+        return link;
+    }
+
+    /** Reports a requested hand-over; see {@link PeerMessenger#announceHandOver}. */
+    void announceHandOver() {
+        link.announceHandOver();
+    }
+
+    PeersStatus peersStatus() {
+        return link.status();
+    }
+
+    private Optional<HealStatus> status() {
+        return healer.get().map(SwarmHealer::status);
+    }
+
+    private Optional<SwarmHealer.Poll> poll() {
+        return healer.get().map(SwarmHealer::latest);
+    }
+
+    private StateVersion stateVersion() {
+        return healer.get().map(SwarmHealer::stateVersion).orElse(StateVersion.NONE);
+    }
+
+    private AgentReport report() {
+        return OwnReport.of(node, master.getAsBoolean(), status(), poll(), stateVersion(), System.nanoTime());
+    }
+
+    private static List<InetAddress> unicastPeers(List<InstanceSpec> specs) {
+        return specs.stream()
+                .map(InstanceSpec::transport)
+                .filter(Transport.Unicast.class::isInstance)
+                .flatMap(transport -> ((Transport.Unicast) transport).peers().stream())
+                .map(Transport.Peer::address)
+                .map(IpAddress::toInetAddress)
+                .distinct()
+                .toList();
+    }
+
+    private static Set<InetAddress> virtualAddresses(List<InstanceSpec> specs) {
+        return specs.stream()
+                .flatMap(spec -> Stream.concat(spec.addresses().stream(), spec.excludedAddresses().stream()))
+                .map(VipAddress::address)
+                .map(IpAddress::toInetAddress)
+                .collect(Collectors.toSet());
+    }
+
+    @Override
+    public void close() {
+        link.close();
+    }
+}

@@ -1,0 +1,193 @@
+package dev.holdfast.agent.init;
+
+import com.fasterxml.jackson.databind.node.TextNode;
+import dev.holdfast.config.text.Durations;
+import dev.holdfast.vrrp.engine.advert.ObservedAdvert;
+import dev.holdfast.vrrp.engine.spec.VipAddress;
+import dev.holdfast.vrrp.net.IpAddress;
+import dev.holdfast.vrrp.net.IpFamily;
+import dev.holdfast.vrrp.wire.Authentication;
+import java.net.InetAddress;
+import java.nio.charset.StandardCharsets;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.stream.Collectors;
+
+/**
+ * What goes into the file.
+ *
+ * @param addresses the virtual address, and others of the same virtual router
+ * @param interfaceName where
+ * @param wireless whether that interface is a Wi-Fi card
+ * @param virtualRouterId 1..255
+ * @param settings what the other hosts of the virtual router have
+ * @param priorities by node; a single one is this host's
+ * @param peers all hosts' addresses, as far as known
+ * @param unicast whether adverts go to each of them
+ * @param gateway the default gateway, which healing asks as its witness
+ * @param docker whether there is an engine to watch
+ * @param inSwarm whether the host is in a Swarm
+ */
+public record InitConfigFile(
+        List<VipAddress> addresses,
+        String interfaceName,
+        boolean wireless,
+        int virtualRouterId,
+        ObservedAdvert.Settings settings,
+        Map<String, Integer> priorities,
+        List<IpAddress> peers,
+        boolean unicast,
+        Optional<InetAddress> gateway,
+        boolean docker,
+        boolean inSwarm) {
+    /** Copies the lists; the map is kept as it is, in its order. */
+    public InitConfigFile {
+        addresses = List.copyOf(addresses);
+        peers = List.copyOf(peers);
+    }
+
+    /** Whether only the owner may read the file. */
+    public boolean holdsPassword() {
+        return password().isPresent();
+    }
+
+    /** The file. */
+    public String text() {
+        return """
+                # Holdfast: one virtual address. %s
+                # After a change: holdfast check && systemctl reload holdfast
+
+                holdfast {
+                  vrrp.instances.VI_1 {
+                    # The network interface.
+                    interface = "%s"
+
+                    # 1..255, the same on all nodes, and not used by another virtual router on this network.
+                    virtual-router-id = %d
+
+                    # The address that is always on one healthy node.
+                    addresses = [%s]
+                %s
+                %s%s%s  }
+
+                %s}
+                """.formatted(
+                        isForAll()
+                                ? "This file is the same on all nodes."
+                                : "This file is for this node: holdfast init writes one on each.",
+                        interfaceName,
+                        virtualRouterId,
+                        addresses.stream()
+                                .map(vip -> "\"" + vip.address() + "/" + vip.prefixLength() + "\"")
+                                .collect(Collectors.joining(", ")),
+                        priority(),
+                        shared(),
+                        adverts() + wifi(),
+                        following(),
+                        healing());
+    }
+
+    /** Whether all nodes can use the same file. */
+    public boolean isForAll() {
+        return priorities.size() > 1;
+    }
+
+    private String priority() {
+        if (!isForAll()) {
+            return """
+
+                        # A different number on each node. The highest one that is alive has the address.
+                        priority = %s\
+                    """.formatted(priorities.values().iterator().next());
+        }
+        return """
+
+                    # By host name. The highest one that is alive has the address.
+                    priorities {
+                %s
+                    }\
+                """.formatted(priorities.entrySet().stream()
+                .map(node -> "      \"" + node.getKey() + "\" = " + node.getValue())
+                .collect(Collectors.joining("\n")));
+    }
+
+    /** The shared settings that differ from the defaults. */
+    private String shared() {
+        List<String> lines = new ArrayList<>();
+        if (settings.version() == 3 && addresses.getFirst().address().family() == IpFamily.IPV4) {
+            lines.add("version = 3");
+        }
+        if (!settings.interval().equals(ObservedAdvert.Settings.USUAL.interval())) {
+            lines.add("advert-interval = " + Durations.format(settings.interval()));
+        }
+        // A JSON string is valid HOCON.
+        password().ifPresent(text -> lines.add("authentication.password = " + TextNode.valueOf(text)));
+        return lines.isEmpty()
+                ? ""
+                : "\n    # These settings must be the same on all nodes.\n"
+                        + lines.stream().map(line -> "    " + line + "\n").collect(Collectors.joining());
+    }
+
+    private Optional<String> password() {
+        return settings.authentication()
+                .filter(Authentication.Pass.class::isInstance)
+                .map(pass -> new String(((Authentication.Pass) pass).data(), StandardCharsets.UTF_8))
+                .map(text -> text.replaceFirst("\0+$", ""));
+    }
+
+    private String adverts() {
+        if (peers.isEmpty()) {
+            return "";
+        }
+        String list = peers.stream().map(peer -> "\"" + peer + "\"").collect(Collectors.joining(", "));
+        return unicast ? """
+
+                    # The addresses of all nodes: adverts go to each of them, not to a multicast group.
+                    unicast.peers = [%s]
+                """.formatted(list) : """
+
+                    # If the network has no multicast, list the addresses of all nodes. Adverts then go to each of them.
+                    #unicast.peers = [%s]
+                """.formatted(list);
+    }
+
+    private String wifi() {
+        return !wireless ? "" : """
+
+                    # Wi-Fi loses packets, so a BACKUP waits for 8 missed adverts instead of 3. Unicast helps too: holdfast init --peers.
+                    down-timer-adverts = 8
+                """;
+    }
+
+    private String following() {
+        return inSwarm ? """
+
+                    # The address leaves a node whose Docker is down, or that is drained or not ready.
+                    track.swarm = on
+                """ : """
+
+                    # A node that comes back takes the address again within seconds. If its services need longer to start:
+                    #preempt-delay = 1m
+                """;
+    }
+
+    private String healing() {
+        if (!docker) {
+            return """
+                  # Docker was not found on this host. Remove this line to let Holdfast watch and heal a Swarm.
+                  swarm.enabled = false
+                """;
+        }
+        return gateway.map(address -> """
+                  # If the Swarm loses its quorum, the node that has the address heals it. A witness must first show that this node
+                  # is not cut off: the default gateway, here %s. "observe" instead of "guarded" only reports what it would do.
+                  swarm.heal { policy = guarded, witnesses = [gateway] }
+                """.formatted(address.getHostAddress())).orElse("""
+                  # If the Swarm loses its quorum, the node that has the address heals it. A witness must first show that this node
+                  # is not cut off. There is no default gateway here: name an address that every node reaches, or nothing is healed.
+                  #swarm.heal { policy = guarded, witnesses = ["10.0.0.1"] }
+                """);
+    }
+}

@@ -1,0 +1,195 @@
+package dev.holdfast.agent.init;
+
+import dev.holdfast.vrrp.engine.advert.ObservedAdvert;
+import dev.holdfast.vrrp.engine.host.NetworkCard;
+import dev.holdfast.vrrp.engine.spec.VipAddress;
+import dev.holdfast.vrrp.net.IpAddress;
+import dev.holdfast.vrrp.net.IpFamily;
+import java.util.Collection;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.function.Function;
+import java.util.function.Predicate;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+
+/** The default answers of {@code holdfast init}. Pure. */
+public final class InitDefaults {
+    private static final int USUAL_ID = 51;
+    private static final int LARGEST_ID = 255;
+    private static final int HIGHEST_PRIORITY = 100;
+    private static final int STEP = 10;
+    /** Priority 255 is reserved for the owner of an address. */
+    private static final int LARGEST_PRIORITY = 254;
+
+    private InitDefaults() {}
+
+    /** The interface whose network has the address; otherwise that of the default route, or the only one that is up. */
+    public static Optional<NetworkCard> card(IpAddress vip, HostSurvey host) {
+        List<NetworkCard> usable = usable(host);
+        return usable.stream()
+                .filter(card -> card.addresses().stream().anyMatch(own -> own.networkContains(vip)))
+                .findFirst()
+                .or(() -> host.route()
+                        .flatMap(route -> usable.stream()
+                                .filter(card -> card.name().equals(route.interfaceName()))
+                                .findFirst()))
+                .or(() -> usable.size() == 1 ? Optional.of(usable.getFirst()) : Optional.empty());
+    }
+
+    private static List<NetworkCard> usable(HostSurvey host) {
+        return host.cards().stream()
+                .filter(card -> card.up()
+                        && !card.name().equals("lo")
+                        && !card.addresses().isEmpty())
+                .toList();
+    }
+
+    /**
+     * The virtual address with its prefix length: the one that is given, or that of the host's own address in the same
+     * network.
+     *
+     * @param text {@code ADDRESS} or {@code ADDRESS/PREFIX}
+     * @throws IllegalArgumentException if the text is invalid, is a multicast address, or needs a prefix; the message
+     *     is for the user
+     */
+    public static VipAddress vip(String text, HostSurvey host) {
+        if (text.isEmpty()) {
+            throw new IllegalArgumentException("--vip ADDRESS[/PREFIX] is missing");
+        }
+        VipAddress parsed = VipAddress.parse(text);
+        IpAddress address = parsed.address();
+        if (address.isMulticast()) {
+            throw new IllegalArgumentException(address + " is a multicast address");
+        }
+        if (text.indexOf('/') >= 0) {
+            return parsed;
+        }
+        return inNetwork(address, host)
+                .orElseThrow(() -> new IllegalArgumentException("this host has no address in the network of " + address
+                        + "; write it with its prefix, as in " + address
+                        + (address.family() == IpFamily.IPV4 ? "/24" : "/64")));
+    }
+
+    private static Optional<VipAddress> inNetwork(IpAddress address, HostSurvey host) {
+        return usable(host).stream()
+                .flatMap(card -> card.addresses().stream())
+                .filter(own -> own.networkContains(address))
+                .findFirst()
+                .map(own -> new VipAddress(address, own.prefixLength()));
+    }
+
+    /** All addresses of the virtual router that a host joins: it must not lose one of them when it takes over. */
+    public static List<VipAddress> addresses(VipAddress vip, Optional<ObservedAdvert> master, HostSurvey host) {
+        Stream<VipAddress> others = master.stream()
+                .flatMap(router -> router.addresses().stream())
+                .filter(address -> !address.equals(vip.address()))
+                .sorted()
+                .map(address -> inNetwork(address, host).orElseGet(() -> VipAddress.parse(address.toString())));
+        return Stream.concat(Stream.of(vip), others).toList();
+    }
+
+    /**
+     * A priority for a host that joins: below all that are known. BACKUPs are silent, so two hosts that join one after the
+     * other may not know of each other; the last digit of their addresses tells them apart.
+     */
+    public static int priorityBelow(ObservedAdvert master, List<OtherHost> known, NetworkCard card) {
+        int lowest = known.stream()
+                .mapToInt(OtherHost::priority)
+                .filter(priority -> priority > 0)
+                .reduce(master.priority(), Math::min);
+        int digit = card.addresses().stream()
+                .map(VipAddress::address)
+                .filter(own -> own.family() == master.source().family())
+                .findFirst()
+                .map(own -> (int) (own.low() & 0xff) % STEP)
+                .orElse(0);
+        return Math.max(1, lowest - STEP - digit);
+    }
+
+    /**
+     * The addresses of all hosts of a virtual router that advertises by unicast.
+     *
+     * @param known the hosts that the MASTER's agent knows; empty if no agent answered
+     * @return empty if the other hosts are not known
+     */
+    public static List<IpAddress> peers(ObservedAdvert master, List<OtherHost> known, NetworkCard card) {
+        if (known.isEmpty()) {
+            return List.of();
+        }
+        IpFamily family = master.source().family();
+        Predicate<IpAddress> near = address -> card.addresses().stream().anyMatch(own -> own.networkContains(address));
+        Stream<IpAddress> others = known.stream()
+                .map(OtherHost::addresses)
+                .filter(addresses -> !addresses.contains(master.source()))
+                .flatMap(addresses ->
+                        addresses.stream()
+                                .filter(near)
+                                .findFirst()
+                                .or(() -> addresses.stream().findFirst())
+                                .stream());
+        Stream<IpAddress> own = card.addresses().stream()
+                .map(VipAddress::address)
+                .filter(address -> address.family() == family)
+                .limit(1);
+        return Stream.of(Stream.of(master.source()), own, others)
+                .flatMap(Function.identity())
+                .filter(address -> address.family() == family)
+                .distinct()
+                .sorted()
+                .toList();
+    }
+
+    /** A virtual router id that was not heard. */
+    public static int virtualRouterId(Collection<ObservedAdvert> heard) {
+        Set<Integer> used = heard.stream().map(ObservedAdvert::virtualRouterId).collect(Collectors.toSet());
+        int candidate = USUAL_ID;
+        while (used.contains(candidate) && used.size() < LARGEST_ID) {
+            candidate = candidate % LARGEST_ID + 1;
+        }
+        return candidate;
+    }
+
+    /**
+     * A priority for each node, all different.
+     *
+     * @param nodes each {@code NAME} or {@code NAME=PRIORITY}, highest priority first
+     * @throws IllegalArgumentException if a name or a priority is given twice, or a priority is not in 1..254; the
+     *     message is for the user
+     */
+    public static Map<String, Integer> priorities(List<String> nodes) {
+        Map<String, Integer> priorities = new LinkedHashMap<>();
+        int step = Math.clamp(HIGHEST_PRIORITY / Math.max(1, nodes.size()), 1, STEP);
+        int next = Math.max(HIGHEST_PRIORITY, nodes.size());
+        for (String node : nodes) {
+            int equals = node.indexOf('=');
+            String name = (equals < 0 ? node : node.substring(0, equals)).strip();
+            int priority =
+                    equals < 0 ? next : priority(node.substring(equals + 1).strip());
+            if (name.isEmpty()) {
+                throw new IllegalArgumentException("\"" + node + "\" is not NAME or NAME=PRIORITY");
+            }
+            if (priorities.containsKey(name)) {
+                throw new IllegalArgumentException(
+                        name + " is named twice; each host needs its own name: sudo hostnamectl set-hostname NAME");
+            }
+            if (priorities.containsValue(priority)) {
+                throw new IllegalArgumentException("two nodes would have the priority " + priority);
+            }
+            priorities.put(name, priority);
+            next = priority - step;
+        }
+        return priorities;
+    }
+
+    private static int priority(String text) {
+        int priority = text.matches("\\d{1,3}") ? Integer.parseInt(text) : 0;
+        if (priority < 1 || priority > LARGEST_PRIORITY) {
+            throw new IllegalArgumentException("\"" + text + "\" is not a priority of 1..254");
+        }
+        return priority;
+    }
+}

@@ -1,0 +1,121 @@
+package dev.holdfast.agent.init;
+
+import dev.holdfast.vrrp.engine.advert.ObservedAdvert;
+import dev.holdfast.vrrp.net.IpAddress;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+
+/**
+ * What was found out about a virtual address before this host gets it too.
+ *
+ * @param here what has it on this host
+ * @param heard the advertisements that arrive, of other addresses too
+ * @param answers whether some other host answers for it
+ */
+public record VipUsage(Here here, Set<ObservedAdvert> heard, boolean answers) {
+    /** What may have the address on this host. */
+    public enum Here {
+        /** Nothing. */
+        NOTHING,
+        /** An agent. */
+        HOLDFAST,
+        /** A keepalived. */
+        KEEPALIVED,
+        /** The host itself. */
+        HOST
+    }
+
+    /** Copies the set. */
+    public VipUsage {
+        heard = Set.copyOf(heard);
+    }
+
+    /**
+     * The virtual router that this host must join, by an advertisement of its MASTER; empty if nobody has the address.
+     *
+     * @param id the virtual router id that was requested
+     * @param unicast whether unicast was requested
+     * @throws InitRefusedException if it can't be known how to join
+     */
+    public Optional<ObservedAdvert> toJoin(IpAddress vip, Optional<Integer> id, boolean unicast)
+            throws InitRefusedException {
+        switch (here) {
+            case HOLDFAST ->
+                throw new InitRefusedException(
+                        InitRefusal.ADDRESS_IS_HERE,
+                        "Holdfast runs on this host and has " + vip + " now; see: sudo holdfast status");
+            case KEEPALIVED ->
+                throw new InitRefusedException(
+                        InitRefusal.ADDRESS_IS_HERE,
+                        "keepalived runs on this host and has " + vip
+                                + " now; to take over its configuration: sudo holdfast init, without --vip");
+            case HOST ->
+                throw new InitRefusedException(
+                        InitRefusal.ADDRESS_IS_HERE,
+                        vip + " is this host's own address; a virtual address is one that no host has as its own");
+            case NOTHING -> {}
+        }
+        List<ObservedAdvert> serving = heard.stream()
+                .filter(router -> router.addresses().contains(vip))
+                .sorted(Comparator.comparingInt(ObservedAdvert::priority).reversed())
+                .toList();
+        if (serving.isEmpty()) {
+            if (answers) {
+                throw new InitRefusedException(
+                        InitRefusal.ADDRESS_TAKEN,
+                        "another host has " + vip
+                                + ", and no VRRP advertisement of it arrives here. If a virtual router has it, a firewall drops "
+                                + "protocol 112, or this host is missing in its list of unicast peers. If not, take another address. "
+                                + "--force writes it anyway");
+            }
+            return Optional.empty();
+        }
+        ObservedAdvert master = serving.getFirst();
+        String who = master.source() + " has " + vip + " now, ";
+        for (ObservedAdvert other : serving) {
+            if (other.virtualRouterId() != master.virtualRouterId()
+                    || !other.settings().equals(master.settings())) {
+                throw new InitRefusedException(
+                        InitRefusal.SEVERAL_ROUTERS,
+                        who + "and " + other.source() + " advertises it too, with another virtual router id, version,"
+                                + " interval or password; give both the same first");
+            }
+        }
+        if (master.settings().authentication().isEmpty()) {
+            throw new InitRefusedException(
+                    InitRefusal.ADVERTS_SIGNED,
+                    who + "and signs its advertisements; copy its configuration and its keys to this host");
+        }
+        if (id.isPresent() && id.get() != master.virtualRouterId()) {
+            throw new InitRefusedException(
+                    InitRefusal.OTHER_ID,
+                    who + "with the virtual router id " + master.virtualRouterId() + "; with " + id.get()
+                            + " both hosts would hold it");
+        }
+        if (unicast && !master.settings().unicast()) {
+            throw new InitRefusedException(
+                    InitRefusal.OTHER_TRANSPORT,
+                    who + "and advertises it by multicast; with unicast both hosts would hold it. Leave out --peers");
+        }
+        return Optional.of(master);
+    }
+
+    /** Anybody can send an advertisement. Refuses one with a further address that would cut this host off if it became a virtual one. */
+    public static void checkAddresses(ObservedAdvert master, IpAddress vip, HostSurvey host)
+            throws InitRefusedException {
+        for (IpAddress address : master.addresses()) {
+            boolean isGateway = host.route()
+                    .filter(route -> route.gateway().equals(address.toInetAddress()))
+                    .isPresent();
+            if (!address.equals(vip) && (isGateway || host.has(Set.of(address)))) {
+                throw new InitRefusedException(
+                        InitRefusal.ADVERTS_SUSPECT,
+                        master.source() + " advertises " + vip + " together with " + address + ", which is this host's "
+                                + (isGateway ? "gateway" : "own address")
+                                + "; if that is intended, copy its configuration to this host");
+            }
+        }
+    }
+}

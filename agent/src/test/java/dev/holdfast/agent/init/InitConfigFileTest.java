@@ -1,0 +1,306 @@
+package dev.holdfast.agent.init;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import com.fasterxml.jackson.databind.ObjectMapper;
+import dev.holdfast.agent.config.ConfigSource;
+import dev.holdfast.agent.config.HoldfastConfig;
+import dev.holdfast.swarm.DefaultGateway;
+import dev.holdfast.vrrp.engine.advert.ObservedAdvert;
+import dev.holdfast.vrrp.engine.host.NetworkCard;
+import dev.holdfast.vrrp.engine.spec.InstanceSpec;
+import dev.holdfast.vrrp.engine.spec.Transport;
+import dev.holdfast.vrrp.engine.spec.VipAddress;
+import dev.holdfast.vrrp.net.IpAddress;
+import dev.holdfast.vrrp.wire.Authentication;
+import java.net.InetAddress;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** What is proposed from what a host tells, and that the file which comes of it is a good one. */
+class InitConfigFileTest {
+    private static final NetworkCard LO = card("lo", true, "127.0.0.1/8");
+    private static final NetworkCard ETH0 = card("eth0", true, "10.0.0.60/22", "fd00::60/64");
+    private static final NetworkCard ETH1 = card("eth1", true, "192.168.7.60/24");
+    private static final NetworkCard DOWN = card("eth2", false, "172.16.0.1/12");
+    private static final HostSurvey HOST = new HostSurvey(
+            "cube01",
+            List.of(LO, ETH0, ETH1, DOWN),
+            Optional.of(new DefaultGateway.DefaultRoute("eth1", InetAddress.ofLiteral("192.168.7.1"))),
+            true,
+            List.of(),
+            List.of(),
+            true);
+
+    @TempDir
+    private Path folder;
+
+    private static NetworkCard card(String name, boolean up, String... addresses) {
+        return new NetworkCard(
+                1, name, up, up, Stream.of(addresses).map(VipAddress::parse).toList());
+    }
+
+    private static ObservedAdvert router(int id) {
+        return new ObservedAdvert(IpAddress.parse("10.0.0.9"), id, 100, Set.of());
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        "10.0.3.70,     eth0", // in the network of its own address
+        "fd00::70,      eth0",
+        "192.168.7.70,  eth1",
+        "203.0.113.7,   eth1", // by the default route
+        "172.16.0.70,   eth1", // never one that is down
+        "127.0.0.70,    eth1", // nor loopback
+    })
+    void theInterfaceIsTheOneInWhoseNetworkTheAddressIs(String vip, String card) {
+        assertThat(InitDefaults.card(IpAddress.parse(vip), HOST).map(NetworkCard::name))
+                .contains(card);
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        "10.0.3.70, 10.0.3.70/22",
+        "10.0.3.70/24, 10.0.3.70/24",
+        "fd00::70, fd00::70/64",
+        "203.0.113.7/32, 203.0.113.7/32"
+    })
+    void thePrefixIsFoundWhereItIsNotSaid(String text, String vip) {
+        assertThat(InitDefaults.vip(text, HOST)).isEqualTo(VipAddress.parse(vip));
+    }
+
+    @ParameterizedTest
+    @CsvSource(delimiter = '|', textBlock = """
+            203.0.113.7   | as in 203.0.113.7/24
+            2001:db8::7   | as in 2001:db8::7/64
+            ''            | --vip ADDRESS
+            224.0.0.18/24 | multicast
+            10.0.0        | is not an IPv4 or IPv6 address
+            10.0.0.7/99   | prefix length 99
+            """)
+    void anAddressThatCanBeNoVirtualOneIsRefused(String text, String why) {
+        assertThatThrownBy(() -> InitDefaults.vip(text, HOST))
+                .isInstanceOf(IllegalArgumentException.class)
+                .hasMessageContaining(why);
+    }
+
+    @Test
+    void theVirtualRouterIdIsOneThatNobodyUses() {
+        assertThat(InitDefaults.virtualRouterId(List.of())).isEqualTo(51);
+        assertThat(InitDefaults.virtualRouterId(List.of(router(51), router(52), router(7))))
+                .isEqualTo(53);
+        List<ObservedAdvert> all = IntStream.rangeClosed(1, 255)
+                .filter(id -> id != 3)
+                .mapToObj(InitConfigFileTest::router)
+                .toList();
+        assertThat(InitDefaults.virtualRouterId(all)).isEqualTo(3);
+    }
+
+    @ParameterizedTest
+    @CsvSource(delimiter = '|', textBlock = """
+            a             | a=100
+            a,b,c         | a=100 b=90 c=80
+            a=200,b,c     | a=200 b=190 c=180
+            b,a=50,c      | b=100 a=50 c=40
+            """)
+    void prioritiesDiffer(String nodes, String expected) {
+        Map<String, Integer> priorities = InitDefaults.priorities(List.of(nodes.split(",")));
+        assertThat(priorities.entrySet().stream().map(Map.Entry::toString).collect(Collectors.joining(" ")))
+                .isEqualTo(expected);
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {10, 11, 60, 254})
+    void alsoThoseOfManyNodes(int count) {
+        List<String> nodes = IntStream.range(0, count).mapToObj(i -> "n" + i).toList();
+        assertThat(InitDefaults.priorities(nodes).values())
+                .hasSize(count)
+                .doesNotHaveDuplicates()
+                .allSatisfy(priority -> assertThat(priority).isBetween(1, 254));
+    }
+
+    @ParameterizedTest
+    @CsvSource(delimiter = '|', textBlock = """
+            a,a        | hostnamectl
+            a=90,b=90  | two nodes would have the priority 90
+            a=255      | is not a priority
+            a=x        | is not a priority
+            =5         | is not NAME
+            """)
+    void wrongNodesAreRefused(String nodes, String why) {
+        assertThatThrownBy(() -> InitDefaults.priorities(List.of(nodes.split(","))))
+                .isInstanceOf(IllegalArgumentException.class)
+                .hasMessageContaining(why);
+    }
+
+    private HoldfastConfig load(InitConfigFile first) throws Exception {
+        Path file = Files.writeString(folder.resolve("holdfast.conf"), first.text());
+        return ConfigSource.judge(file).config();
+    }
+
+    private static InitConfigFile first(
+            String vip,
+            List<IpAddress> peers,
+            boolean unicast,
+            Optional<InetAddress> gateway,
+            boolean docker,
+            boolean inSwarm) {
+        return new InitConfigFile(
+                List.of(VipAddress.parse(vip)),
+                "eth0.5",
+                false,
+                51,
+                ObservedAdvert.Settings.USUAL,
+                InitDefaults.priorities(List.of("cube01", "cube02.example.org")),
+                peers,
+                unicast,
+                gateway,
+                docker,
+                inSwarm);
+    }
+
+    @Test
+    void theFileIsAGoodOne() throws Exception {
+        HoldfastConfig config = load(
+                first("10.0.0.70/22", List.of(), false, Optional.of(InetAddress.ofLiteral("10.0.0.1")), true, true));
+        InstanceSpec spec = config.vrrp().specs().getFirst();
+        assertThat(spec.interfaceName()).isEqualTo("eth0.5");
+        assertThat(spec.virtualRouterId()).isEqualTo(51);
+        assertThat(spec.addresses()).containsExactly(VipAddress.parse("10.0.0.70/22"));
+        assertThat(spec.transport()).isInstanceOf(Transport.Multicast.class);
+        assertThat(config.swarm().enabled()).isTrue();
+        assertThat(config.vrrp().tracksSwarm()).isTrue();
+    }
+
+    @Test
+    void andSoIsTheOneWithoutASwarm() throws Exception {
+        HoldfastConfig config = load(first("fd00::70/64", List.of(), false, Optional.empty(), false, false));
+        assertThat(config.vrrp().specs().getFirst().addresses()).containsExactly(VipAddress.parse("fd00::70/64"));
+        assertThat(config.swarm().enabled()).isFalse();
+        assertThat(load(first("10.0.0.70/24", List.of(), false, Optional.empty(), true, false))
+                        .swarm()
+                        .enabled())
+                .isTrue();
+    }
+
+    @Test
+    void withoutASwarmTheFileNamesWhatWaitsForServices() throws Exception {
+        InitConfigFile alone = first("10.0.0.70/24", List.of(), false, Optional.empty(), false, false);
+        assertThat(load(alone).vrrp().specs().getFirst().preemptDelay()).isZero();
+        Path file = Files.writeString(
+                folder.resolve("edited.conf"), alone.text().replace("#preempt-delay", "preempt-delay"));
+        assertThat(ConfigSource.judge(file).config().vrrp().specs().getFirst().preemptDelay())
+                .hasMinutes(1);
+    }
+
+    @Test
+    void andTheOneForUnicast() throws Exception {
+        List<IpAddress> peers = List.of(IpAddress.parse("10.0.0.60"), IpAddress.parse("10.0.0.61"));
+        HoldfastConfig config = load(first("10.0.0.70/24", peers, true, Optional.empty(), true, true));
+        assertThat(config.vrrp().specs().getFirst().transport()).isInstanceOf(Transport.Unicast.class);
+
+        InitConfigFile known = first("10.0.0.70/24", peers, false, Optional.empty(), true, true);
+        assertThat(known.text()).contains("#unicast.peers = [\"10.0.0.60\", \"10.0.0.61\"]");
+        assertThat(load(known).vrrp().specs().getFirst().transport()).isInstanceOf(Transport.Multicast.class);
+    }
+
+    @ParameterizedTest
+    @CsvSource(delimiter = '|', textBlock = """
+            10.0.0.70/22 | 2 | 1000 | ''
+            10.0.0.70/22 | 2 | 5000 | s3"c\\ret
+            10.0.0.70/22 | 3 | 100  | ''
+            fd00::70/64  | 3 | 250  | ''
+            """)
+    void whoJoinsHasTheSettingsOfTheOthers(String vip, int version, int millis, String password) throws Exception {
+        Authentication authentication =
+                password.isEmpty() ? new Authentication.None() : new Authentication.Pass(password);
+        ObservedAdvert.Settings settings =
+                new ObservedAdvert.Settings(version, Duration.ofMillis(millis), Optional.of(authentication), false);
+        InitConfigFile joins = new InitConfigFile(
+                List.of(VipAddress.parse(vip)),
+                "eth0",
+                false,
+                7,
+                settings,
+                Map.of("cube02", 89),
+                List.of(),
+                false,
+                Optional.empty(),
+                false,
+                false);
+
+        InstanceSpec spec = load(joins).vrrp().specs().getFirst();
+
+        assertThat(spec.version().number()).isEqualTo(version);
+        assertThat(spec.advertInterval()).isEqualTo(settings.interval());
+        assertThat(spec.authentication()).isEqualTo(authentication);
+        assertThat(spec.virtualRouterId()).isEqualTo(7);
+        // Whatever this host is called.
+        assertThat(spec.priority()).isEqualTo(89);
+        assertThat(joins.holdsPassword()).isEqualTo(!password.isEmpty());
+    }
+
+    @Test
+    void whoJoinsTakesAllAddressesOfTheRouter() {
+        ObservedAdvert master = new ObservedAdvert(
+                IpAddress.parse("10.0.0.9"),
+                51,
+                100,
+                Set.of(IpAddress.parse("10.0.0.70"), IpAddress.parse("10.0.0.71"), IpAddress.parse("203.0.113.7")));
+        assertThat(InitDefaults.addresses(VipAddress.parse("10.0.0.70/22"), Optional.of(master), HOST))
+                .containsExactly(
+                        VipAddress.parse("10.0.0.70/22"),
+                        VipAddress.parse("10.0.0.71/22"),
+                        VipAddress.parse("203.0.113.7/32"));
+    }
+
+    /** What the agent of 10.0.0.9 answers; 10.0.0.61 is off. */
+    private static final String CLUSTER = """
+            {"agents": [
+              {"address": "this host", "self": true, "status": {"node": "cube09", "addresses": ["10.0.0.9", "10.9.0.9"],
+                "instances": [{"priority": 100, "addresses": ["10.0.0.70/22"]}]}},
+              {"address": "10.9.0.62", "status": {"node": "cube02", "addresses": ["10.9.0.62", "10.0.0.62"],
+                "instances": [{"priority": 30, "addresses": ["10.0.0.7/22"]}, {"priority": 80, "addresses": ["10.0.0.70/22"]}]}},
+              {"address": "10.0.0.61", "error": "connection refused"}
+            ]}
+            """;
+
+    @Test
+    void whatTheAgentOfTheMasterKnowsGivesPriorityAndPeers() throws Exception {
+        ObservedAdvert master = new ObservedAdvert(IpAddress.parse("10.0.0.9"), 51, 100, Set.of());
+        IpAddress vip = IpAddress.parse("10.0.0.70");
+        List<OtherHost> known = OtherHost.read(new ObjectMapper().readTree(CLUSTER), vip);
+
+        assertThat(known).extracting(OtherHost::name).containsExactly("cube09", "cube02", "");
+        assertThat(InitDefaults.priorityBelow(master, known, ETH0)).isEqualTo(70);
+        assertThat(InitDefaults.peers(master, known, ETH0))
+                .extracting(IpAddress::toString)
+                .containsExactly("10.0.0.9", "10.0.0.60", "10.0.0.61", "10.0.0.62");
+        // keepalived tells nothing.
+        assertThat(InitDefaults.peers(master, List.of(), ETH0)).isEmpty();
+        assertThat(OtherHost.read(new ObjectMapper().readTree("[1]"), vip)).isEmpty();
+    }
+
+    @ParameterizedTest
+    @CsvSource({"100, 10.0.0.61, 89", "100, 10.0.0.62, 88", "255, 10.0.0.60, 245", "12, 10.0.0.65, 1"})
+    void whoJoinsIsBelowTheMasterAndUnlikeTheNextOne(int master, String own, int priority) {
+        NetworkCard card = card("eth0", true, "fe80::1/64", own + "/24");
+        assertThat(InitDefaults.priorityBelow(
+                        new ObservedAdvert(IpAddress.parse("10.0.0.9"), 51, master, Set.of()), List.of(), card))
+                .isEqualTo(priority);
+    }
+}

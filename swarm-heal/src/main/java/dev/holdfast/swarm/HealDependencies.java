@@ -1,0 +1,70 @@
+package dev.holdfast.swarm;
+
+import dev.holdfast.swarm.peer.Peers;
+import dev.holdfast.swarm.services.ServiceGateway;
+import java.net.InetAddress;
+import java.time.Duration;
+import java.util.List;
+import java.util.function.BiPredicate;
+import java.util.function.Function;
+import java.util.random.RandomGenerator;
+
+/**
+ * The healer's external dependencies.
+ *
+ * @param gateway the engine's Swarm; the healer closes it
+ * @param services the engine's services; the healer closes it
+ * @param managers probes other managers
+ * @param witnesses asks witnesses
+ * @param addresses this host's addresses
+ * @param clock time
+ * @param random jitter
+ * @param peers the other agents, over the channel
+ * @param statuses the other agents, over plain HTTP
+ * @param uptime for how long this host runs
+ * @param commands runs a command from the configuration: the absolute path of a program and its arguments, for two
+ *     minutes at most
+ */
+public record HealDependencies(
+        SwarmGateway gateway,
+        ServiceGateway services,
+        ManagerProbe managers,
+        WitnessProbe witnesses,
+        LocalAddresses addresses,
+        HealClock clock,
+        RandomGenerator random,
+        Peers peers,
+        PublicStatusProbe statuses,
+        HostUptime uptime,
+        Function<List<String>, ApiReply<String>> commands) {
+
+    /**
+     * {@return the production ports for the given engine}
+     *
+     * @param neighbours asks an on-link host by ARP, for that long at most, which many gateways answer when they do not
+     *     answer ICMP
+     */
+    public static HealDependencies ofThisHost(
+            SwarmGateway gateway,
+            ServiceGateway services,
+            Peers peers,
+            PublicStatusProbe statuses,
+            BiPredicate<InetAddress, Duration> neighbours,
+            Function<List<String>, ApiReply<String>> commands) {
+        LocalAddresses addresses = LocalAddresses.ofThisHost();
+        WitnessProbe witnesses = new NetworkWitnessProbe(addresses, neighbours);
+        return new HealDependencies(
+                gateway,
+                services,
+                new TcpManagerProbe(
+                        host -> witnesses.ask(new Witness.Host(host), null).outcome() == WitnessProbe.Outcome.ANSWERED),
+                witnesses,
+                addresses,
+                HealClock.system(),
+                RandomGenerator.getDefault(),
+                peers,
+                statuses,
+                HostUptime.ofThisHost(),
+                commands);
+    }
+}

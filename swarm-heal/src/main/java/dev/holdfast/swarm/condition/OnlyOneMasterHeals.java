@@ -1,0 +1,48 @@
+package dev.holdfast.swarm.condition;
+
+import dev.holdfast.swarm.Manager;
+import dev.holdfast.swarm.Plan;
+import dev.holdfast.swarm.Reason;
+import dev.holdfast.swarm.SwarmSnapshot;
+import dev.holdfast.swarm.peer.AgentReport;
+import dev.holdfast.swarm.peer.StateVersion;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Only one host may heal. With several virtual addresses, several hosts can be MASTER, and two forces would split the
+ * cluster permanently. The newest copy wins, then the smallest node id. A manager that answers while its agent does not
+ * also blocks the force, because it may be about to force.
+ */
+final class OnlyOneMasterHeals implements OverridableCondition {
+
+    @Override
+    public String sentence() {
+        return "No other MASTER takes precedence in healing this Swarm.";
+    }
+
+    @Override
+    public @Nullable Plan objection(Situation now) {
+        SwarmSnapshot seen = now.snapshot();
+        if (seen == null || now.evidence() == null) {
+            return null;
+        }
+        for (AgentReport other : now.peers().reports()) {
+            if (other.mayHeal()
+                    && other.runsWithoutLeader()
+                    && goesFirst(other, now.peers().own(), seen.nodeId())) {
+                return new Plan.Refuse(Reason.OTHER_MASTER, other.agent());
+            }
+        }
+        for (Manager manager : now.membership().others()) {
+            if (now.answers(manager) && !now.peers().nodes().contains(manager.id())) {
+                return new Plan.Refuse(Reason.AGENT_NOT_ASKED, now.name(manager));
+            }
+        }
+        return null;
+    }
+
+    private static boolean goesFirst(AgentReport other, StateVersion own, String nodeId) {
+        int newer = other.lineage().compareTo(own);
+        return newer > 0 || (newer == 0 && other.nodeId().compareTo(nodeId) < 0);
+    }
+}

@@ -1,0 +1,38 @@
+package dev.holdfast.swarm.managers;
+
+import dev.holdfast.swarm.HealClock;
+import dev.holdfast.swarm.LocalAddresses;
+import dev.holdfast.swarm.ManagerProbe;
+import dev.holdfast.swarm.SwarmAdministration;
+import dev.holdfast.swarm.SwarmSnapshot;
+import dev.holdfast.swarm.peer.AgentReport;
+import dev.holdfast.swarm.peer.Peers;
+import dev.holdfast.swarm.peer.StateVersion;
+import java.util.List;
+import java.util.function.Supplier;
+
+/**
+ * The keepers' external dependencies.
+ *
+ * @param administration the engine's calls
+ * @param peers the other agents
+ * @param stateVersion how new this node's copy of the cluster is
+ * @param managers whether a manager can be reached from here
+ * @param addresses this host's addresses
+ * @param clock time, on {@link System#nanoTime()} where there are other agents
+ */
+public record KeeperDependencies(
+        SwarmAdministration administration,
+        Peers peers,
+        Supplier<StateVersion> stateVersion,
+        ManagerProbe managers,
+        LocalAddresses addresses,
+        HealClock clock) {
+
+    /** {@return the reports of the other agents that count and were heard recently} */
+    List<AgentReport> heard() {
+        return peers.heardWithin(SwarmSnapshot.MAX_AGE, clock.nanos()).stream()
+                .filter(report -> peers.counts(report.agent()))
+                .toList();
+    }
+}

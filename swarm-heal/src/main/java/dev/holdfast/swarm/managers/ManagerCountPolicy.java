@@ -1,0 +1,234 @@
+package dev.holdfast.swarm.managers;
+
+import dev.holdfast.swarm.Action;
+import dev.holdfast.swarm.Manager;
+import dev.holdfast.swarm.Plan;
+import dev.holdfast.swarm.Reason;
+import dev.holdfast.swarm.SwarmNode;
+import dev.holdfast.swarm.SwarmSnapshot;
+import dev.holdfast.swarm.SwarmState;
+import dev.holdfast.swarm.managers.NodeHistory.Membership;
+import java.time.Duration;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Set;
+import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Decides which nodes are managers, so that the Swarm survives the next failure. Pure.
+ *
+ * <p>Let N be the members of raft, Q = N/2 + 1 the quorum, R the members that are reached; R - Q members more may fail.
+ * Only with R &gt;= Q, that is with a leader, can anything change.
+ *
+ * <p><b>A dead member is replaced</b>, in one of two orders. Both steps leave R - Q as it was or make it greater by
+ * one: promoting makes R and N greater by one, demoting a member that is not reached makes only N smaller. The risk
+ * lies between the steps: if a promoted node fails at once, R is unchanged but N is greater. So promotion comes first
+ * only if the Swarm then tolerates one more failure. Otherwise (2 of 3 reached, 3 of 5) the dead member is demoted
+ * first.
+ *
+ * <p><b>A dead member without a replacement stays</b> if N is odd: without it N is even, which tolerates no more, and
+ * the member could come back. If N is even, without it one failure more is tolerated, so it is demoted.
+ *
+ * <p><b>Nothing else is demoted</b>: neither a member that is reached, nor the leader, nor one beyond the target. As in
+ * HashiCorp's raft-autopilot, a member is dead only if the leader has reported it unreachable for all of
+ * {@code dead-after}. Every change keeps a quorum, and waits until the previous one has been in effect for
+ * {@link #STABLE}. Swarm's own role manager checks once more before it takes a member out of raft.
+ *
+ * <p><b>Remaining risk.</b> The leader needs some seconds to notice a failure. If the dead member returns and another
+ * one dies in those seconds, the demotion removes a needed vote.
+ */
+public final class ManagerCountPolicy {
+
+    /** How long a change must have been in effect before the next one. */
+    public static final Duration STABLE = Duration.ofSeconds(30);
+
+    /**
+     * After this long a promotion that has not taken effect is undone. More than a returning manager and its repair
+     * need.
+     */
+    public static final Duration STUCK = Duration.ofMinutes(5);
+
+    private ManagerCountPolicy() {}
+
+    /**
+     * The input of {@link ManagerCountPolicy} and {@link StaleNodePolicy}. All times are on the same monotonic clock.
+     *
+     * @param master whether this host is MASTER
+     * @param snapshot the latest poll
+     * @param history up to that poll
+     * @param agentNodes node ids of hosts whose agent was heard recently
+     * @param passedOver node ids not to promote now, after a recent demotion or failed call
+     */
+    public record Inputs(
+            ManagersConfig config,
+            boolean master,
+            SwarmSnapshot snapshot,
+            NodeHistory history,
+            Set<String> agentNodes,
+            Set<String> passedOver,
+            long nowNanos) {
+
+        int members() {
+            return snapshot.managers().size();
+        }
+
+        int reached() {
+            return snapshot.reachedManagers().size();
+        }
+    }
+
+    /** Decides what to do now. */
+    public static Plan decide(Inputs in) {
+        if (in.config().mode() == MaintenanceMode.OFF) {
+            return new Plan.Nothing(Reason.DISABLED, "swarm.managers.mode is off");
+        }
+        Plan closed = mayChange(in);
+        if (closed != null) {
+            return closed;
+        }
+        long now = in.nowNanos();
+        if (in.reached() < quorum(in.members())) {
+            return new Plan.Refuse(Reason.WOULD_LOSE_QUORUM, numbers(in));
+        }
+        Plan underWay = underWay(in);
+        if (underWay != null) {
+            return underWay;
+        }
+        long stableAt = in.history().membersSince() + STABLE.toNanos();
+        if (stableAt - now > 0) {
+            return new Plan.Wait(Reason.STABILISING, "", stableAt);
+        }
+        List<SwarmNode> gone = in.snapshot().nodes().stream()
+                .filter(SwarmNode::isManagerByRole)
+                .filter(node -> !NodeHistory.isWell(node))
+                .sorted(Comparator.comparingLong(
+                        (SwarmNode node) -> -in.history().goneFor(node, now)))
+                .toList();
+        if (gone.isEmpty()) {
+            return allWell(in);
+        }
+        long deadAfter = in.config().deadAfter().toNanos();
+        long longest = in.history().goneFor(gone.getFirst(), now);
+        String names = gone.stream().map(ManagerCountPolicy::name).collect(Collectors.joining(", "));
+        return longest >= deadAfter
+                ? replace(gone.getFirst(), in)
+                : new Plan.Wait(Reason.MANAGER_GONE, names, now + deadAfter - longest);
+    }
+
+    /** {@return why the members must not be changed now, or null} */
+    static @Nullable Plan mayChange(Inputs in) {
+        if (!in.master()) {
+            return new Plan.Nothing(Reason.NOT_MASTER, "");
+        }
+        if (in.snapshot().state() != SwarmState.HAS_LEADER) {
+            return new Plan.Refuse(Reason.NO_LEADER, in.snapshot().detail());
+        }
+        if (in.snapshot().isStale(in.nowNanos())) {
+            return new Plan.Refuse(Reason.STALE_EVIDENCE, "");
+        }
+        return null;
+    }
+
+    private static @Nullable Plan underWay(Inputs in) {
+        long now = in.nowNanos();
+        for (SwarmNode node : in.snapshot().nodes()) {
+            Membership membership = NodeHistory.membershipOf(node);
+            boolean coming = membership == Membership.MANAGER_OUTSIDE && NodeHistory.isWell(node);
+            if (!coming && membership != Membership.LEAVING) {
+                continue;
+            }
+            long end = now - in.history().membershipAge(node, now) + STUCK.toNanos();
+            if (end - now > 0) {
+                return new Plan.Wait(
+                        Reason.CHANGE_UNDER_WAY,
+                        name(node) + (coming ? " becomes a manager" : " becomes a worker"),
+                        end);
+            }
+            return coming
+                    ? act(Action.DEMOTE, node, Reason.LIMBO, "so that it can be promoted again", in)
+                    : new Plan.Refuse(Reason.CHANGE_STUCK, name(node) + " is still a member of raft");
+        }
+        return null;
+    }
+
+    private static Plan replace(SwarmNode dead, Inputs in) {
+        int members = in.members();
+        int reached = in.reached();
+        boolean votes = dead.manager() != null;
+        List<SwarmNode> candidates = candidates(in);
+        boolean tooFew = reached < in.config().target();
+        if (tooFew && candidates.isEmpty() && !(votes && members % 2 == 0)) {
+            return new Plan.Refuse(
+                    Reason.NOT_ENOUGH_NODES,
+                    name(dead) + " is gone, and no healthy worker can take its place; " + numbers(in));
+        }
+        boolean safeFirst = !votes || reached + 1 - quorum(members + 1) >= 1;
+        if (tooFew && !candidates.isEmpty() && safeFirst) {
+            String detail = "in the place of " + name(dead) + ", " + numbers(in);
+            return act(Action.PROMOTE, candidates.getFirst(), Reason.MANAGER_DEAD, detail, in);
+        }
+        return demotion(dead, Reason.MANAGER_DEAD, in);
+    }
+
+    /** The demotion of a manager that is gone, if it can do no harm. */
+    static Plan demotion(SwarmNode dead, Reason reason, Inputs in) {
+        Manager raft = dead.manager();
+        boolean harmless = raft == null
+                || (!raft.leader()
+                        && !NodeHistory.isWell(dead)
+                        && !dead.id().equals(in.snapshot().nodeId())
+                        && in.reached() >= quorum(in.members() - 1));
+        return harmless
+                ? act(Action.DEMOTE, dead, reason, numbers(in), in)
+                : new Plan.Refuse(Reason.WOULD_LOSE_QUORUM, name(dead) + ", " + numbers(in));
+    }
+
+    private static Plan allWell(Inputs in) {
+        int target = in.config().target();
+        int there = in.members();
+        if (there >= target) {
+            return new Plan.Nothing(Reason.AS_IT_SHOULD_BE, there + " managers, " + target + " wanted");
+        }
+        List<SwarmNode> candidates = candidates(in);
+        int possible = Math.min(target, there + candidates.size());
+        // An even number tolerates no more failures than the odd one below it.
+        int sensible = possible % 2 == 0 ? possible - 1 : possible;
+        return sensible > there
+                ? act(Action.PROMOTE, candidates.getFirst(), Reason.TOO_FEW_MANAGERS, there + " of " + target, in)
+                : new Plan.Refuse(
+                        Reason.NOT_ENOUGH_NODES,
+                        target + " wanted, " + there + " there, and " + candidates.size()
+                                + " more that could be one (an even number is avoided)");
+    }
+
+    private static List<SwarmNode> candidates(Inputs in) {
+        return in.snapshot().nodes().stream()
+                .filter(node -> NodeHistory.membershipOf(node) == Membership.WORKER)
+                .filter(node -> node.isReady() && node.isActive())
+                .filter(node -> in.history().wellFor(node, in.nowNanos()) >= STABLE.toNanos())
+                .filter(node -> !in.passedOver().contains(node.id()))
+                .sorted(Comparator.comparing(
+                                (SwarmNode node) -> !in.agentNodes().contains(node.id()))
+                        .thenComparing(SwarmNode::hostname)
+                        .thenComparing(SwarmNode::id))
+                .toList();
+    }
+
+    static int quorum(int members) {
+        return members / 2 + 1;
+    }
+
+    private static String numbers(Inputs in) {
+        return "%d of %d managers reached, quorum is %d".formatted(in.reached(), in.members(), quorum(in.members()));
+    }
+
+    static Plan.Act act(Action action, SwarmNode node, Reason reason, String detail, Inputs in) {
+        boolean dryRun = in.config().mode() == MaintenanceMode.OBSERVE;
+        return new Plan.Act(action, node.id(), reason, name(node) + ": " + detail, dryRun);
+    }
+
+    static String name(SwarmNode node) {
+        return node.hostname().isEmpty() ? node.id() : node.hostname();
+    }
+}

@@ -1,0 +1,103 @@
+package dev.holdfast.swarm.managers;
+
+import dev.holdfast.swarm.Action;
+import dev.holdfast.swarm.ApiReply;
+import dev.holdfast.swarm.HealClock;
+import dev.holdfast.swarm.Journal;
+import dev.holdfast.swarm.Plan;
+import dev.holdfast.swarm.Reason;
+import dev.holdfast.swarm.SwarmAdministration;
+import java.time.Duration;
+import java.util.EnumMap;
+import java.util.Map;
+import java.util.function.BooleanSupplier;
+import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
+
+/** Makes the calls that change the Swarm, each with a line in the journal and in the log before and after it, and counts them. */
+final class RepairRunner {
+
+    /** After a call that did not help. */
+    static final Duration PAUSE = Duration.ofSeconds(30);
+
+    private static final Duration LONGEST_PAUSE = Duration.ofMinutes(10);
+    private static final int MOST_DOUBLINGS = 10;
+
+    private final Journal journal;
+    private final SwarmAdministration administration;
+    private final HealClock clock;
+    private final EnumMap<Action, ManagersStatus.Count> counts = new EnumMap<>(Action.class);
+    private int failedJoins;
+    private volatile BooleanSupplier observing = () -> false;
+
+    RepairRunner(Journal journal, SwarmAdministration administration, HealClock clock) {
+        this.journal = journal;
+        this.administration = administration;
+        this.clock = clock;
+        for (Action action : Action.values()) {
+            counts.put(action, ManagersStatus.Count.NONE);
+        }
+    }
+
+    void follow(BooleanSupplier policyIsObserve) {
+        observing = policyIsObserve;
+    }
+
+    boolean isObserving() {
+        return observing.getAsBoolean();
+    }
+
+    /**
+     * Under policy observe the agent still unlocks with the key it was given, and brings back a node that it took out
+     * itself.
+     */
+    boolean isAllowed(Plan.Act act) {
+        return !isObserving() || act.action() == Action.UNLOCK || act.reason() == Reason.REJOINING;
+    }
+
+    /**
+     * Makes a call, unless the policy has become observe since the plan was made, or the journal can't be written.
+     *
+     * @return null if it was made and succeeded; only the next poll shows its effect
+     */
+    synchronized Keeper.@Nullable Obstacle perform(Plan.Act act, Function<SwarmAdministration, ApiReply<String>> call) {
+        if (!isAllowed(act)) {
+            return stop(new Plan.Refuse(Reason.POLICY_OBSERVE, ""), PAUSE);
+        }
+        ApiReply<String> reply = journal.perform(act, () -> call.apply(administration));
+        boolean agreed = reply instanceof ApiReply.Ok<String>;
+        if (act.action() == Action.JOIN) {
+            failedJoins = agreed ? 0 : failedJoins + 1;
+        }
+        counts.compute(act.action(), (_, count) -> (count == null ? ManagersStatus.Count.NONE : count).plus(agreed));
+        if (agreed) {
+            return null;
+        }
+        return stop(
+                new Plan.Refuse(Reason.CALL_FAILED, act.action().label() + "; " + reply.text()),
+                act.action() == Action.JOIN ? pauseBeforeNextJoin() : PAUSE);
+    }
+
+    /** {@return an obstacle that replaces the action with this plan during the pause} */
+    Keeper.Obstacle stop(Plan plan, Duration pause) {
+        return new Keeper.Obstacle(plan, clock.nanos() + pause.toNanos());
+    }
+
+    /** Doubles the pause after each failed join. If the leader can't connect back, each try leaves a node entry. */
+    private Duration pauseBeforeNextJoin() {
+        long pause = PAUSE.toNanos() << Math.clamp(failedJoins - 1L, 0, MOST_DOUBLINGS);
+        return Duration.ofNanos(Math.min(pause, LONGEST_PAUSE.toNanos()));
+    }
+
+    long nanos() {
+        return clock.nanos();
+    }
+
+    synchronized Map<Action, ManagersStatus.Count> counts() {
+        return Map.copyOf(counts);
+    }
+
+    Journal journal() {
+        return journal;
+    }
+}

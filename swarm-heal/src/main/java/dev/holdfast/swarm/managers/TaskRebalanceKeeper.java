@@ -1,0 +1,69 @@
+package dev.holdfast.swarm.managers;
+
+import dev.holdfast.swarm.ApiReply;
+import dev.holdfast.swarm.Maintenance;
+import dev.holdfast.swarm.Plan;
+import dev.holdfast.swarm.Reason;
+import dev.holdfast.swarm.SwarmAdministration;
+import dev.holdfast.swarm.services.PlacedService;
+import java.time.Duration;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import org.jspecify.annotations.Nullable;
+
+/** Executes {@link TaskRebalancePolicy}. */
+final class TaskRebalanceKeeper implements Keeper {
+
+    /** Interval between placement checks, and so between two rebalanced services. */
+    private static final Duration EVERY = Duration.ofMinutes(1);
+
+    /** Pause before a service is rebalanced again, in case it can't run on that host. */
+    private static final Duration AGAIN = Duration.ofDays(1);
+
+    private final SwarmAdministration administration;
+    private final RepairRunner repairs;
+    private NodeHistory history = NodeHistory.NONE;
+    private Plan latest = Plan.allWell();
+    private final Map<String, Long> placed = new HashMap<>();
+    private @Nullable Long askedNanos;
+
+    TaskRebalanceKeeper(SwarmAdministration administration, RepairRunner repairs) {
+        this.administration = administration;
+        this.repairs = repairs;
+    }
+
+    @Override
+    public Plan plan(Maintenance.Round round, ManagersConfig config) {
+        history = history.after(round.snapshot());
+        placed.values().removeIf(at -> round.nowNanos() - at >= AGAIN.toNanos());
+        ManagerCountPolicy.Inputs in = new ManagerCountPolicy.Inputs(
+                config, round.master(), round.snapshot(), history, Set.of(), Set.of(), round.nowNanos());
+        if (!config.rebalance() || !TaskRebalancePolicy.isCalm(in)) {
+            latest = Plan.allWell();
+            return latest;
+        }
+        Long asked = askedNanos;
+        if (asked == null || round.nowNanos() - asked >= EVERY.toNanos()) {
+            askedNanos = round.nowNanos();
+            latest = administration.placedServices() instanceof ApiReply.Ok<List<PlacedService>>(var services)
+                    ? TaskRebalancePolicy.decide(
+                            round.snapshot().nodes(),
+                            services.stream()
+                                    .filter(service -> !placed.containsKey(
+                                            service.service().id()))
+                                    .toList(),
+                            id -> administration.restartRisk(id).text())
+                    : new Plan.Nothing(Reason.ENGINE_NOT_READY, "");
+        }
+        return latest;
+    }
+
+    @Override
+    public @Nullable Obstacle act(Plan.Act act, ManagersConfig config) {
+        latest = new Plan.Nothing(Reason.CHANGE_UNDER_WAY, act.detail());
+        placed.put(act.subject(), repairs.nanos());
+        return repairs.perform(act, swarm -> swarm.placeAnew(act.subject()));
+    }
+}

@@ -1,0 +1,486 @@
+package dev.holdfast.vrrp.engine;
+
+import dev.holdfast.vrrp.engine.advert.AdvertDispatcher;
+import dev.holdfast.vrrp.engine.advert.Sockets;
+import dev.holdfast.vrrp.engine.ffi.Errno;
+import dev.holdfast.vrrp.engine.ffi.Libc;
+import dev.holdfast.vrrp.engine.ffi.SystemCallException;
+import dev.holdfast.vrrp.engine.host.ArpSettings;
+import dev.holdfast.vrrp.engine.host.HostNetwork;
+import dev.holdfast.vrrp.engine.host.LifetimeRenewalThread;
+import dev.holdfast.vrrp.engine.host.LinkWatch;
+import dev.holdfast.vrrp.engine.host.RoutingKeeper;
+import dev.holdfast.vrrp.engine.host.SecondaryPromotion;
+import dev.holdfast.vrrp.engine.host.VipKeeper;
+import dev.holdfast.vrrp.engine.host.VirtualMacLink;
+import dev.holdfast.vrrp.engine.loop.DeadlineQueue;
+import dev.holdfast.vrrp.engine.loop.DescriptorWatcher;
+import dev.holdfast.vrrp.engine.loop.EngineLoop;
+import dev.holdfast.vrrp.engine.loop.RealTimeScheduling;
+import dev.holdfast.vrrp.engine.neighbours.AnnounceRateLimiter;
+import dev.holdfast.vrrp.engine.neighbours.ArpSocket;
+import dev.holdfast.vrrp.engine.netlink.AddressRequest;
+import dev.holdfast.vrrp.engine.netlink.HostAddress;
+import dev.holdfast.vrrp.engine.netlink.Link;
+import dev.holdfast.vrrp.engine.netlink.NetlinkClient;
+import dev.holdfast.vrrp.engine.netlink.NetlinkEvents;
+import dev.holdfast.vrrp.engine.netlink.NetlinkMessage;
+import dev.holdfast.vrrp.engine.netlink.RouteEntry;
+import dev.holdfast.vrrp.engine.netlink.RuleEntry;
+import dev.holdfast.vrrp.engine.raw.SendBatch;
+import dev.holdfast.vrrp.engine.spec.EngineSpec;
+import dev.holdfast.vrrp.engine.spec.InstanceSpec;
+import dev.holdfast.vrrp.engine.spec.LinkAddress;
+import dev.holdfast.vrrp.engine.spec.RouterId;
+import dev.holdfast.vrrp.engine.spec.Transport;
+import dev.holdfast.vrrp.engine.spec.VipAddress;
+import dev.holdfast.vrrp.engine.status.EngineException;
+import dev.holdfast.vrrp.engine.status.EngineListener;
+import dev.holdfast.vrrp.engine.status.EngineStatus;
+import dev.holdfast.vrrp.engine.status.HandOverResult;
+import dev.holdfast.vrrp.engine.status.InstanceStatus;
+import dev.holdfast.vrrp.engine.status.SafeListener;
+import dev.holdfast.vrrp.net.IpAddress;
+import dev.holdfast.vrrp.net.IpFamily;
+import dev.holdfast.vrrp.policy.EffectivePriority;
+import dev.holdfast.vrrp.wire.RejectReason;
+import java.lang.foreign.Arena;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.IntConsumer;
+import java.util.stream.Stream;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** All instances of this host and the sockets they share. Use it only on the event loop. */
+final class InstanceManager {
+    private static final Logger LOG = LoggerFactory.getLogger(InstanceManager.class);
+
+    private record PortKey(String interfaceName, IpFamily family) {}
+
+    private static final long LOOK_AGAIN_NANOS = 1_000_000_000;
+
+    private final EngineLoop loop;
+    private final Arena arena;
+    private final NetlinkClient requests;
+    private final Arena renewalsArena = Arena.ofShared();
+    private final NetlinkClient renewalRequests;
+    private final LifetimeRenewalThread renewals;
+    private final NetlinkEvents events;
+    private final DescriptorWatcher.Watch eventsWatch;
+    private final ArpSocket arp;
+    private final HostNetwork network = new HostNetwork();
+    private final LinkWatch linkWatch = new LinkWatch();
+    private final EngineServices host;
+    private final Map<String, Instance> instances = new LinkedHashMap<>();
+    private final Map<PortKey, AdvertDispatcher> ports = new HashMap<>();
+    private final Set<LinkAddress> virtual = new HashSet<>();
+    private final LookAgain lookAgain = new LookAgain();
+    private final SyncGroups groups;
+    private final StartUpDelay startUpDelay;
+
+    private boolean stopped;
+
+    /** Whether what an earlier run may have left behind is gone: routes have no lifetime, unlike addresses. */
+    private boolean cleared;
+
+    private InstanceManager(EngineLoop loop, SafeListener listener, Arena arena) {
+        this.loop = loop;
+        this.arena = arena;
+        Libc libc = new Libc(arena);
+        // First, because it needs what is most often missing: CAP_NET_RAW.
+        this.arp = new ArpSocket(libc, arena);
+        this.requests = new NetlinkClient(libc, arena);
+        this.renewalRequests = new NetlinkClient(new Libc(renewalsArena), renewalsArena);
+        this.renewals = new LifetimeRenewalThread(renewalRequests::renewAddress);
+        this.events = new NetlinkEvents(libc, arena);
+        events.ignoreRenewalsBy(renewalRequests);
+        SendBatch outbox = new SendBatch(libc, arena);
+        loop.atEndOfTurn(outbox::flush);
+        loop.openTimer(libc, arena);
+        this.eventsWatch = loop.watch(events.fd(), this::takeEvents);
+        VipKeeper vips = new VipKeeper(network, new VipKeeper.AddressTable() {
+            @Override
+            public int add(AddressRequest address) {
+                int result = requests.addAddress(address);
+                if (Errno.EEXIST.is(result)) {
+                    // A renewal may have put it back without an event. Only a new dump shows who owns it.
+                    requests.addresses(entry -> network.accept(new NetlinkMessage.AddressIs(entry)));
+                }
+                return result;
+            }
+
+            @Override
+            public void renew(AddressRequest address, IntConsumer result) {
+                renewals.renew(address, outcome -> {
+                    if (outcome < 0) {
+                        var _ = loop.call(() -> {
+                            result.accept(outcome);
+                            return null;
+                        });
+                    }
+                });
+            }
+
+            @Override
+            public int remove(int ifindex, IpAddress address, int prefixLength) {
+                renewals.await();
+                return requests.removeAddress(ifindex, address, prefixLength);
+            }
+        });
+        this.host = new EngineServices(
+                libc,
+                loop.deadlines(),
+                loop,
+                Sockets.of(libc),
+                outbox,
+                network,
+                vips,
+                routingTables(),
+                new SecondaryPromotion(requests),
+                arp,
+                new AnnounceRateLimiter(loop.deadlines()),
+                requests,
+                new ArpSettings(requests),
+                listener,
+                this::isVirtual);
+        this.groups = new SyncGroups(listener);
+        this.startUpDelay =
+                new StartUpDelay(loop.deadlines(), () -> instances.values().forEach(Instance::start));
+    }
+
+    private RoutingKeeper.RoutingTables routingTables() {
+        return new RoutingKeeper.RoutingTables() {
+            @Override
+            public int add(RouteEntry route) {
+                return requests.addRoute(route);
+            }
+
+            @Override
+            public int remove(RouteEntry route) {
+                return requests.removeRoute(route);
+            }
+
+            @Override
+            public int add(RuleEntry rule) {
+                return requests.addRule(rule);
+            }
+
+            @Override
+            public int remove(RuleEntry rule) {
+                return requests.removeRule(rule);
+            }
+
+            @Override
+            public String describe(int failure) {
+                return requests.describe(failure);
+            }
+        };
+    }
+
+    /**
+     * Opens what all instances share, and checks the rights.
+     *
+     * @throws EngineException with the reason, if this process can't do the work
+     */
+    static InstanceManager open(EngineLoop loop, EngineListener listener) {
+        Arena arena = Arena.ofConfined();
+        try {
+            InstanceManager routers = new InstanceManager(loop, new SafeListener(listener), arena);
+            routers.requireRights();
+            routers.lookAtEverything();
+            return routers;
+        } catch (SystemCallException e) {
+            throw new EngineException("VRRP can't run here: " + e.getMessage(), e);
+        }
+    }
+
+    /**
+     * Tests the permission with an impossible change: the kernel returns a different error if the permission is
+     * missing.
+     */
+    private void requireRights() {
+        IpAddress documentation = IpAddress.parse("192.0.2.1");
+        int result = requests.removeAddress(Integer.MAX_VALUE, documentation, 32);
+        if (Errno.EPERM.is(result)) {
+            throw new SystemCallException("addresses of this host cannot be changed", result);
+        }
+    }
+
+    // ---- Host state
+
+    private void takeEvents() {
+        boolean[] changed = {false};
+        boolean complete = events.drain(message -> changed[0] |= network.accept(message));
+        if (!complete) {
+            lookAgain.expire(EngineLoop.now());
+        } else if (changed[0]) {
+            linkWatch.look(network, host.listener());
+            instances.values().forEach(Instance::hostChanged);
+        }
+    }
+
+    /** What was known stays until everything new has been read. */
+    private void lookAtEverything() {
+        List<NetlinkMessage> seen = new ArrayList<>();
+        int links = requests.links(link -> seen.add(new NetlinkMessage.LinkIs(link)));
+        int addresses = requests.addresses(address -> seen.add(new NetlinkMessage.AddressIs(address)));
+        int failure = Math.min(links, addresses);
+        if (failure < 0) {
+            throw new SystemCallException("links and addresses of this host cannot be read", failure);
+        }
+        network.clear();
+        seen.forEach(network::accept);
+        linkWatch.look(network, host.listener());
+    }
+
+    /** Reads everything again after messages were lost, and retries while the kernel refuses. */
+    private final class LookAgain extends DeadlineQueue.Entry {
+        private long at = Long.MAX_VALUE;
+
+        @Override
+        protected long deadlineNanos() {
+            return at;
+        }
+
+        @Override
+        protected void expire(long now) {
+            at = Long.MAX_VALUE;
+            try {
+                lookAtEverything();
+                instances.values().forEach(Instance::hostChanged);
+            } catch (SystemCallException e) {
+                at = now + LOOK_AGAIN_NANOS;
+                host.deadlines().update(this);
+                instances.keySet().forEach(name -> host.listener().trouble(name, String.valueOf(e.getMessage())));
+            }
+        }
+    }
+
+    private boolean isVirtual(String interfaceName, IpAddress address) {
+        return virtual.contains(new LinkAddress(interfaceName, address));
+    }
+
+    /**
+     * Removes addresses left by a killed run with a different configuration. Nothing else would remove them, and
+     * another host may hold them.
+     */
+    private void removeLeftAddresses() {
+        for (int i = network.size() - 1; i >= 0; i--) {
+            HostAddress entry = network.entry(i);
+            Link link = network.link(entry.ifindex());
+            // The others expire by themselves, unless another agent on this host renews them.
+            if (entry.isOurs()
+                    && entry.isPermanent()
+                    && link != null
+                    && !network.isVirtualMac(link.index())
+                    && !isVirtual(link.name(), entry.address())) {
+                requests.removeAddress(entry.ifindex(), entry.address(), entry.prefixLength());
+                network.accept(new NetlinkMessage.AddressGone(entry, 0));
+                LOG.warn("removed {} from {}, which an earlier run had left behind", entry, link.name());
+            }
+        }
+    }
+
+    // ---- Configuration and commands
+
+    /** See {@link VrrpEngine#apply}. */
+    void apply(EngineSpec all) {
+        if (stopped) {
+            throw new EngineException("the engine is stopped");
+        }
+        SpecCheck.check(all);
+        List<InstanceSpec> specs = all.instances();
+        Map<RouterId, InstanceSpec> wanted = new LinkedHashMap<>();
+        specs.forEach(spec -> wanted.put(spec.id(), spec));
+        virtual.clear();
+        for (InstanceSpec spec : specs) {
+            Stream.concat(spec.addresses().stream(), spec.excludedAddresses().stream())
+                    .forEach(vip -> virtual.add(new LinkAddress(spec.claimsDeviceOf(vip), vip.address())));
+        }
+
+        if (!cleared) {
+            cleared = true;
+            int left = requests.removeRoutesAndRules();
+            if (left > 0) {
+                LOG.warn("removed {} routes and rules that an earlier run had left behind", left);
+            }
+            removeLeftAddresses();
+        }
+
+        // Stop removed instances first, so that the others can use what they held.
+        for (Instance instance : List.copyOf(instances.values())) {
+            InstanceSpec changed = wanted.get(instance.spec().id());
+            if (changed == null || !isSameRouter(changed, instance.spec())) {
+                end(instance);
+            }
+        }
+        VirtualMacLink.removeLeftovers(host, specs);
+        for (Instance instance : List.copyOf(instances.values())) {
+            InstanceSpec changed = wanted.get(instance.spec().id());
+            if (changed != null && !instance.spec().equals(changed)) {
+                instance.giveUp(changed);
+            }
+        }
+        Map<RouterId, Instance> running = new HashMap<>();
+        instances.values().forEach(instance -> running.put(instance.spec().id(), instance));
+        instances.clear();
+        List<Instance> fresh = new ArrayList<>();
+        wanted.forEach((id, spec) -> {
+            Instance instance = running.get(id);
+            if (instance == null) {
+                instance = make(spec);
+                fresh.add(instance);
+            } else if (!instance.spec().equals(spec)) {
+                instance.reconfigure(spec);
+            } else {
+                instance.reloaded();
+            }
+            instances.put(spec.name(), instance);
+        });
+        groups.form(all.groups(), instances);
+        boolean begun = startUpDelay.set(all.startupDelay(), EngineLoop.now());
+        // Until then the instances only listen.
+        fresh.forEach(begun ? Instance::start : Instance::hostChanged);
+    }
+
+    /** Whether both specs describe the same virtual router, which then continues with the new values. */
+    private static boolean isSameRouter(InstanceSpec one, InstanceSpec other) {
+        return one.id().equals(other.id())
+                && one.virtualMac().equals(other.virtualMac())
+                && haveSomethingInCommon(one, other);
+    }
+
+    /**
+     * With completely different addresses or peers, neighbours see a different virtual router; see {@link
+     * RejectReason#FOREIGN_ROUTER}. One of them may already hold the new addresses, so the instance listens first.
+     */
+    private static boolean haveSomethingInCommon(InstanceSpec one, InstanceSpec other) {
+        if (one.transport() instanceof Transport.Unicast before && other.transport() instanceof Transport.Unicast) {
+            return before.peers().isEmpty() || before.meets(other.transport());
+        }
+        return one.transport() instanceof Transport.Unicast
+                || one.addresses().isEmpty()
+                || other.addresses().isEmpty()
+                || one.addresses().stream()
+                        .map(VipAddress::address)
+                        .anyMatch(address -> other.addresses().stream()
+                                .anyMatch(vip -> vip.address().equals(address)));
+    }
+
+    private Instance make(InstanceSpec spec) {
+        AdvertDispatcher port = ports.computeIfAbsent(
+                keyOf(spec), key -> new AdvertDispatcher(host, key.interfaceName(), key.family()));
+        Instance instance = new Instance(host, port, spec);
+        port.attach(instance);
+        return instance;
+    }
+
+    private void end(Instance instance) {
+        instance.takeGroupApart();
+        instance.stop();
+        instances.remove(instance.spec().name());
+        PortKey key = keyOf(instance.spec());
+        AdvertDispatcher port = ports.get(key);
+        if (port != null && port.detach(instance)) {
+            port.close();
+            ports.remove(key);
+        }
+    }
+
+    private static PortKey keyOf(InstanceSpec spec) {
+        return new PortKey(spec.interfaceName(), spec.family());
+    }
+
+    /** See {@link VrrpEngine#realTime}. */
+    Optional<String> realTime(boolean wanted) {
+        renewals.realTime(wanted);
+        return RealTimeScheduling.set(wanted);
+    }
+
+    /** See {@link VrrpEngine#limitAnnouncements}. */
+    void limitAnnouncements(int framesPerSecond) {
+        host.pacer().limit(framesPerSecond);
+    }
+
+    void track(String name, EffectivePriority outcome) {
+        Instance instance = instances.get(name);
+        if (instance != null) {
+            instance.track(outcome);
+        }
+    }
+
+    /** See {@link VrrpEngine#handOver}. */
+    CompletableFuture<List<HandOverResult>> handOver(Optional<String> name) {
+        if (name.isEmpty()) {
+            return all(instances.values().stream().filter(Instance::isMaster).map(Instance::handOver));
+        }
+        Instance instance = instances.get(name.get());
+        if (instance == null) {
+            throw new IllegalArgumentException(
+                    "there is no instance " + name.get() + "; there are: " + String.join(", ", instances.keySet()));
+        }
+        return all(instance.together().stream().map(Instance::handOver));
+    }
+
+    /** Stops every instance, each MASTER with a hand-over. Completes when the last one has stopped. */
+    CompletableFuture<List<HandOverResult>> leave() {
+        return all(instances.values().stream().map(Instance::leave));
+    }
+
+    private static CompletableFuture<List<HandOverResult>> all(Stream<CompletableFuture<HandOverResult>> started) {
+        List<CompletableFuture<HandOverResult>> results = started.toList();
+        return CompletableFuture.allOf(results.toArray(CompletableFuture[]::new))
+                .thenApply(_ -> results.stream().map(CompletableFuture::join).toList());
+    }
+
+    // ---- Status
+
+    List<InstanceStatus> status() {
+        return instances.values().stream().map(Instance::status).toList();
+    }
+
+    EngineStatus engineStatus() {
+        return new EngineStatus(groups.status(), startUpDelay.endsAt(EngineLoop.now()));
+    }
+
+    Map<String, Map<RejectReason, Long>> rejectedByInterface() {
+        Map<String, Map<RejectReason, Long>> byInterface = new HashMap<>();
+        ports.forEach((key, port) -> byInterface.merge(key.interfaceName(), port.rejected(), InstanceManager::sum));
+        return byInterface;
+    }
+
+    private static Map<RejectReason, Long> sum(Map<RejectReason, Long> one, Map<RejectReason, Long> other) {
+        Map<RejectReason, Long> both = new HashMap<>(one);
+        other.forEach((reason, count) -> both.merge(reason, count, Long::sum));
+        return both;
+    }
+
+    /** Resigns, releases and closes everything. */
+    void stop() {
+        if (stopped) {
+            return;
+        }
+        stopped = true;
+        groups.takeApart();
+        List.copyOf(instances.values()).forEach(this::end);
+        groups.ended();
+
+        eventsWatch.end();
+        events.close();
+        requests.close();
+        renewals.close();
+        renewalRequests.close();
+        renewalsArena.close();
+        arp.close();
+        loop.closeTimer();
+        arena.close();
+    }
+}

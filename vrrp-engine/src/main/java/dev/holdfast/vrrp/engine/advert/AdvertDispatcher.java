@@ -1,0 +1,338 @@
+package dev.holdfast.vrrp.engine.advert;
+
+import dev.holdfast.vrrp.engine.ffi.SystemCallException;
+import dev.holdfast.vrrp.engine.loop.DescriptorWatcher;
+import dev.holdfast.vrrp.engine.loop.EngineLoop;
+import dev.holdfast.vrrp.engine.loop.FloodLimiter;
+import dev.holdfast.vrrp.engine.neighbours.AddressClaimDispatcher;
+import dev.holdfast.vrrp.engine.netlink.Link;
+import dev.holdfast.vrrp.engine.raw.ProbePacket;
+import dev.holdfast.vrrp.engine.raw.RawSocket;
+import dev.holdfast.vrrp.engine.spec.Transport;
+import dev.holdfast.vrrp.engine.spec.VipAddress;
+import dev.holdfast.vrrp.net.IpAddress;
+import dev.holdfast.vrrp.net.IpFamily;
+import dev.holdfast.vrrp.wire.AdvertisementCodec;
+import dev.holdfast.vrrp.wire.AdvertisementReader;
+import dev.holdfast.vrrp.wire.RejectReason;
+import java.nio.ByteBuffer;
+import java.util.ArrayList;
+import java.util.HashSet;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The raw socket that the instances of one family share on an interface. It passes each datagram to its instance. An
+ * interface that is deleted and created again gets a new socket.
+ *
+ * <p>A second socket is open while another host claims an address held here. The owner of an address sends adverts from
+ * that address, and the kernel drops packets with a local source before the first socket sees them.
+ */
+public final class AdvertDispatcher {
+    /** A turn ends after so many datagrams, so that a flood can't keep the timers waiting. */
+    private static final int BATCH = 256;
+
+    private static final int VRIDS = 256;
+
+    /** The maximum number of blocked senders. Further forged senders cost CPU time. */
+    private static final int MOST_SHUT_OUT = 16;
+
+    private final AdvertServices host;
+    private final String interfaceName;
+    private final IpFamily family;
+    private final @Nullable AdvertReceiver[] byVrid = new @Nullable AdvertReceiver[VRIDS];
+    /** Further instances with the same id and different peers. This is rare. */
+    private final List<AdvertReceiver> sharing = new ArrayList<>();
+
+    private final RejectCounter rejections = new RejectCounter();
+    private final AddressClaimDispatcher claims;
+    private final FloodLimiter strays;
+    private boolean hearsOwnAlone;
+
+    /** For adverts of the virtual routers here that are refused. */
+    private final FloodLimiter refusals;
+
+    private final Set<IpAddress> shutOut = new HashSet<>();
+    private long refusedHigh;
+    private long refusedLow;
+    private int instances;
+    private boolean groupsChanged;
+    private @Nullable RawSocket socket;
+    private DescriptorWatcher.@Nullable Watch watch;
+    private @Nullable RawSocket claimant;
+    private DescriptorWatcher.@Nullable Watch claimantWatch;
+    private @Nullable String fault;
+
+    /** Creates a port without a socket; {@link #follow} opens it. */
+    public AdvertDispatcher(AdvertServices host, String interfaceName, IpFamily family) {
+        this.host = host;
+        this.interfaceName = interfaceName;
+        this.family = family;
+        this.claims = new AddressClaimDispatcher(host, interfaceName);
+        this.strays = new FloodLimiter(host.deadlines(), () -> hearOwnAlone(true), () -> hearOwnAlone(false));
+        this.refusals = new FloodLimiter(host.deadlines(), this::shutOut, this::hearAll);
+    }
+
+    /** Adds an instance, which then receives the datagrams with its virtual router id. */
+    public void attach(AdvertReceiver instance) {
+        int vrid = instance.spec().virtualRouterId();
+        if (byVrid[vrid] == null) {
+            byVrid[vrid] = instance;
+        } else {
+            sharing.add(instance);
+        }
+        instances++;
+        claims.attach(instance);
+        groupsChanged = true;
+        filter();
+    }
+
+    /** Takes an instance off; true if nobody uses the port any more. */
+    public boolean detach(AdvertReceiver instance) {
+        int vrid = instance.spec().virtualRouterId();
+        if (!sharing.remove(instance)) {
+            byVrid[vrid] = sharing.stream()
+                    .filter(other -> other.spec().virtualRouterId() == vrid)
+                    .findFirst()
+                    .orElse(null);
+            sharing.remove(byVrid[vrid]);
+        }
+        claims.detach(instance);
+        groupsChanged = true;
+        return --instances == 0;
+    }
+
+    /** Opens, keeps or reopens the socket, as the link requires. */
+    void follow(@Nullable Link link) {
+        claims.follow(link);
+        RawSocket current = socket;
+        if (current != null && (link == null || link.index() != current.ifindex())) {
+            closeSocket();
+            current = null;
+        }
+        fault = null;
+        if (link == null) {
+            return;
+        }
+        try {
+            if (current == null) {
+                current = host.sockets().raw(family, link.index());
+                socket = current;
+                watch = host.watches().watch(current.fd(), this::drain);
+                groupsChanged = true;
+            }
+            if (groupsChanged) {
+                current.hear(groups());
+                groupsChanged = false;
+            }
+        } catch (SystemCallException e) {
+            fault = "interface " + interfaceName + ": " + e.getMessage();
+        }
+    }
+
+    /** The groups of the instances that speak multicast. */
+    private Set<IpAddress> groups() {
+        Set<IpAddress> groups = new LinkedHashSet<>();
+        all().forEach(instance -> {
+            if (instance.spec().transport() instanceof Transport.Multicast multicast) {
+                groups.add(multicast.group(family));
+            }
+        });
+        return groups;
+    }
+
+    private Stream<AdvertReceiver> all() {
+        return Stream.concat(Stream.of(byVrid).filter(Objects::nonNull), sharing.stream());
+    }
+
+    /** Notes that an instance's addresses or group changed; the next {@link #follow} applies it. */
+    public void specChanged() {
+        // The next claim reopens the socket with the current addresses.
+        ignoreClaimant();
+        claims.addressesChanged();
+        groupsChanged = true;
+    }
+
+    /** Why the socket can't be used, or null. */
+    @Nullable
+    String fault() {
+        return fault;
+    }
+
+    /** Whether {@link #follow} fully succeeded. */
+    boolean isComplete() {
+        return fault == null && claims.isComplete();
+    }
+
+    /** The socket, or null while there is none. */
+    public @Nullable RawSocket socket() {
+        return socket;
+    }
+
+    /** Starts listening for adverts from addresses held here, because another host claims one of them. */
+    public void hearClaimant() {
+        RawSocket open = socket;
+        // Over IPv6 the kernel drops nothing of the kind.
+        if (open == null || claimant != null || family != IpFamily.IPV4) {
+            return;
+        }
+        List<IpAddress> held = all().flatMap(instance -> instance.addresses().stream())
+                .map(VipAddress::address)
+                .filter(address -> address.family() == family && !shutOut.contains(address))
+                .toList();
+        try {
+            RawSocket opened = host.sockets().held(open.ifindex(), held);
+            claimant = opened;
+            claimantWatch = host.watches().watch(opened.fd(), () -> drain(true));
+        } catch (SystemCallException e) {
+            // The next claim tries again.
+            ignoreClaimant();
+        }
+    }
+
+    /** An instance has released its addresses: whoever has them now is heard by the other socket. */
+    public void ignoreClaimant() {
+        if (claimantWatch != null) {
+            claimantWatch.end();
+            claimantWatch = null;
+        }
+        if (claimant != null) {
+            claimant.close();
+            claimant = null;
+        }
+    }
+
+    /** Reads the datagrams that are waiting, up to a batch. */
+    public void drain() {
+        drain(false);
+    }
+
+    private void drain(boolean ofClaimant) {
+        for (int i = 0; i < BATCH; i++) {
+            // Handling a datagram may have closed the socket.
+            RawSocket open = ofClaimant ? claimant : socket;
+            if (open == null) {
+                return;
+            }
+            // After an error that the socket reports once (the link went down) it is readable again if there is more.
+            if (open.receive() < 0) {
+                return;
+            }
+            take(EngineLoop.now(), open);
+        }
+    }
+
+    private void take(long now, RawSocket from) {
+        ByteBuffer datagram = from.datagram();
+        // The TTL is checked below, when it is known whose counter it belongs to.
+        RejectReason refused = from.readHeader();
+        if (refused != null) {
+            reject(now, refused, "a datagram of " + datagram.remaining() + " bytes");
+            return;
+        }
+        int vrid = AdvertisementReader.peekVirtualRouterId(datagram);
+        if (vrid < 0) {
+            reject(now, RejectReason.TRUNCATED, "from " + source(from));
+            return;
+        }
+        AdvertReceiver instance = byVrid[vrid];
+        if (instance == null) {
+            if (ProbePacket.isProbe(datagram)) {
+                strays.passed(now);
+            } else {
+                reject(now, RejectReason.UNKNOWN_VRID, vrid + " from " + source(from));
+            }
+            return;
+        }
+        for (int i = 0; i < sharing.size(); i++) {
+            AdvertReceiver other = sharing.get(i);
+            if (other.spec().virtualRouterId() == vrid && other.isMeant(from)) {
+                instance = other;
+            }
+        }
+        long sourceHigh = from.sourceHigh();
+        long sourceLow = from.sourceLow();
+        boolean onLink = from.hopLimit() == AdvertisementCodec.HOP_LIMIT;
+        if (instance.received(now, from.arrivedNanos(now), from) != null && onLink) {
+            refusedHigh = sourceHigh;
+            refusedLow = sourceLow;
+            refusals.passed(now);
+        }
+    }
+
+    /**
+     * Shuts out the last refused sender, which most likely causes the flood. Its address may be forged. So this is done only where a forger
+     * could take the role anyway: from this link, and without signed adverts.
+     */
+    private void shutOut() {
+        boolean known = all().anyMatch(instance -> instance.mustHear(refusedHigh, refusedLow));
+        if (!known && shutOut.size() < MOST_SHUT_OUT) {
+            shutOut.add(new IpAddress(family, refusedHigh, refusedLow));
+            // The next claim reopens the socket for the other claimants.
+            ignoreClaimant();
+            filter();
+        }
+    }
+
+    private void hearAll() {
+        shutOut.clear();
+        ignoreClaimant();
+        filter();
+    }
+
+    private void hearOwnAlone(boolean alone) {
+        hearsOwnAlone = alone;
+        filter();
+    }
+
+    private void filter() {
+        RawSocket open = socket;
+        if (open != null) {
+            int[] own = IntStream.range(0, VRIDS)
+                    .filter(vrid -> byVrid[vrid] != null)
+                    .toArray();
+            open.hear(hearsOwnAlone ? own : null, shutOut);
+        }
+    }
+
+    private void reject(long now, RejectReason reason, String detail) {
+        strays.passed(now);
+        if (rejections.count(reason, now)) {
+            host.listener().rejected(interfaceName, reason, detail);
+        }
+    }
+
+    private IpAddress source(RawSocket from) {
+        return new IpAddress(family, from.sourceHigh(), from.sourceLow());
+    }
+
+    /** Refused datagrams that belong to no instance. */
+    public Map<RejectReason, Long> rejected() {
+        return rejections.counts();
+    }
+
+    /** Closes all sockets. */
+    public void close() {
+        claims.close();
+        closeSocket();
+    }
+
+    private void closeSocket() {
+        ignoreClaimant();
+        if (watch != null) {
+            watch.end();
+            watch = null;
+        }
+        if (socket != null) {
+            host.outbox().flush();
+            socket.close();
+            socket = null;
+        }
+    }
+}

@@ -1,0 +1,69 @@
+package dev.holdfast.vrrp.engine.ffi;
+
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Set;
+import java.util.stream.Stream;
+
+/**
+ * Pages of files that are mapped for reading or running and were touched only during start-up. Once released, they are
+ * no longer resident; what is used again comes back from the page cache, a minor fault for 16 pages. Nothing can be
+ * lost: only mappings are touched that can't be written and have no page of their own (smaps(5): {@code Anonymous}).
+ */
+public final class StartUpMemory {
+    private static final Path SMAPS = Path.of("/proc/self/smaps");
+    private static final String ANONYMOUS = "Anonymous:";
+    private static final Set<String> READ_ONLY = Set.of("r--p", "r--s", "r-xp");
+    private static final int MADV_DONTNEED = 4;
+    private static final int MADV_NOHUGEPAGE = 15;
+
+    /** Memory from {@code start} to before {@code end}, in bytes. */
+    record Mapping(long start, long end) {}
+
+    private StartUpMemory() {}
+
+    /**
+     * Gives back the resident pages of each read-only mapping of files with these endings. Blocks for some milliseconds.
+     *
+     * @return how many bytes of mappings were advised; 0 where the system refuses or has none
+     * @throws IOException if the system does not tell what is mapped
+     */
+    public static long giveBack(String... endings) throws IOException {
+        long given = 0;
+        // All reading comes first, because it brings pages back.
+        for (Mapping mapping : untouched(Files.readAllLines(SMAPS, StandardCharsets.ISO_8859_1), endings)) {
+            long size = mapping.end() - mapping.start();
+            // Or one use brings back two megabytes at once. Fails, without harm, where the kernel has no huge pages.
+            boolean _ = Libc.madvise(mapping.start(), size, MADV_NOHUGEPAGE);
+            if (Libc.madvise(mapping.start(), size, MADV_DONTNEED)) {
+                given += size;
+            }
+        }
+        return given;
+    }
+
+    /** The mappings in these lines of smaps(5) that are of such a file, can't be written, and never were. */
+    static List<Mapping> untouched(List<String> smaps, String... endings) {
+        List<Mapping> found = new ArrayList<>();
+        Mapping candidate = null;
+        for (String line : smaps) {
+            if (line.contains("/") && Stream.of(endings).anyMatch(line::endsWith)) {
+                String[] fields = line.split(" ", 3);
+                String[] range = fields[0].split("-", 2);
+                candidate = READ_ONLY.contains(fields[1])
+                        ? new Mapping(Long.parseUnsignedLong(range[0], 16), Long.parseUnsignedLong(range[1], 16))
+                        : null;
+            } else if (candidate != null && line.startsWith(ANONYMOUS)) {
+                if (line.endsWith(" 0 kB")) {
+                    found.add(candidate);
+                }
+                candidate = null;
+            }
+        }
+        return found;
+    }
+}

@@ -1,0 +1,158 @@
+package dev.holdfast.vrrp.engine.neighbours;
+
+import dev.holdfast.vrrp.engine.ffi.SystemCallException;
+import dev.holdfast.vrrp.engine.loop.DescriptorWatcher;
+import dev.holdfast.vrrp.engine.loop.EngineLoop;
+import dev.holdfast.vrrp.engine.loop.FloodLimiter;
+import dev.holdfast.vrrp.engine.netlink.Link;
+import dev.holdfast.vrrp.engine.spec.VipAddress;
+import dev.holdfast.vrrp.net.IpAddress;
+import dev.holdfast.vrrp.net.IpFamily;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Objects;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Listens on one interface for other hosts that claim the instances' addresses. Reopens its sockets when the link
+ * changes.
+ */
+public final class AddressClaimDispatcher {
+    private final NeighbourServices host;
+    private final String interfaceName;
+    private final List<ClaimReceiver> instances = new ArrayList<>();
+    private final List<Ear> ears;
+    private boolean changed;
+    private @Nullable String refused;
+    private int ifindex;
+
+    /** The listener for one address family. */
+    private final class Ear {
+        private final IpFamily family;
+        private @Nullable AddressClaimSocket listener;
+        private DescriptorWatcher.@Nullable Watch watch;
+        private final FloodLimiter gate;
+
+        Ear(IpFamily family) {
+            this.family = family;
+            this.gate = new FloodLimiter(host.deadlines(), () -> listenFor(List.of()), () -> listenFor(addresses()));
+        }
+
+        private List<IpAddress> addresses() {
+            return instances.stream()
+                    .flatMap(instance -> instance.addresses().stream()
+                            .filter(vip -> instance.spec().claimsDeviceOf(vip).equals(interfaceName)))
+                    .map(VipAddress::address)
+                    .filter(address -> address.family() == family)
+                    .toList();
+        }
+
+        /** If the kernel refuses the filter, continue with the old one. */
+        private void listenFor(List<IpAddress> addresses) {
+            AddressClaimSocket open = listener;
+            if (open != null) {
+                try {
+                    open.listenFor(addresses);
+                } catch (SystemCallException e) {
+                    changed = true;
+                }
+            }
+        }
+
+        void listen() {
+            List<IpAddress> addresses = addresses();
+            AddressClaimSocket open = listener;
+            if (open == null && !addresses.isEmpty()) {
+                open = host.sockets().claims(family, ifindex);
+                listener = open;
+                watch = host.watches().watch(open.fd(), this::drain);
+            }
+            if (open != null) {
+                open.listenFor(addresses);
+            }
+        }
+
+        private void drain() {
+            AddressClaimSocket open = listener;
+            if (open != null) {
+                long now = EngineLoop.now();
+                open.drain(claim -> {
+                    gate.passed(now);
+                    instances.forEach(instance -> instance.claimed(claim));
+                });
+            }
+        }
+
+        void close() {
+            if (watch != null) {
+                watch.end();
+                watch = null;
+            }
+            if (listener != null) {
+                listener.close();
+                listener = null;
+            }
+        }
+    }
+
+    /** Creates a port without sockets; {@link #follow} opens them. */
+    public AddressClaimDispatcher(NeighbourServices host, String interfaceName) {
+        this.host = host;
+        this.interfaceName = interfaceName;
+        this.ears = List.of(new Ear(IpFamily.IPV4), new Ear(IpFamily.IPV6));
+    }
+
+    /** Adds an instance whose addresses are watched. */
+    public void attach(ClaimReceiver instance) {
+        instances.add(instance);
+        changed = true;
+    }
+
+    /** Removes an instance. */
+    public void detach(ClaimReceiver instance) {
+        instances.remove(instance);
+        changed = true;
+    }
+
+    /** Notes that the addresses of an instance changed. */
+    public void addressesChanged() {
+        changed = true;
+    }
+
+    /** Opens, keeps or reopens the sockets and updates their filters. VRRP also works without them. */
+    public void follow(@Nullable Link link) {
+        int index = link == null ? 0 : link.index();
+        if (index != ifindex) {
+            close();
+            ifindex = index;
+            changed = true;
+            refused = null;
+        }
+        if (ifindex == 0 || !changed) {
+            return;
+        }
+        try {
+            ears.forEach(Ear::listen);
+            changed = false;
+            refused = null;
+        } catch (SystemCallException e) {
+            // Retry, but report only once.
+            if (!Objects.equals(refused, e.getMessage())) {
+                refused = e.getMessage();
+                String message = "can't check for address conflicts: " + refused;
+                instances.forEach(
+                        instance -> host.listener().trouble(instance.spec().name(), message));
+            }
+        }
+    }
+
+    /** Whether the last {@link #follow} got its sockets, if it wanted any. */
+    public boolean isComplete() {
+        return refused == null;
+    }
+
+    /** Closes the sockets. */
+    public void close() {
+        ears.forEach(Ear::close);
+    }
+}

@@ -1,0 +1,152 @@
+package dev.holdfast.vrrp.engine.neighbours;
+
+import dev.holdfast.vrrp.engine.loop.DeadlineQueue;
+import dev.holdfast.vrrp.engine.spec.VipAddress;
+import dev.holdfast.vrrp.net.IpFamily;
+import java.util.ArrayDeque;
+import java.util.Collection;
+import java.util.LinkedHashMap;
+import java.util.Map;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Sends the announcements of all instances within the host's rate limit and the interfaces' intervals. Waiting
+ * announcements keep their order, but new ones go before repetitions. None is dropped.
+ */
+public final class AnnounceRateLimiter extends DeadlineQueue.Entry {
+    /** Sends announcements. The methods return the number of frames, or 0 if the announcement is out of date. */
+    interface Voice {
+        /** Announces an address. */
+        int say(VipAddress vip);
+
+        /** Announces an address after a wait, during which the state may have changed. */
+        int sayInTurn(VipAddress vip);
+    }
+
+    /** One address to be announced for one instance. */
+    record Waiting(Voice voice, VipAddress vip, long intervalNanos) {}
+
+    private record LaneKey(String interfaceName, IpFamily family) {}
+
+    /** Gratuitous ARP, or neighbour advertisements, on one interface. */
+    private static final class Lane {
+        private final ArrayDeque<Waiting> news = new ArrayDeque<>();
+        private final ArrayDeque<Waiting> repetitions = new ArrayDeque<>();
+        private long freeAtNanos = Long.MIN_VALUE;
+
+        boolean isEmpty() {
+            return news.isEmpty() && repetitions.isEmpty();
+        }
+    }
+
+    /**
+     * Refreshes never end, so they are spread out. Hundreds of addresses would otherwise load every host on the
+     * segment.
+     */
+    private static final long REFRESH_NANOS = 20_000_000;
+
+    private final DeadlineQueue deadlines;
+    private final TokenBucket budget = new TokenBucket(TokenBucket.DEFAULT_PER_SECOND);
+    private final Map<LaneKey, Lane> lanes = new LinkedHashMap<>();
+    private long refreshedUntilNanos = Long.MIN_VALUE;
+
+    /** Starts with the default rate limit. */
+    public AnnounceRateLimiter(DeadlineQueue deadlines) {
+        this.deadlines = deadlines;
+    }
+
+    /**
+     * The limit for this host.
+     *
+     * @throws IllegalArgumentException if it is out of range, see {@link TokenBucket}
+     */
+    public void limit(int framesPerSecond) {
+        budget.limit(framesPerSecond);
+        deadlines.update(this);
+    }
+
+    /** Announces at once if the limits allow it, else queues. Call it during a turn of an instance that is MASTER. */
+    void announce(long now, boolean news, String interfaceName, Waiting announcement) {
+        Lane lane = lanes.computeIfAbsent(
+                new LaneKey(interfaceName, announcement.vip().address().family()), _ -> new Lane());
+        boolean first = news ? lane.news.isEmpty() : lane.isEmpty();
+        if (first && lane.freeAtNanos <= now && budget.readyNanos() <= now) {
+            sent(now, lane, announcement, announcement.voice().say(announcement.vip()));
+        } else {
+            (news ? lane.news : lane.repetitions).add(announcement);
+            deadlines.update(this);
+        }
+    }
+
+    /**
+     * Reserves a time for an instance's refresh.
+     *
+     * @return now, or a time after earlier reservations
+     */
+    long refreshTurn(long now, int addresses) {
+        long turn = Math.max(now, refreshedUntilNanos);
+        refreshedUntilNanos = turn + addresses * REFRESH_NANOS;
+        return turn;
+    }
+
+    private void sent(long now, Lane lane, Waiting announcement, int frames) {
+        if (frames > 0) {
+            budget.spend(now, frames);
+            lane.freeAtNanos = now + announcement.intervalNanos();
+        }
+    }
+
+    /** Drops the queued announcements of an instance. */
+    void forget(Voice voice) {
+        for (Lane lane : lanes.values()) {
+            lane.news.removeIf(waiting -> waiting.voice().equals(voice));
+            lane.repetitions.removeIf(waiting -> waiting.voice().equals(voice));
+        }
+    }
+
+    /** Whether an instance has queued announcements. */
+    boolean isBehind(Voice voice) {
+        return lanes.values().stream()
+                .anyMatch(lane -> contains(lane.news, voice) || contains(lane.repetitions, voice));
+    }
+
+    private static boolean contains(Collection<Waiting> queue, Voice voice) {
+        return queue.stream().anyMatch(waiting -> waiting.voice().equals(voice));
+    }
+
+    @Override
+    protected long deadlineNanos() {
+        long free = Long.MAX_VALUE;
+        for (Lane lane : lanes.values()) {
+            if (!lane.isEmpty()) {
+                free = Math.min(free, lane.freeAtNanos);
+            }
+        }
+        return free == Long.MAX_VALUE ? free : Math.max(free, budget.readyNanos());
+    }
+
+    @Override
+    protected void expire(long now) {
+        while (budget.readyNanos() <= now) {
+            Lane lane = next(now, true);
+            boolean news = lane != null;
+            if (lane == null) {
+                lane = next(now, false);
+            }
+            if (lane == null) {
+                return;
+            }
+            Waiting waiting = (news ? lane.news : lane.repetitions).remove();
+            sent(now, lane, waiting, waiting.voice().sayInTurn(waiting.vip()));
+        }
+    }
+
+    private @Nullable Lane next(long now, boolean news) {
+        for (Lane lane : lanes.values()) {
+            if (lane.freeAtNanos <= now && !(news ? lane.news : lane.repetitions).isEmpty()) {
+                return lane;
+            }
+        }
+        return null;
+    }
+}

@@ -1,0 +1,119 @@
+package dev.holdfast.vrrp.engine.neighbours;
+
+import dev.holdfast.vrrp.engine.netlink.HostAddress;
+import dev.holdfast.vrrp.engine.netlink.Link;
+import dev.holdfast.vrrp.engine.spec.InstanceSpec;
+import dev.holdfast.vrrp.engine.spec.VipAddress;
+import dev.holdfast.vrrp.engine.status.VipConflict;
+import dev.holdfast.vrrp.net.IpAddress;
+import dev.holdfast.vrrp.net.IpFamily;
+import dev.holdfast.vrrp.wire.AddressClaim;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/** Probes for other holders of a MASTER's addresses and reports them. */
+public final class DuplicateAddressProbe {
+    private final NeighbourServices host;
+    private final DuplicateAddressDetector watch = new DuplicateAddressDetector();
+    private long probeAtNanos = Long.MAX_VALUE;
+
+    /** Creates a probe that is not started yet. */
+    public DuplicateAddressProbe(NeighbourServices host) {
+        this.host = host;
+    }
+
+    /** When {@link #probe} is due; {@link Long#MAX_VALUE}: never. */
+    public long probeAtNanos() {
+        return probeAtNanos;
+    }
+
+    /** Starts probing. The first probe waits until the take-over is complete. */
+    public void start(long now) {
+        probeAtNanos = now + DuplicateAddressDetector.PROBE_NANOS;
+    }
+
+    /** Stops probing and ends all conflicts. */
+    public void stop(InstanceSpec spec) {
+        probeAtNanos = Long.MAX_VALUE;
+        for (VipConflict over : watch.leave()) {
+            host.listener().vipConflictEnded(spec, over);
+        }
+    }
+
+    /**
+     * Probes each address and ends conflicts with hosts that no longer answer.
+     *
+     * @return whether a conflict ended, so that the addresses should be announced again
+     */
+    public boolean probe(long now, InstanceSpec spec, List<VipAddress> addresses) {
+        probeAtNanos = now + DuplicateAddressDetector.PROBE_NANOS;
+        List<VipConflict> ended = watch.ended(now);
+        for (VipConflict over : ended) {
+            host.listener().vipConflictEnded(spec, over);
+        }
+        // Ignore send errors: another probe follows, and a link that is down is reported elsewhere.
+        for (VipAddress vip : addresses) {
+            Link link = host.network().link(spec.claimsDeviceOf(vip));
+            if (link != null && link.mac() != 0) {
+                switch (vip.address().family()) {
+                    case IPV4 -> host.arp().probe(link.index(), link.macBytes(), vip.address());
+                    case IPV6 -> {
+                        IpAddress linkLocal = linkLocal(link);
+                        if (linkLocal != null) {
+                            host.arp().solicit(link.index(), link.macBytes(), linkLocal, vip.address());
+                        }
+                    }
+                }
+            }
+        }
+        return !ended.isEmpty();
+    }
+
+    /** The address for answers; only this host has it. */
+    private @Nullable IpAddress linkLocal(Link link) {
+        for (HostAddress entry : host.network().addresses(link.index(), IpFamily.IPV6)) {
+            IpAddress address = entry.address();
+            if (address.isLinkLocal() && entry.isUsable() && !host.isVirtual().test(link.name(), address)) {
+                return address;
+            }
+        }
+        return null;
+    }
+
+    /**
+     * Somebody claims one of the addresses.
+     *
+     * @return whether to defend the address (RFC 5227 section 2.4). Only the first claim after a pause is answered,
+     *     because an endless exchange would harm the neighbours more
+     */
+    public boolean heard(long now, InstanceSpec spec, AddressClaim claim) {
+        IpAddress address = claim.address();
+        boolean first = !watch.isClaimed(now, address);
+        @Nullable
+        VipConflict found = watch.claimed(
+                now,
+                address,
+                claim.mac(),
+                claim.macText(),
+                spec.advertInterval().toNanos());
+        if (found != null) {
+            host.listener().vipConflict(spec, found);
+        }
+        return first;
+    }
+
+    /** Whether there is a conflict now. */
+    public boolean isOpen(long now) {
+        return watch.isOpen(now);
+    }
+
+    /** The current conflicts. */
+    public List<VipConflict> current() {
+        return watch.current();
+    }
+
+    /** How many conflicts were found so far. */
+    public long found() {
+        return watch.count();
+    }
+}
