@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import java.time.Duration;
 import java.util.List;
 import java.util.function.Function;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.parallel.ResourceLock;
 
@@ -20,6 +21,7 @@ class DockerLabTest {
 
     @Test
     @ResourceLock("engines")
+    @Tag("soak")
     void countsForceCallsAndKeepsItsDataOverARestart(Lab lab) {
         Dockerd a = Dockerd.launch(lab.host("a"), lab);
         Dockerd b = Dockerd.launch(lab.host("b"), lab);

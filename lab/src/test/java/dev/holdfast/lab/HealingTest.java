@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import java.time.Duration;
 import java.util.List;
 import org.junit.jupiter.api.Order;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.parallel.ResourceLock;
 
@@ -101,6 +102,7 @@ class HealingTest {
     }
 
     @Test
+    @Tag("soak")
     void ofThreeManagersTheTwoLeftElectALeaderAndNobodyForces(Lab lab) {
         lab.gateway();
         List<Host> hosts = List.of(lab.host("a"), lab.host("b"), lab.host("c"));

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import java.time.Duration;
 import java.util.List;
 import org.junit.jupiter.api.Order;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.parallel.ResourceLock;
 
@@ -30,6 +31,7 @@ class OperatorTest {
     }
 
     @Test
+    @Tag("soak")
     void anOrderHealsWhatThePolicyOnlyWatches(Lab lab) {
         lab.gateway();
         Host a = lab.host("a");

@@ -234,6 +234,7 @@ class KeepersRealEngineTest {
     }
 
     @Test
+    @Tag("soak")
     void aDeadManagerIsDemotedAndAWorkerPromotedInItsPlace() throws Exception {
         try (Cluster cluster = Cluster.start(4, directory)) {
             awaitPoll(cluster, 1, seen -> seen.state() == SwarmState.INACTIVE);
