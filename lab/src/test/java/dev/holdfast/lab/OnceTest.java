@@ -9,7 +9,9 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.LongSummaryStatistics;
 import java.util.stream.Collectors;
+import java.util.stream.LongStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Order;
 import org.junit.jupiter.api.Tag;
@@ -178,6 +180,46 @@ class OnceTest {
         scene.home.host().link().mend();
         scene.agent.restart();
         scene.awaitOldGone();
+    }
+
+    @Test
+    @Tag("soak")
+    void aTaskThatStartsOnlyAfterTheCutIsFrozenAtOnce(Lab lab) {
+        Scene scene = new Scene(lab);
+        Dockerd leader = SwarmCluster.awaitLeader(scene.engines, SOON);
+        String other = scene.engines.stream()
+                .filter(engine -> !List.of(leader, scene.home).contains(engine))
+                .findFirst()
+                .orElseThrow()
+                .host()
+                .name();
+        // The next task stays on this host, and waits for its image.
+        leader.docker("node", "update", "--availability", "pause", other);
+        scene.home.host().exec("iptables", "-I", "OUTPUT", "-p", "tcp", "--dport", "9", "-j", "DROP");
+        scene.home.docker("kill", scene.home.docker("ps", "-q"));
+        String late = Await.value(
+                "a task that waits for its image",
+                SOON,
+                () -> leader.get("/tasks")
+                        .valueStream()
+                        .filter(task -> task.path("DesiredState").asText().equals("running")
+                                && task.at("/Status/State").asText().equals("preparing"))
+                        .map(task -> task.path("ID").asText())
+                        .findFirst()
+                        .orElse(null));
+        SwarmTrial.pass(Duration.ofSeconds(2));
+        scene.home.host().link().cut();
+        leader.docker("node", "update", "--availability", "active", other);
+        SwarmTrial.pass(Duration.ofSeconds(8));
+        scene.home.host().exec("iptables", "-D", "OUTPUT", "1");
+        scene.awaitTasks("frozen", 1);
+        LongSummaryStatistics written = scene.stretches().stream()
+                .filter(stretch -> stretch.task().equals(late))
+                .flatMapToLong(stretch -> LongStream.of(stretch.first(), stretch.last()))
+                .summaryStatistics();
+        assertThat(written.getCount() == 0 ? 0 : written.getMax() - written.getMin())
+                .as("hundredths of a second for which it wrote")
+                .isLessThan(100);
     }
 
     /** The host still hears another manager, but not a majority. */

@@ -23,6 +23,7 @@ import java.util.List;
 import java.util.Objects;
 import java.util.Set;
 import java.util.function.Predicate;
+import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -40,6 +41,10 @@ public final class OnceKeeper implements PeerRequestHandler, AutoCloseable {
     /** Poll interval while there is nothing to guard. */
     private static final Duration IDLE = Duration.ofSeconds(3);
 
+    /** Poll interval for new containers while the leader is silent. */
+    private static final Duration NEW_CONTAINERS = Duration.ofMillis(200);
+    /** The leader counts as silent after this time without an answer, in milliseconds. */
+    private static final long SILENT = 4_000;
     /** Time for a starting agent to get the leader's first answer, in milliseconds. */
     private static final long FIRST_POLL = 3_000;
 
@@ -63,6 +68,7 @@ public final class OnceKeeper implements PeerRequestHandler, AutoCloseable {
     }
 
     private final OnceEngine engine;
+    private final Supplier<String> nodeId;
     private final Peers peers;
     private final StateFolder folder;
     private final HostUptime clock;
@@ -82,7 +88,7 @@ public final class OnceKeeper implements PeerRequestHandler, AutoCloseable {
     private Set<String> outOfReach = new HashSet<>();
 
     /** Whether the leader has answered before. If not, silence does not indicate a partition. */
-    private boolean answered;
+    private volatile boolean answered;
 
     /** The agents that have asked the leader for this one. */
     private final Set<String> helpers = new HashSet<>();
@@ -92,15 +98,23 @@ public final class OnceKeeper implements PeerRequestHandler, AutoCloseable {
     /**
      * Guards the tasks of this host.
      *
+     * @param nodeId this node's id in the Swarm; empty if there is none
      * @param peers the other agents, which a worker needs
      */
-    public OnceKeeper(OnceEngine engine, Peers peers, StateFolder folder) {
-        this(engine, peers, folder, HostUptime.ofThisHost(), new CgroupFreezer(Path.of("/sys/fs/cgroup")));
+    public OnceKeeper(OnceEngine engine, Supplier<String> nodeId, Peers peers, StateFolder folder) {
+        this(engine, nodeId, peers, folder, HostUptime.ofThisHost(), new CgroupFreezer(Path.of("/sys/fs/cgroup")));
     }
 
     /** The same for a simulation. */
-    OnceKeeper(OnceEngine engine, Peers peers, StateFolder folder, HostUptime clock, Freezer freezer) {
+    OnceKeeper(
+            OnceEngine engine,
+            Supplier<String> nodeId,
+            Peers peers,
+            StateFolder folder,
+            HostUptime clock,
+            Freezer freezer) {
         this.engine = engine;
+        this.nodeId = nodeId;
         this.peers = peers;
         this.folder = folder;
         this.clock = clock;
@@ -114,10 +128,16 @@ public final class OnceKeeper implements PeerRequestHandler, AutoCloseable {
         freezer.freezeAt(Math.max(policy.until(), now + FIRST_POLL), containers(known.guarded()));
     }
 
-    /** Starts the thread. Call once. */
+    /** Starts the threads. Call once. */
     public void start() {
         // A platform thread: the transport may pin its carrier for as long as the engine does not answer.
-        thread = Thread.ofPlatform().daemon().name("swarm-once").start(this::run);
+        thread = Thread.ofPlatform()
+                .daemon()
+                .name("swarm-once")
+                .start(() -> repeat(this::poll, () -> isInUse() ? EVERY : IDLE));
+        Thread.ofVirtual()
+                .name("swarm-once-new")
+                .start(() -> repeat(this::guardNewContainers, () -> isInUse() ? NEW_CONTAINERS : IDLE));
     }
 
     private void save(Known now) {
@@ -127,15 +147,19 @@ public final class OnceKeeper implements PeerRequestHandler, AutoCloseable {
         }
     }
 
-    private void run() {
+    private synchronized boolean isInUse() {
+        return !status.isEmpty() || !policy.services().isEmpty();
+    }
+
+    private void repeat(Runnable step, Supplier<Duration> pause) {
         while (!closed) {
             try {
-                poll();
+                step.run();
             } catch (RuntimeException e) {
                 LOG.error("Swarm: cannot check tasks that must not run twice", e);
             }
             try {
-                Thread.sleep(status.isEmpty() ? IDLE : EVERY);
+                Thread.sleep(pause.get());
             } catch (InterruptedException e) {
                 return;
             }
@@ -145,23 +169,46 @@ public final class OnceKeeper implements PeerRequestHandler, AutoCloseable {
     void poll() {
         List<TaskContainer> seen = engine.tasks();
         // An engine that does not answer can't say what has ended.
-        running = seen != null
-                ? seen
-                : running.stream()
-                        .filter(task -> freezer.exists(task.container()))
-                        .toList();
-        if (running.isEmpty()) {
-            status = List.of();
-            frozen = Set.of();
-            freezer.freezeAt(0, List.of());
+        running = seen != null ? seen : running.stream().filter(this::exists).toList();
+        // A host without containers asks too: it may be pulling the image of a task when it is cut off.
+        String node = running.isEmpty() ? nodeId.get() : running.getFirst().nodeId();
+        if (node.isEmpty()) {
+            guardNothing();
             return;
         }
         long asked = clock.sinceBoot().toMillis();
-        String node = running.getFirst().nodeId();
         TaskAssignments word = engine.ask(node);
         if (word == null) {
             word = askOthers(node, engine.managers());
         }
+        save(apply(asked, word));
+    }
+
+    private synchronized boolean exists(TaskContainer task) {
+        return freezer.exists(task.container());
+    }
+
+    private synchronized void guardNothing() {
+        status = List.of();
+        frozen = Set.of();
+        freezer.freezeAt(0, List.of());
+    }
+
+    /** The engine starts a task that it was given even after it has lost the leader, while {@link #poll} waits seconds for an answer. */
+    void guardNewContainers() {
+        List<TaskContainer> seen = isLeaderSilent() && isInUse() ? engine.tasks() : null;
+        synchronized (this) {
+            if (seen != null && isLeaderSilent() && !closed) {
+                freezer.freezeAt(policy.deadline(seen), containers(policy.guarded(seen)));
+            }
+        }
+    }
+
+    private synchronized boolean isLeaderSilent() {
+        return answered && clock.sinceBoot().toMillis() - policy.heard() >= SILENT;
+    }
+
+    private synchronized Known apply(long asked, @Nullable TaskAssignments word) {
         answered |= word != null;
         OncePolicy.Step step =
                 policy.next(asked, word, running, task -> !task.paused() && still.contains(task.container()));
@@ -187,7 +234,7 @@ public final class OnceKeeper implements PeerRequestHandler, AutoCloseable {
         outOfReach.retainAll(unreached);
         conclude(step.guarded().stream().map(this::describe).toList());
         outOfReach = unreached;
-        save(new Known(policy.services(), guarded, 0));
+        return new Known(policy.services(), guarded, 0);
     }
 
     private static List<String> containers(List<TaskContainer> tasks) {
@@ -288,7 +335,9 @@ public final class OnceKeeper implements PeerRequestHandler, AutoCloseable {
                 Thread.currentThread().interrupt();
             }
         }
-        freezer.close();
+        synchronized (this) {
+            freezer.close();
+        }
         engine.close();
         if (!known.guarded().isEmpty()) {
             save(new Known(known.services(), known.guarded(), policy.until()));

@@ -105,16 +105,9 @@ final class OncePolicy {
         if (ready == 0) {
             unsureUntil = asked + BEATS * heartbeat;
         }
-        List<TaskContainer> guarded = running.stream()
-                .filter(task -> task.labelled() || services.contains(task.serviceId()))
-                .toList();
-        // Also freeze them at that time, in case the agent dies before it kills them.
-        long firstEnd = guarded.stream()
-                .mapToLong(task -> ending.getOrDefault(task.taskId(), Long.MAX_VALUE))
-                .min()
-                .orElse(Long.MAX_VALUE);
+        List<TaskContainer> guarded = guarded(running);
         return new Step(
-                Math.min(until, firstEnd),
+                deadline(running),
                 guarded,
                 running.stream()
                         .filter(task -> ready >= SURE && isWanted(task, word) && frozen.test(task))
@@ -127,6 +120,25 @@ final class OncePolicy {
                                         || asked >= ending.getOrDefault(task.taskId(), Long.MAX_VALUE)
                                         || (!isWanted(task, word) && frozen.test(task)))
                                 .toList());
+    }
+
+    /** {@return those that must not run twice} */
+    List<TaskContainer> guarded(List<TaskContainer> running) {
+        return running.stream()
+                .filter(task -> task.labelled() || services.contains(task.serviceId()))
+                .toList();
+    }
+
+    /** {@return when to freeze them} That is also when one must end, in case the agent dies before it kills it. */
+    long deadline(List<TaskContainer> running) {
+        return guarded(running).stream()
+                .mapToLong(task -> ending.getOrDefault(task.taskId(), Long.MAX_VALUE))
+                .reduce(until, Math::min);
+    }
+
+    /** {@return when the last answered request was sent} */
+    long heard() {
+        return heard;
     }
 
     /** Its service was removed, and there is another one of that name, as after a stack was taken down and deployed again. */

@@ -34,12 +34,14 @@ class OnceKeeperTest {
     private List<String> wanted = List.of("task");
     private @Nullable TaskAssignments lie;
     private List<String> guarded = List.of();
+    private boolean started = true;
     private long until;
     private long now = START;
     private OnceKeeper keeper = keeper();
 
     private OnceKeeper keeper() {
-        return new OnceKeeper(new Worker(), new Managers(), folder, () -> Duration.ofMillis(now), new Recorder());
+        return new OnceKeeper(
+                new Worker(), () -> "worker", new Managers(), folder, () -> Duration.ofMillis(now), new Recorder());
     }
 
     private void lookAfter(long millis) {
@@ -56,6 +58,28 @@ class OnceKeeperTest {
         lookAfter(1_000);
         assertThat(guarded).containsExactly("db");
         assertThat(until).isEqualTo(START + 7_000);
+    }
+
+    @Test
+    void oneThatStartsOnAnEmptyHostAfterTheCutIsFrozenWithoutAnotherQuestion() {
+        started = false;
+        lookAfter(0);
+        managers.clear();
+        lookAfter(20_000);
+        started = true;
+        keeper.guardNewContainers();
+        assertThat(guarded).containsExactly("db");
+        assertThat(until).isEqualTo(START + 7_000);
+    }
+
+    @Test
+    void oneThatStartsWhileTheLeaderAnswersIsLeftToTheNextPoll() {
+        started = false;
+        lookAfter(0);
+        started = true;
+        now += 3_000;
+        keeper.guardNewContainers();
+        assertThat(guarded).isEmpty();
     }
 
     @Test
@@ -138,10 +162,10 @@ class OnceKeeperTest {
         assertThat(until).isEqualTo(START + 7_000);
     }
 
-    private static final class Worker implements OnceEngine {
+    private final class Worker implements OnceEngine {
         @Override
         public List<TaskContainer> tasks() {
-            return List.of(new TaskContainer("db", "task", "db", "db", "worker", true, false));
+            return started ? List.of(new TaskContainer("db", "task", "db", "db", "worker", true, false)) : List.of();
         }
 
         @Override

@@ -288,7 +288,7 @@ final class OnceWorld {
             if (agent == null) {
                 FakeFreezer freezer = new FakeFreezer();
                 guards.add(freezer);
-                agent = new OnceKeeper(this, NoPeers.NONE, folder, () -> Duration.ofMillis(clock), freezer);
+                agent = new OnceKeeper(this, () -> "", NoPeers.NONE, folder, () -> Duration.ofMillis(clock), freezer);
                 guardedFrom = Math.min(guardedFrom, now + 3_000 + TICK);
             }
             looking = true;
