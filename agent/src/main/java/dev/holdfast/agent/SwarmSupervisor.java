@@ -5,6 +5,7 @@ import dev.holdfast.agent.config.ScriptWritePolicy;
 import dev.holdfast.agent.script.ScriptResult;
 import dev.holdfast.agent.script.ScriptRunner;
 import dev.holdfast.swarm.ApiReply;
+import dev.holdfast.swarm.DownNodeReconnector;
 import dev.holdfast.swarm.Endpoint;
 import dev.holdfast.swarm.EngineFault;
 import dev.holdfast.swarm.HealClock;
@@ -37,7 +38,7 @@ import dev.holdfast.swarm.peer.StateVersion;
 import dev.holdfast.vrrp.engine.ffi.SystemCallException;
 import dev.holdfast.vrrp.engine.neighbours.ArpPing;
 import dev.holdfast.vrrp.engine.netlink.NetlinkClient;
-import dev.holdfast.vrrp.engine.netlink.StalledSockets;
+import dev.holdfast.vrrp.engine.netlink.TcpConnections;
 import dev.holdfast.vrrp.net.IpAddress;
 import java.io.UncheckedIOException;
 import java.net.InetAddress;
@@ -106,10 +107,15 @@ final class SwarmSupervisor implements AutoCloseable {
         }
         close();
         if (wanted.enabled()) {
-            OnceKeeper guardian =
-                    new OnceKeeper(new DockerOnceEngine(wanted.dockerHost()), peers.get(), StateFolder.in(stateDir));
-            once = guardian;
             AtomicReference<SwarmHealer> made = new AtomicReference<>();
+            OnceKeeper guardian = new OnceKeeper(
+                    new DockerOnceEngine(wanted.dockerHost()),
+                    () -> Optional.ofNullable(made.get())
+                            .map(one -> one.status().nodeId())
+                            .orElse(""),
+                    peers.get(),
+                    StateFolder.in(stateDir));
+            once = guardian;
             DockerSwarmGateway engine = new DockerSwarmGateway(wanted.dockerHost());
             Keepers beside = new Keepers(
                     managers,
@@ -154,7 +160,7 @@ final class SwarmSupervisor implements AutoCloseable {
                 }
             });
             fresh.start();
-            fresh.startNetworkRepairs(new KernelConnections(), new KernelLinks());
+            fresh.startNetworkRepairs(new KernelConnections(), new KernelConnections(), new KernelLinks());
             guardian.start();
         }
     }
@@ -240,12 +246,32 @@ final class SwarmSupervisor implements AutoCloseable {
                         ran ? EngineFault.NO_ANSWER : EngineFault.NOT_RUNNING, words + ": " + end.explain());
     }
 
-    private static final class KernelConnections implements RaftReconnector.Connections {
+    private static final class KernelConnections
+            implements RaftReconnector.Connections, DownNodeReconnector.Connections {
+        @Override
+        public boolean existFrom(InetAddress host, int port) {
+            try {
+                return TcpConnections.existFrom(host, port);
+            } catch (SystemCallException e) {
+                LOG.debug("Swarm: {}", e.getMessage());
+                return false;
+            }
+        }
+
+        @Override
+        public ApiReply<String> resetFrom(InetAddress host, int port) {
+            try {
+                return new ApiReply.Ok<>("connections reset: " + TcpConnections.resetFrom(host, port));
+            } catch (SystemCallException e) {
+                return new ApiReply.Failed<>(EngineFault.NO_ANSWER, e.getMessage() + "; restart Docker on that node");
+            }
+        }
+
         @Override
         public boolean isStalled(Endpoint manager) {
             InetAddress address = manager.address();
             try {
-                return address != null && StalledSockets.existTo(new InetSocketAddress(address, manager.port()));
+                return address != null && TcpConnections.stalledTo(new InetSocketAddress(address, manager.port()));
             } catch (SystemCallException e) {
                 LOG.debug("Swarm: {}", e.getMessage());
                 return false;
@@ -256,7 +282,7 @@ final class SwarmSupervisor implements AutoCloseable {
         public ApiReply<String> reset(Endpoint manager) {
             try {
                 return new ApiReply.Ok<>("connections reset: "
-                        + StalledSockets.resetTo(new InetSocketAddress(manager.host(), manager.port())));
+                        + TcpConnections.resetStalledTo(new InetSocketAddress(manager.host(), manager.port())));
             } catch (SystemCallException e) {
                 return new ApiReply.Failed<>(
                         EngineFault.NO_ANSWER, e.getMessage() + "; TCP tries again within two minutes");

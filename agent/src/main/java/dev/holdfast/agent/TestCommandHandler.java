@@ -161,10 +161,11 @@ final class TestCommandHandler {
         JsonNode status = agent.path("status");
         if (!status.isObject()) {
             add(
-                    checks,
-                    false,
-                    agent.path("address").asText(),
-                    "the agent does not answer: " + agent.path("error").asText());
+                            checks,
+                            false,
+                            agent.path("address").asText(),
+                            "the agent does not answer: " + agent.path("error").asText())
+                    .put("checked", false);
             return;
         }
         JsonNode services = status.path("swarm").path("services");

@@ -8,6 +8,8 @@ import java.net.DatagramSocket;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
+import java.util.regex.MatchResult;
+import java.util.regex.Pattern;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
@@ -112,6 +114,67 @@ class CuresSoakTest {
             assertCured(trial, "remove-link");
             assertThat(host.exec("ip", "-o", "link")).contains("vx-office");
         });
+    }
+
+    @Test
+    void aNodeThatIsListedAsDownAlthoughItIsConnectedGetsTasksAgain(Lab lab) throws Exception {
+        SwarmTrial.run(
+                "a node registers just when its heartbeat expires",
+                lab,
+                Setup.of(2).withWorkers(1).withClient(),
+                trial -> {
+                    Dockerd leader = trial.manager(1);
+                    Dockerd worker = trial.cluster().workers().getFirst();
+                    trial.managers().forEach(engine -> trial.agent(engine).terminate());
+                    Await.until("the leader to list a connected node as down", Duration.ofMinutes(6), () -> {
+                        registerAtExpiry(trial, worker);
+                        return isDown(leader, worker);
+                    });
+                    Await.holdsFor(
+                            "the node stays down without an agent", SwarmTrial.SOON, () -> isDown(leader, worker));
+                    Instant start = Instant.now();
+                    trial.managers().forEach(engine -> trial.agent(engine).restart());
+                    Await.until("the node to be ready", SwarmTrial.RAFT, () -> !isDown(leader, worker));
+                    Await.untilEqual("missing answers", SwarmTrial.RAFT, () -> unanswered(trial), List.of());
+                    trial.took("reconnect", start);
+                    assertThat(trial.managers())
+                            .anyMatch(engine -> trial.agent(engine).log().contains("[down-but-connected]"));
+                });
+    }
+
+    /** The leader waits for raft while it registers a node. Pausing the other manager widens that moment to seconds. */
+    private static void registerAtExpiry(SwarmTrial trial, Dockerd worker) {
+        Instant since = Instant.now();
+        Pattern heartbeat = Pattern.compile("time=\"([^\"]+)\".*next heartbeat period: ([\\d.]+)s");
+        MatchResult last = Await.value(
+                "a heartbeat",
+                SwarmTrial.RAFT,
+                () -> worker.process().lines().reversed().stream()
+                        .takeWhile(line -> line.at().isAfter(since))
+                        .flatMap(line -> heartbeat.matcher(line.text()).results())
+                        .findFirst()
+                        .orElse(null));
+        Instant expiry = Instant.parse(last.group(1)).plusMillis(Math.round(3_000 * Double.parseDouble(last.group(2))));
+        // A restarted engine has no session, so it registers.
+        worker.kill();
+        worker.host().link().cut();
+        worker.restart(trial.lab());
+        worker.pause();
+        worker.host().exec("sh", "-c", "ss --kill --tcp state syn-sent; ip neigh flush all");
+        worker.host().link().mend();
+        SwarmTrial.pass(Duration.between(Instant.now(), expiry.minusSeconds(3)));
+        trial.manager(2).pause();
+        worker.resume();
+        SwarmTrial.pass(Duration.between(Instant.now(), expiry.plusSeconds(1)));
+        trial.manager(2).resume();
+        // Time enough to register again, if the moment was missed.
+        SwarmTrial.pass(SwarmTrial.SOON);
+    }
+
+    private static boolean isDown(Dockerd leader, Dockerd engine) {
+        return Swarm.nodes(leader).stream()
+                .anyMatch(node -> node.address().equals(engine.host().address())
+                        && node.state().equals("down"));
     }
 
     /** The worker answers, but only a leader can start its task again. */

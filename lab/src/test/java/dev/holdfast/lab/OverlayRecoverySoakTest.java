@@ -68,15 +68,17 @@ class OverlayRecoverySoakTest {
                     keepToOneProcessor(engine.process().pid());
                 }
                 // A revival takes a port of the host for a moment.
-                assertThat(
-                                order == Order.AFTER_THE_NODE_WAS_STOPPED
-                                        ? host.call(() -> gateway.reviveNetwork(request))
-                                        : gateway.forceNewCluster(request))
-                        .isInstanceOf(ApiReply.Ok.class);
+                ApiReply<String> reply = order == Order.AFTER_THE_NODE_WAS_STOPPED
+                        ? host.call(() -> gateway.reviveNetwork(request))
+                        : gateway.forceNewCluster(request);
+                // A force that succeeded can report an error.
+                Await.until("the node to lead after " + reply.text(), SwarmTrial.RAFT, () -> Swarm.leads(engine));
                 if (!opens(host)) {
                     dead++;
-                    assertThat(host.call(() -> gateway.reviveNetwork(request))).isInstanceOf(ApiReply.Ok.class);
-                    assertThat(opens(host)).as("revival after force %d", i + 1).isTrue();
+                    ApiReply<String> revival = host.call(() -> gateway.reviveNetwork(request));
+                    assertThat(opens(host))
+                            .as("revival after force %d: %s", i + 1, revival.text())
+                            .isTrue();
                 }
             }
         }

@@ -10,7 +10,7 @@ public enum Action implements Labelled {
     FORCE,
     /** The overlay network of this node, which a force has left dead, is started again. */
     REVIVE_NETWORK,
-    /** The engine's stalled connections to a manager are reset, so that it connects again. */
+    /** Connections between this engine and another are reset, so that they are opened again. */
     RECONNECT,
     /** A VXLAN link that the engine left behind is deleted. */
     REMOVE_LINK,

@@ -144,9 +144,13 @@ public final class SwarmHealer implements AutoCloseable {
     }
 
     /** Starts a thread that clears what blocks the engine in the kernel. It ends with the healer. Call once. */
-    public void startNetworkRepairs(RaftReconnector.Connections connections, StaleVxlanCleaner.Links links) {
+    public void startNetworkRepairs(
+            RaftReconnector.Connections connections,
+            DownNodeReconnector.Connections incoming,
+            StaleVxlanCleaner.Links links) {
         Supplier<HealMode> policy = () -> closed ? HealMode.OBSERVE : settings.mode();
         var reconnector = new RaftReconnector(connections, ports.managers(), ports.statuses(), journal, clock, policy);
+        var downNodes = new DownNodeReconnector(incoming, ports.managers(), journal, policy);
         var cleaner = new StaleVxlanCleaner(links, journal, clock, policy);
         Thread.ofPlatform().daemon().name("network-repairs").start(() -> {
             while (!closed) {
@@ -155,6 +159,10 @@ public final class SwarmHealer implements AutoCloseable {
                 }
                 HealRecorder.runSafely(
                         () -> reconnector.run(status.managers(), status.state() == SwarmState.HAS_LEADER));
+                Poll poll = engine.latest();
+                if (poll != null) {
+                    HealRecorder.runSafely(() -> downNodes.run(poll.snapshot()));
+                }
                 LockSupport.parkNanos(RaftReconnector.EVERY.toNanos());
             }
         });

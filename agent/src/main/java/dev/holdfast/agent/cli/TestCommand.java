@@ -53,7 +53,12 @@ record TestCommand(Output output) implements Subcommand {
             return "This host can't tell: run it on a manager that has a leader.";
         }
         if (!answer.path("whole").asBoolean()) {
-            return "The services are not whole.";
+            return answer.path("checks")
+                            .valueStream()
+                            .allMatch(check -> check.path("good").asBoolean()
+                                    || !check.path("checked").asBoolean())
+                    ? "No fault was found in the services, but an agent does not answer."
+                    : "The services are not whole.";
         }
         return answer.path("complete").asBoolean(true)
                 ? "The services are whole."

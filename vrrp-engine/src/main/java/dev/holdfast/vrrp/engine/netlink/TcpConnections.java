@@ -1,0 +1,169 @@
+package dev.holdfast.vrrp.engine.netlink;
+
+import dev.holdfast.vrrp.engine.ffi.Errno;
+import dev.holdfast.vrrp.engine.ffi.Layouts;
+import dev.holdfast.vrrp.engine.ffi.Libc;
+import dev.holdfast.vrrp.engine.ffi.Linux;
+import dev.holdfast.vrrp.engine.ffi.SystemCallException;
+import java.lang.foreign.Arena;
+import java.lang.foreign.MemorySegment;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
+import java.net.UnknownHostException;
+import java.nio.ByteBuffer;
+import java.nio.ByteOrder;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.List;
+import java.util.function.Consumer;
+
+/** Finds and resets TCP connections of any process. Source: sock_diag(7), linux/inet_diag.h. */
+public final class TcpConnections implements AutoCloseable {
+    private static final int NETLINK_SOCK_DIAG = 4;
+    private static final int SOCK_DIAG_BY_FAMILY = 20;
+    private static final int SOCK_DESTROY = 21;
+    private static final byte IPPROTO_TCP = 6;
+    private static final int ESTABLISHED_OR_CLOSE_WAIT = 1 << 1 | 1 << 8;
+
+    /** The size of {@code inet_diag_sockid}. It has a cookie, so a reset never hits a newer socket with the same ports. */
+    private static final int ID_BYTES = 48;
+
+    /** Each retransmission doubles the wait. On a LAN the fifth comes after 6 s of silence. */
+    private static final int STALLED_AFTER = 5;
+
+    private final Arena arena = Arena.ofConfined();
+    private final Libc libc = new Libc(arena);
+    private final MemorySegment buffer = arena.allocate(32 * 1024, 8);
+    private final int fd =
+            libc.socket(Linux.AF_NETLINK, Linux.SOCK_RAW | Linux.SOCK_CLOEXEC | Linux.SOCK_NONBLOCK, NETLINK_SOCK_DIAG);
+
+    /** A connection, by its address family and its {@code inet_diag_sockid}. */
+    private record Found(int family, ByteBuffer id) {}
+
+    private TcpConnections() {}
+
+    /**
+     * Whether a connection to that address and port is stalled: its data is no longer acknowledged.
+     *
+     * @throws SystemCallException if the kernel does not list sockets
+     */
+    public static boolean stalledTo(InetSocketAddress remote) {
+        try (TcpConnections sockets = new TcpConnections()) {
+            return !sockets.find(0, remote, STALLED_AFTER).isEmpty();
+        }
+    }
+
+    /**
+     * Resets the stalled connections to that address and port, as {@code ss --kill} does. Needs CAP_NET_ADMIN.
+     *
+     * @return how many were reset
+     * @throws SystemCallException with EOPNOTSUPP if the kernel lacks CONFIG_INET_DIAG_DESTROY
+     */
+    public static int resetStalledTo(InetSocketAddress remote) {
+        try (TcpConnections sockets = new TcpConnections()) {
+            return sockets.reset(sockets.find(0, remote, STALLED_AFTER));
+        }
+    }
+
+    /** Whether that host is connected to this port of this host. Fails as {@link #stalledTo} does. */
+    public static boolean existFrom(InetAddress host, int port) {
+        try (TcpConnections sockets = new TcpConnections()) {
+            return !sockets.find(port, new InetSocketAddress(host, 0), 0).isEmpty();
+        }
+    }
+
+    /** Resets all connections of that host to this port of this host, and is otherwise like {@link #resetStalledTo}. */
+    public static int resetFrom(InetAddress host, int port) {
+        try (TcpConnections sockets = new TcpConnections()) {
+            return sockets.reset(sockets.find(port, new InetSocketAddress(host, 0), 0));
+        }
+    }
+
+    private int reset(List<Found> connections) {
+        int count = 0;
+        for (Found found : connections) {
+            int result = exchange(
+                    SOCK_DESTROY,
+                    AddressCodec.NLM_F_ACK,
+                    found.family(),
+                    found.id().array(),
+                    _ -> {});
+            if (!Errno.ENOENT.is(result)) {
+                SystemCallException.check("the kernel does not reset connections", result);
+                count++;
+            }
+        }
+        return count;
+    }
+
+    /** A port of 0 matches all. */
+    private List<Found> find(int localPort, InetSocketAddress remote, int retransmissions) {
+        // The kernel filters by port, but not by address.
+        byte[] filter = ByteBuffer.allocate(ID_BYTES)
+                .putShort((short) localPort)
+                .putShort((short) remote.getPort())
+                .array();
+        List<Found> found = new ArrayList<>();
+        // A socket that listens on all addresses has IPv4 peers in IPv6's list.
+        for (int family : List.of(Linux.AF_INET, Linux.AF_INET6)) {
+            int result = exchange(SOCK_DIAG_BY_FAMILY, AddressCodec.NLM_F_DUMP, family, filter, socket -> {
+                // inet_diag_msg: family, state, timer (1: retransmit), retransmissions, id with the remote address at
+                // 20.
+                int retransmitted = socket.get(2) == 1 ? Byte.toUnsignedInt(socket.get(3)) : 0;
+                byte[] id = new byte[ID_BYTES];
+                socket.get(4, id);
+                if (retransmitted >= retransmissions
+                        && remoteAddress(family, id).equals(remote.getAddress())) {
+                    found.add(new Found(family, ByteBuffer.wrap(id)));
+                }
+            });
+            SystemCallException.check("the kernel does not list connections", result);
+        }
+        return found;
+    }
+
+    /** The JDK turns an IPv4-mapped address into an IPv4 one. */
+    private static InetAddress remoteAddress(int family, byte[] id) {
+        try {
+            return InetAddress.getByAddress(Arrays.copyOfRange(id, 20, family == Linux.AF_INET ? 24 : 36));
+        } catch (UnknownHostException e) {
+            throw new AssertionError("both lengths are valid", e);
+        }
+    }
+
+    /** Sends an {@code inet_diag_req_v2}; returns 0 or -errno. */
+    private int exchange(int type, int flags, int family, byte[] id, Consumer<ByteBuffer> sockets) {
+        if (fd < 0) {
+            return fd;
+        }
+        ByteBuffer bytes = buffer.asByteBuffer().order(ByteOrder.nativeOrder());
+        AddressCodec.header(bytes, type, AddressCodec.NLM_F_REQUEST | flags, 1);
+        bytes.put((byte) family)
+                .put(IPPROTO_TCP)
+                .putShort((short) 0)
+                .putInt(ESTABLISHED_OR_CLOSE_WAIT)
+                .put(id);
+        AddressCodec.finish(bytes, 0);
+        long length = libc.sendto(fd, buffer, bytes.position(), 0, Layouts.sockaddrNl(arena, 0));
+        while (length > 0) {
+            length = libc.recv(fd, buffer, 0);
+            for (int at = 0; at < length; at += AddressCodec.align(bytes.getInt(at))) {
+                int body = at + AddressCodec.HEADER;
+                if (bytes.getShort(at + 4) != SOCK_DIAG_BY_FAMILY) {
+                    // NLMSG_DONE and NLMSG_ERROR both start with the result.
+                    return bytes.getInt(body);
+                }
+                sockets.accept(bytes.slice(body, bytes.getInt(at) - AddressCodec.HEADER));
+            }
+        }
+        return (int) length;
+    }
+
+    @Override
+    public void close() {
+        if (fd >= 0) {
+            libc.close(fd);
+        }
+        arena.close();
+    }
+}
