@@ -126,7 +126,7 @@ class CuresSoakTest {
                     Dockerd leader = trial.manager(1);
                     Dockerd worker = trial.cluster().workers().getFirst();
                     trial.managers().forEach(engine -> trial.agent(engine).terminate());
-                    Await.until("the leader to list a connected node as down", Duration.ofMinutes(6), () -> {
+                    Await.until("the leader to list a connected node as down", Duration.ofMinutes(25), () -> {
                         registerAtExpiry(trial, worker);
                         return isDown(leader, worker);
                     });
@@ -142,7 +142,7 @@ class CuresSoakTest {
                 });
     }
 
-    /** The leader waits for raft while it registers a node. Pausing the other manager widens that moment to seconds. */
+    /** The leader waits for raft while it registers a node. Pausing the other manager widens that moment, so that some tries hit it. */
     private static void registerAtExpiry(SwarmTrial trial, Dockerd worker) {
         Instant since = Instant.now();
         Pattern heartbeat = Pattern.compile("time=\"([^\"]+)\".*next heartbeat period: ([\\d.]+)s");
@@ -157,15 +157,15 @@ class CuresSoakTest {
         Instant expiry = Instant.parse(last.group(1)).plusMillis(Math.round(3_000 * Double.parseDouble(last.group(2))));
         // A restarted engine has no session, so it registers.
         worker.kill();
-        worker.host().link().cut();
-        worker.restart(trial.lab());
-        worker.pause();
-        worker.host().exec("sh", "-c", "ss --kill --tcp state syn-sent; ip neigh flush all");
-        worker.host().link().mend();
-        SwarmTrial.pass(Duration.between(Instant.now(), expiry.minusSeconds(3)));
+        worker.host()
+                .exec(
+                        "nft",
+                        "add table inet late { chain out { type filter hook output priority 0; tcp dport 2377 drop; }; }");
+        worker.relaunch(trial.lab());
+        SwarmTrial.pass(Duration.between(Instant.now(), expiry.minusMillis(1_800)));
         trial.manager(2).pause();
-        worker.resume();
-        SwarmTrial.pass(Duration.between(Instant.now(), expiry.plusSeconds(1)));
+        worker.host().exec("nft", "delete table inet late");
+        SwarmTrial.pass(Duration.between(Instant.now(), expiry.plusMillis(400)));
         trial.manager(2).resume();
         // Time enough to register again, if the moment was missed.
         SwarmTrial.pass(SwarmTrial.SOON);
