@@ -13,6 +13,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.regex.Pattern;
+import java.util.stream.IntStream;
 
 /**
  * A real Docker engine on a lab host, in mount and process namespaces of its own: when it is killed, its containers go
@@ -22,6 +23,7 @@ public final class Dockerd implements AutoCloseable {
     private static final ObjectMapper JSON = new ObjectMapper();
     private static final Duration READY_LIMIT = Duration.ofSeconds(60);
     private static final Pattern FORCE = Pattern.compile("ForceNewCluster\\\\*\":true");
+    private static final Pattern EPHEMERAL_PORT = Pattern.compile("ListenAddr\\\\*\":\\\\*\"[^\"]*:\\d{5}");
     private static final Pattern CHANGING_CALL = Pattern.compile(
             "(?:Calling (?<method>POST|PUT|DELETE|PATCH) (?<path>[^\\s\"]+)"
                     // Since engine 28.
@@ -289,11 +291,18 @@ public final class Dockerd implements AutoCloseable {
         return calls;
     }
 
-    /** How many calls to force a new cluster the engine has received, from its log. */
+    /**
+     * How many calls to force a new cluster the engine has received, from its log. Docker's race can leave the overlay network dead after any force.
+     * The two calls that then revive it do not count: one that stops the node with a taken port, and the next one.
+     */
     public long forceCalls() {
-        return runs.stream()
+        List<Boolean> stops = runs.stream()
                 .flatMap(run -> run.lines().stream())
                 .filter(line -> FORCE.matcher(line.text()).find())
+                .map(line -> EPHEMERAL_PORT.matcher(line.text()).find())
+                .toList();
+        return IntStream.range(0, stops.size())
+                .filter(i -> !stops.get(i) && (i == 0 || !stops.get(i - 1)))
                 .count();
     }
 
