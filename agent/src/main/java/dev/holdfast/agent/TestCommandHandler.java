@@ -84,7 +84,14 @@ final class TestCommandHandler {
         Predicate<JsonNode> pending = agent -> agent.at(CHECKED_AT).equals(asked.get(name(agent)));
         while (others.stream().anyMatch(pending) && deadline - System.nanoTime() > 0) {
             Thread.sleep(POLL);
-            others = others(cluster);
+            List<JsonNode> latest = others(cluster);
+            // One lost reply must not turn an agent that has answered into a silent one.
+            others = others.stream()
+                    .map(before -> latest.stream()
+                            .filter(now -> now.has("status") && name(now).equals(name(before)))
+                            .findFirst()
+                            .orElse(before))
+                    .toList();
         }
         for (JsonNode agent : others) {
             ofAgent(checks, agent, asked.containsKey(name(agent)) && !pending.test(agent));

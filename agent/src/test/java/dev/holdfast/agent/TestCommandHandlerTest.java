@@ -50,6 +50,7 @@ class TestCommandHandlerTest {
         for (String text : List.of(
                 status.formatted("[]", old, old),
                 status.formatted("[]", old, old),
+                "{\"agents\":[{}, {\"address\":\"10.0.0.2\",\"error\":\"lost\"}]}",
                 status.formatted("[1]", Instant.now(), old))) {
             answers.add((ObjectNode) new ObjectMapper().readTree(text));
         }

@@ -53,9 +53,13 @@ public final class DownNodeReconnector {
                 seen.self().map(SwarmNode::manager).map(Manager::endpoint).orElse(null);
         List<SwarmNode> down = seen.nodes().stream()
                 .filter(node -> isDownButMember(node) && !node.id().equals(seen.nodeId()))
+                // A host that joined again leaves an old entry behind, and the connections are those of its new one.
+                .filter(node -> seen.nodes().stream()
+                        .noneMatch(other -> !other.state().equals("down")
+                                && other.reachedAt().equals(node.reachedAt())))
                 .toList();
-        suspects.keySet().retainAll(down.stream().map(SwarmNode::id).toList());
         if (own != null) {
+            suspects.keySet().retainAll(down.stream().map(SwarmNode::id).toList());
             down.forEach(node -> check(node, own.port(), seen.observedNanos()));
         }
     }

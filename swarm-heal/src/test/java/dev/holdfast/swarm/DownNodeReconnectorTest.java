@@ -8,6 +8,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -68,6 +69,23 @@ class DownNodeReconnectorTest implements DownNodeReconnector.Connections {
         }
         assertThat(resets).hasSize(expected).allMatch("10.0.0.2 to 2371"::equals);
         assertThat(journal.begun(Action.RECONNECT, Duration.ofDays(1))).isEqualTo(expected);
+    }
+
+    @Test
+    void theOldEntryOfAHostThatJoinedAgainCostsItNoConnection() {
+        connected = true;
+        var reconnector = new DownNodeReconnector(
+                this, _ -> true, new Journal(StateFolder.in(folder), clock), () -> HealMode.GUARDED);
+        List<SwarmNode> nodes = List.of(
+                node(1, "ready", "manager", "leader"),
+                node(2, "down", "worker", "no"),
+                new SwarmNode("again", "n2", "worker", "active", "ready", "10.0.0.2", 1, null));
+        for (int i = 0; i < 10; i++) {
+            reconnector.run(new SwarmSnapshot(
+                    SwarmState.HAS_LEADER, "", null, "n1", "", List.of(), nodes, null, clock.nanos()));
+            clock.advance(DownNodeReconnector.PERSISTS);
+        }
+        assertThat(resets).isEmpty();
     }
 
     private static SwarmNode node(int number, String state, String role, String raft) {

@@ -41,15 +41,18 @@ public final class DockerOnceEngine implements OnceEngine {
     private static final long HEARTBEAT_NANOS = 5_000_000_000L;
 
     private final DockerApi api;
+    /** Its own connections, because questions to a silent leader may hold all the others. */
+    private final DockerApi local;
 
     /** Connects at the first call; {@code DOCKER_TLS_VERIFY} and {@code DOCKER_CERT_PATH} are honoured. */
     public DockerOnceEngine(URI dockerHost) {
         this.api = new DockerApi(dockerHost, PATIENCE);
+        this.local = new DockerApi(dockerHost, PATIENCE);
     }
 
     @Override
     public @Nullable List<TaskContainer> tasks() {
-        return value(api.containers());
+        return value(local.containers());
     }
 
     @Override
@@ -177,5 +180,6 @@ public final class DockerOnceEngine implements OnceEngine {
     @Override
     public void close() {
         api.close();
+        local.close();
     }
 }

@@ -179,7 +179,10 @@ public final class OnceKeeper implements PeerRequestHandler, AutoCloseable {
         long asked = clock.sinceBoot().toMillis();
         TaskAssignments word = engine.ask(node);
         if (word == null) {
-            word = askOthers(node, engine.managers());
+            List<Endpoint> managers = engine.managers();
+            // A worker's engine takes a second to refuse, which must not shorten the time that the answer gives.
+            asked = managers.isEmpty() ? asked : clock.sinceBoot().toMillis();
+            word = askOthers(node, managers);
         }
         save(apply(asked, word));
     }
@@ -196,7 +199,8 @@ public final class OnceKeeper implements PeerRequestHandler, AutoCloseable {
 
     /** The engine starts a task that it was given even after it has lost the leader, while {@link #poll} waits seconds for an answer. */
     void guardNewContainers() {
-        List<TaskContainer> seen = isLeaderSilent() && isInUse() ? engine.tasks() : null;
+        List<TaskContainer> seen =
+                isLeaderSilent() && isInUse() && !nodeId.get().isEmpty() ? engine.tasks() : null;
         synchronized (this) {
             if (seen != null && isLeaderSilent() && !closed) {
                 freezer.freezeAt(policy.deadline(seen), containers(policy.guarded(seen)));
