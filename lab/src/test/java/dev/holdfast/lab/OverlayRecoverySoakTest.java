@@ -9,6 +9,7 @@ import java.net.InetAddress;
 import java.net.URI;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.List;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.parallel.Execution;
@@ -33,6 +34,9 @@ class OverlayRecoverySoakTest {
     /** A network that lives has opened its port within 12 s of a force; one processor may be shared with other trials. */
     private static final Duration OPENS_WITHIN = Duration.ofSeconds(25);
 
+    /** How long the agent waits for the port after the engine accepted a force. */
+    private static final Duration OPENS_AFTER_ANSWER = Duration.ofSeconds(5);
+
     /** When the force comes. The agent uses the first order, and the second one as its cure. */
     enum Order {
         ON_A_RUNNING_NODE,
@@ -56,6 +60,7 @@ class OverlayRecoverySoakTest {
         keepToOneProcessor(engine.process().pid());
         ForceRequest request = new ForceRequest(InetAddress.ofLiteral(host.address()), 2377, 0);
         int dead = 0;
+        Duration slowest = Duration.ZERO;
         try (DockerSwarmGateway gateway = new DockerSwarmGateway(URI.create(engine.url()))) {
             // The gateway learns the engine's data folder from a poll.
             gateway.observe();
@@ -67,23 +72,43 @@ class OverlayRecoverySoakTest {
                     engine.restart(lab);
                     keepToOneProcessor(engine.process().pid());
                 }
+                Instant called = Instant.now();
                 // A revival takes a port of the host for a moment.
                 ApiReply<String> reply = order == Order.AFTER_THE_NODE_WAS_STOPPED
                         ? host.call(() -> gateway.reviveNetwork(request))
                         : gateway.forceNewCluster(request);
                 // A force that succeeded can report an error.
                 Await.until("the node to lead after " + reply.text(), SwarmTrial.RAFT, () -> Swarm.leads(engine));
-                if (!opens(host)) {
+                Instant answered = Instant.now();
+                if (opens(host)) {
+                    Duration took = reply instanceof ApiReply.Ok<String>
+                            ? Duration.between(answered, Instant.now())
+                            : Duration.ZERO;
+                    slowest = took.compareTo(slowest) > 0 ? took : slowest;
+                } else {
                     dead++;
+                    Instant noticed = Instant.now();
                     ApiReply<String> revival = host.call(() -> gateway.reviveNetwork(request));
                     assertThat(opens(host))
                             .as("revival after force %d: %s", i + 1, revival.text())
                             .isTrue();
+                    awaitTask(engine);
+                    // This test waits longer than the agent, to tell a dead network from a slow one.
+                    Duration back = Duration.between(called, answered)
+                            .plus(OPENS_AFTER_ANSWER)
+                            .plus(Duration.between(noticed, Instant.now()));
+                    LOG.info(
+                            "{}: with the agent's wait, a task ran {} s after force {}",
+                            order,
+                            back.toSeconds(),
+                            i + 1);
                 }
             }
         }
         awaitTask(engine);
         LOG.info("{}: {} forces on one processor left {} networks dead, and each was revived", order, FORCES, dead);
+        LOG.info("{}: a working network opened its port at most {} ms after the answer", order, slowest.toMillis());
+        assertThat(slowest).as("the agent would take this network for dead").isLessThan(OPENS_AFTER_ANSWER);
         assertThat(Swarm.services(engine)).containsExactly("web");
         assertThat(Path.of(folder, "docker-state.json")).content().contains("\"ListenAddr\":\"0.0.0.0:2377\"");
     }

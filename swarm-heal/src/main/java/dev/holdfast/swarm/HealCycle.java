@@ -350,14 +350,17 @@ final class HealCycle {
 
     private void call(Authority mine, String id, SwarmGateway.ForceRequest request) {
         String answer;
+        boolean accepted = false;
         try {
-            answer = HealRecorder.describe(ports.gateway().forceNewCluster(request));
+            ApiReply<String> reply = ports.gateway().forceNewCluster(request);
+            accepted = reply instanceof ApiReply.Ok<String>;
+            answer = HealRecorder.describe(reply);
         } catch (RuntimeException e) {
             answer = "the call failed: " + e;
         }
         // The answer proves nothing: a force that succeeded can report an error. Only the state does.
         boolean leads = clock.await(engine::isLeaderNow, VERIFY_WITHIN);
-        boolean network = leads && revival.ensure(request, mine.configLasts());
+        boolean network = leads && revival.ensure(request, accepted, mine.configLasts());
         // The call has changed the node, whatever it answered: the hold begins again.
         engine.breakHere(clock.nanos());
         SwarmSnapshot seen = engine.snapshot();

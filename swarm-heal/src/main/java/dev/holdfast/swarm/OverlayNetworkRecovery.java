@@ -14,8 +14,14 @@ import org.jspecify.annotations.Nullable;
  */
 final class OverlayNetworkRecovery {
 
-    /** A working network opens its port within 12 s of a force. */
+    /** A working network opens its port within 12 s of the start of a force. */
     private static final Duration NETWORK_WITHIN = Duration.ofSeconds(25);
+
+    /**
+     * The engine accepts a force only when its node is ready, and a working network opens its port at that moment. A
+     * needless revival costs little now: the force has just stopped this host's tasks anyway.
+     */
+    private static final Duration NETWORK_AFTER_ANSWER = Duration.ofSeconds(5);
 
     /** After this time a node that did not return is left to the operator. */
     private static final Duration REVIVAL_WITHIN = Duration.ofMinutes(10);
@@ -49,17 +55,19 @@ final class OverlayNetworkRecovery {
     /**
      * Checks the network after a successful force, and restores it if needed.
      *
+     * @param accepted whether the engine answered the force with a success
      * @param mayAct whether the configuration is still the one of the force
      * @return whether the network is there in the end
      */
-    boolean ensure(SwarmGateway.ForceRequest request, BooleanSupplier mayAct) {
+    boolean ensure(SwarmGateway.ForceRequest request, boolean accepted, BooleanSupplier mayAct) {
         // An interrupted check does not prove that the network is dead.
-        if (isAlive(request) || Thread.currentThread().isInterrupted()) {
+        if (isAlive(request, accepted ? NETWORK_AFTER_ANSWER : NETWORK_WITHIN)
+                || Thread.currentThread().isInterrupted()) {
             return true;
         }
-        // Half a minute has passed: another manager may have joined, which a second force would throw out.
+        // Another manager may have joined meanwhile, and a second force would throw it out.
         if (!engine.isLeaderNow() || engine.managers().size() > 1 || !mayAct.getAsBoolean()) {
-            return false;
+            return accepted && isAlive(request, NETWORK_WITHIN);
         }
         String id = journal.begin(new Plan.Act(
                 Action.REVIVE_NETWORK,
@@ -80,12 +88,12 @@ final class OverlayNetworkRecovery {
                     return ended == null;
                 },
                 HealCycle.VERIFY_WITHIN);
-        return over && isAlive(request);
+        return over && isAlive(request, NETWORK_WITHIN);
     }
 
-    private boolean isAlive(SwarmGateway.ForceRequest request) {
+    private boolean isAlive(SwarmGateway.ForceRequest request, Duration within) {
         Endpoint network = new Endpoint(request.advertiseAddress().getHostAddress(), ServiceWatcher.NETWORK_PORT);
-        return clock.await(() -> ports.managers().listensHere(network), NETWORK_WITHIN);
+        return clock.await(() -> ports.managers().listensHere(network), within);
     }
 
     /** Continues a revival that an agent restart interrupted. */

@@ -137,6 +137,7 @@ public enum Reason implements Labelled {
     CHANGE_UNDER_WAY("another change is under way"),
     STABILISING("the last change must have been in effect for half a minute"),
     OLD_ENTRY("a node that rejoined left an old entry behind"),
+    LABELS_WOULD_BE_LOST("the old entry of a node stays, because it has labels that the new one lacks"),
     /** A join got as far as a certificate, and no further. */
     NEVER_CAME("a node started to join but never finished"),
     /** Tasks stay where they moved when their host was lost. */

@@ -1,5 +1,6 @@
 package dev.holdfast.swarm;
 
+import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -12,6 +13,7 @@ import org.jspecify.annotations.Nullable;
  * @param state {@code ready}, {@code down}, {@code disconnected} or {@code unknown}
  * @param address the IP address the leader sees it at, empty if it does not
  * @param version the index that an update of its spec must repeat; it grows with every change of the node
+ * @param labels the keys of its labels, which constraints of services use
  * @param manager its membership of raft; null for a worker, and for a manager that is in no raft (limbo)
  */
 public record SwarmNode(
@@ -22,11 +24,25 @@ public record SwarmNode(
         String state,
         String address,
         long version,
+        Set<String> labels,
         @Nullable Manager manager) {
+
+    /** A node without labels. */
+    public SwarmNode(
+            String id,
+            String hostname,
+            String role,
+            String availability,
+            String state,
+            String address,
+            long version,
+            @Nullable Manager manager) {
+        this(id, hostname, role, availability, state, address, version, Set.of(), manager);
+    }
 
     /** {@return the same with another membership of raft} */
     public SwarmNode withManager(Manager other) {
-        return new SwarmNode(id, hostname, role, availability, state, address, version, other);
+        return new SwarmNode(id, hostname, role, availability, state, address, version, labels, other);
     }
 
     /** {@return whether its role is manager, whether or not it takes part in raft} */

@@ -17,6 +17,7 @@ import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.EnumSource;
 
 class SwarmHealerTest {
@@ -400,6 +401,24 @@ class SwarmHealerTest {
         assertThat(rig.healer.status().forces()).containsEntry(ForceResult.SUCCESS, 1L);
     }
 
+    /** Services need 40 s after the last force, so a late revival would keep clients waiting for more than a minute. */
+    @ParameterizedTest
+    @CsvSource({"true, 5", "false, 25"})
+    void aDeadNetworkIsRevivedSoonIfTheEngineAcceptedTheForce(boolean accepted, int seconds) {
+        Rig rig = withADeadNetwork();
+        var works = rig.onForce;
+        List<Long> calls = new ArrayList<>();
+        rig.onForce = request -> {
+            ApiReply<String> answer = works.apply(request);
+            calls.add(rig.clock.nanos());
+            return accepted ? answer : new ApiReply.Refused<>(500, "context deadline exceeded");
+        };
+        rig.onRevive = () -> calls.add(rig.clock.nanos());
+        rig.runSeconds(600);
+        assertThat(calls).hasSize(2);
+        assertThat(Duration.ofNanos(calls.getLast() - calls.getFirst())).hasSeconds(seconds);
+    }
+
     /** Forces that leave the network dead, as the engine's race does. */
     private Rig withADeadNetwork() {
         Rig rig = new Rig(stateDir);
@@ -448,7 +467,7 @@ class SwarmHealerTest {
         var works = rig.onForce;
         rig.onForce = request -> {
             ApiReply<String> answer = works.apply(request);
-            long joins = rig.clock.nanos() + Duration.ofSeconds(20).toNanos();
+            long joins = rig.clock.nanos() + Duration.ofSeconds(4).toNanos();
             rig.engine = () -> Swarms.hasLeader(rig.clock.nanos() - joins < 0 ? 1 : 2, 1);
             return answer;
         };

@@ -21,7 +21,10 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Locale;
+import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -216,7 +219,9 @@ public final class DockerSwarmGateway implements SwarmGateway {
         JsonNode spec = node.path("Spec");
         String state = text(node.path("Status"), "State");
         long version = node.at("/Version/Index").asLong(0);
+        Set<String> labels =
+                spec.path("Labels").propertyStream().map(Map.Entry::getKey).collect(Collectors.toUnmodifiableSet());
         return new SwarmNode(
-                id, hostname, text(spec, "Role"), text(spec, "Availability"), state, address, version, manager);
+                id, hostname, text(spec, "Role"), text(spec, "Availability"), state, address, version, labels, manager);
     }
 }

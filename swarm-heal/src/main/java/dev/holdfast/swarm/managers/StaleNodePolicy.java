@@ -13,7 +13,8 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>An old entry is one that is down, while another node of the same host name and the same address is ready: on one
  * address there is one engine. Both must have been so for {@link ManagerCountPolicy#STABLE}. A member of raft is demoted
- * first, and never if the leader reaches it.
+ * first, and never if the leader reaches it. An entry stays while it has labels that the new node lacks: a join by hand
+ * does not copy them, and nothing else remembers them.
  *
  * <p>An entry is also removed if its node has reported no name or address for {@link #NEVER}. A manager's join leaves
  * such an entry if the leader can't connect back.
@@ -30,6 +31,7 @@ final class StaleNodePolicy {
         if (in.config().rejoin() == RejoinMode.OFF || ManagerCountPolicy.mayChange(in) != null) {
             return Plan.allWell();
         }
+        Plan kept = Plan.allWell();
         for (SwarmNode node : in.snapshot().nodes()) {
             if (hasNeverCome(node, in)) {
                 return new Plan.Act(Action.REMOVE, node.id(), Reason.NEVER_CAME, node.id(), false);
@@ -39,7 +41,15 @@ final class StaleNodePolicy {
                 continue;
             }
             if (node.manager() == null) {
-                return new Plan.Act(Action.REMOVE, node.id(), Reason.OLD_ENTRY, name(node, successor), false);
+                if (successor.labels().containsAll(node.labels())) {
+                    return new Plan.Act(Action.REMOVE, node.id(), Reason.OLD_ENTRY, name(node, successor), false);
+                }
+                kept = new Plan.Refuse(
+                        Reason.LABELS_WOULD_BE_LOST,
+                        name(node, successor)
+                                + "; copy them with docker node update --label-add, or run docker node rm "
+                                + node.id());
+                continue;
             }
             if (!node.isManagerByRole()) {
                 // Demoted already; raft has not removed it yet.
@@ -54,7 +64,7 @@ final class StaleNodePolicy {
                     ? new Plan.Act(act.action(), act.subject(), act.reason(), name(node, successor), false)
                     : plan;
         }
-        return Plan.allWell();
+        return kept;
     }
 
     private static boolean hasNeverCome(SwarmNode node, ManagerCountPolicy.Inputs in) {

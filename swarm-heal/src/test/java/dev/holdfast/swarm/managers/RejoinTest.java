@@ -21,6 +21,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Set;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -352,6 +353,23 @@ class RejoinTest {
         SwarmNode demoted = Looks.worker(1, "active", "down");
         rounds(Duration.ofSeconds(2), SwarmState.WORKER, demoted, fresh, Looks.manager(2, "reachable", true));
         assertThat(leaders.calls).containsExactly("n1 worker", "remove n1 false");
+    }
+
+    /** Somebody reinstalled the host of a database and joined it by hand. */
+    @Test
+    void anOldEntryStaysUntilTheNewOneHasItsLabels() {
+        SwarmNode self = Looks.manager(2, "reachable", true);
+        SwarmNode old =
+                new SwarmNode("n1", "host1", "worker", "active", "down", "10.0.0.1", 10, Set.of("db", "ssd"), null);
+        SwarmNode bare = new SwarmNode("n9", "host1", "worker", "active", "ready", "10.0.0.1", 12, Set.of("ssd"), null);
+        rounds(Duration.ofMinutes(10), SwarmState.WORKER, old, bare, self);
+        assertThat(leaders.calls).isEmpty();
+        assertThat(leader.status().tasks())
+                .anySatisfy(task -> assertThat(task.toString()).contains("labels-would-be-lost", "docker node rm n1"));
+        SwarmNode labelled =
+                new SwarmNode("n9", "host1", "worker", "active", "ready", "10.0.0.1", 13, old.labels(), null);
+        rounds(Duration.ofSeconds(2), SwarmState.WORKER, old, labelled, self);
+        assertThat(leaders.calls).containsExactly("remove n1 false");
     }
 
     /** As a join that fails leaves it. */
