@@ -32,7 +32,7 @@ with_apt() {
   echo "deb [signed-by=/etc/apt/keyrings/holdfast.asc] $url apt/" | write "$list"
   # Only this repository, so that another one that is down does not matter.
   as_root apt-get update -qq --error-on=any -o Dir::Etc::SourceList="$list" -o Dir::Etc::SourceParts=- -o APT::Get::List-Cleanup=0
-  as_root apt-get install -y -q -o Dpkg::Options::=--force-confold holdfast
+  as_root apt-get install -y -q -o DPkg::Lock::Timeout=300 -o Dpkg::Options::=--force-confold holdfast
 }
 
 with_dnf() {

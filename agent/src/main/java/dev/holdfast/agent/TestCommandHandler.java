@@ -88,7 +88,8 @@ final class TestCommandHandler {
             // One lost reply must not turn an agent that has answered into a silent one.
             others = others.stream()
                     .map(before -> latest.stream()
-                            .filter(now -> now.has("status") && name(now).equals(name(before)))
+                            .filter(now ->
+                                    now.has("status") && now.path("address").equals(before.path("address")))
                             .findFirst()
                             .orElse(before))
                     .toList();

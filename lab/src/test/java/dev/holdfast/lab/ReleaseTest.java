@@ -135,7 +135,7 @@ class ReleaseTest {
         Debian host = Debian.boot(lab.host("a"), lab, DebianRoot.of("bookworm", "dnf", "rpm"));
         shell("""
                 printf '%s\\n' 'Name: base' 'Version: 1' 'Release: 1' 'Summary: base' 'License: none' 'BuildArch: noarch' \\
-                  'Provides: system-release, glibc = 2.36, coreutils, grep, /bin/sh, libz.so.1()(64bit)' %description base %files >base.spec
+                  'Provides: system-release, glibc = 2.36, coreutils, grep, sed, /bin/sh, libz.so.1()(64bit)' %description base %files >base.spec
                 rpmbuild -bb --quiet --define "_topdir $PWD/base" base.spec
                 cp base/RPMS/noarch/*.rpm site/base.rpm
                 """);
@@ -163,7 +163,7 @@ class ReleaseTest {
                 .contains("unpacking of archive failed");
 
         lab.awaitSoleHolder(host.host(), Router.VIP, SOON);
-        assertThat(on(host, "journalctl --unit holdfast")).contains("Stopped holdfast.service");
+        assertThat(on(host, "journalctl --unit holdfast")).containsSubsequence("Gone", " starts on a");
     }
 
     @Test

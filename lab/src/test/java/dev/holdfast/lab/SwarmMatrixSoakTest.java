@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.holdfast.lab.SwarmTrial.Setup;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.Arrays;
 import java.util.List;
 import java.util.function.Supplier;
@@ -91,6 +92,46 @@ class SwarmMatrixSoakTest {
 
             QuorumLoss.loseForGood(trial, trial.managersBut(List.of(second)));
             trial.assertForces(2);
+        });
+    }
+
+    /** The MASTER still reaches its gateway, and the two others are a quorum. */
+    @Test
+    void aSwarmNetworkThatFailsAloneIsNoReasonToForce(Lab lab) throws Exception {
+        run("the Swarm's own network fails on the MASTER, the gateway is on another", lab, Setup.of(3), trial -> {
+            trial.cluster().gateway().attach("eth1", "10.78.0.1/24");
+            for (Host host : SwarmCluster.hosts(trial.managers())) {
+                host.exec("sh", "-c", "echo 1 >/proc/sys/net/ipv4/conf/all/arp_ignore");
+                host.attach("eth1", host.address().replace("10.77.", "10.78.") + "/24");
+                host.exec("ip", "route", "replace", "default", "via", "10.78.0.1");
+            }
+            Dockerd master = trial.manager(1);
+            master.host().link().cut();
+            assertThat(master.host().succeeds("ping", "-c1", "-w5", "10.78.0.1"))
+                    .isTrue();
+            SwarmCluster.awaitLeader(trial.managersBut(List.of(master)), SwarmTrial.RAFT);
+            trial.agent(master).awaitSwarmState("NO_LEADER", SwarmTrial.RAFT);
+            SwarmTrial.pass(trial.hold().plus(SwarmTrial.SOON));
+            trial.assertForces(0);
+            trial.assertWholeAgain(master.host().link().mend());
+            trial.assertForces(0);
+        });
+    }
+
+    @Test
+    void ofTwoMastersOnlyOneForces(Lab lab) throws Exception {
+        run("quorum lost, both survivors are MASTER of an instance", lab, Setup.of(4), trial -> {
+            List<Dockerd> survivors = trial.managers().subList(0, 2);
+            trial.shareLoadWith(survivors.getLast());
+            List<Dockerd> lost = trial.managersBut(survivors);
+            lost.forEach(engine -> engine.host().link().cut());
+            Await.until("a force", SwarmTrial.REUNION, () -> trial.cluster().forceCalls() > 0);
+            SwarmCluster.awaitLeader(survivors, SwarmTrial.RAFT);
+            SwarmTrial.pass(trial.hold().plus(SwarmTrial.SOON));
+            trial.assertForces(1);
+            lost.forEach(engine -> engine.host().link().mend());
+            trial.assertWholeAgain(Instant.now());
+            trial.assertForces(1);
         });
     }
 

@@ -28,6 +28,8 @@ final class SwarmTrial {
     /** Within this after its hosts are back, a Swarm has all its managers again. */
     static final Duration REUNION = Duration.ofMinutes(3);
 
+    private static final String SECOND_VIP = "10.77.0.101";
+
     /**
      * What is to be tried.
      *
@@ -78,6 +80,7 @@ final class SwarmTrial {
     private final Map<String, Double> seconds = new LinkedHashMap<>();
     private final List<String> remarks = new ArrayList<>();
     private final @Nullable ServiceClient client;
+    private @Nullable Dockerd secondMaster;
 
     private SwarmTrial(Lab lab, Setup setup) {
         this.lab = lab;
@@ -204,6 +207,7 @@ final class SwarmTrial {
                   advert-interval = 500ms
                   addresses = ["%s/24"]
                 }
+                %s
               }
               %s
               swarm {
@@ -219,12 +223,29 @@ final class SwarmTrial {
                         Router.ID,
                         priority,
                         Router.VIP,
+                        secondMaster == null ? "" : secondInstance(engine),
                         setup.promises() ? peers(engine.host()) : "",
                         setup.proxies() ? proxy(engine).url() : engine.url(),
                         setup.promises() ? "quorum" : "guarded",
                         setup.hold().toSeconds(),
                         BOOT_GRACE.toSeconds(),
                         swarm);
+    }
+
+    private String secondInstance(Dockerd engine) {
+        return "instances.VI_2 { interface = %s, virtual-router-id = %d, priority = %d, advert-interval = 500ms, addresses = [\"%s/24\"] }"
+                .formatted(
+                        engine.host().interfaceName(),
+                        Router.ID + 1,
+                        engine.equals(secondMaster) ? 200 : 100,
+                        SECOND_VIP);
+    }
+
+    /** Adds a second virtual address, whose MASTER is this host. */
+    void shareLoadWith(Dockerd engine) {
+        secondMaster = engine;
+        cluster.engines().forEach(each -> configure(each, ""));
+        lab.awaitSoleHolder(engine.host(), SECOND_VIP, SOON);
     }
 
     private String peers(Host host) {

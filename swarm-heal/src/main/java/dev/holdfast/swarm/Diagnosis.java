@@ -35,7 +35,11 @@ public record Diagnosis(Reason reason, String detail, List<String> steps) {
      * @param lost the one by which the Swarm knows this host
      * @param now the current source address
      */
-    public record Moved(InetAddress lost, LocalAddresses.Source now) {}
+    public record Moved(InetAddress lost, LocalAddresses.Source now) {
+        String text() {
+            return lost.getHostAddress() + " is gone, it has " + now.address().getHostAddress();
+        }
+    }
 
     /**
      * What is known of this node besides the latest poll.
@@ -83,7 +87,15 @@ public record Diagnosis(Reason reason, String detail, List<String> steps) {
                 }
                 yield seen.state() == SwarmState.BROKEN && STUCK.matcher(said).find() ? restart() : null;
             }
-            case WORKER -> known.forcedInVain() ? restart() : null;
+            case WORKER ->
+                known.forcedInVain()
+                        ? restart()
+                        : known.moved() != null && known.self() == null
+                                ? new Diagnosis(
+                                        Reason.ADDRESS_CHANGED,
+                                        known.moved().text(),
+                                        rejoinAsWorker(known, seen.nodeId()))
+                                : null;
             case NO_LEADER, ELECTING, HAS_LEADER ->
                 known.moved() != null ? moved(known.moved(), known) : known.missing() > 0 ? older(known) : null;
             case INACTIVE, LOCKED, STARTING -> null;
@@ -104,11 +116,18 @@ public record Diagnosis(Reason reason, String detail, List<String> steps) {
     }
 
     private static List<String> newCertificate(Known known) {
-        if (!known.leading().isEmpty()) {
-            return rejoin(known);
-        }
         String folder = known.dataFolder() + "/swarm";
         List<String> steps = new ArrayList<>();
+        // An engine without a certificate does not tell its role.
+        if (known.self() == null) {
+            steps.add("ls " + folder
+                    + "/raft   # if it is missing, this is a worker: skip the other steps; run docker swarm leave --force,"
+                    + " and the command that docker swarm join-token worker prints on a manager");
+        }
+        if (!known.leading().isEmpty()) {
+            steps.addAll(rejoin(known));
+            return steps;
+        }
         if (!known.others().isEmpty()) {
             steps.add(
                     "docker node ls   # on " + Manager.names(known.others())
@@ -165,10 +184,7 @@ public record Diagnosis(Reason reason, String detail, List<String> steps) {
                                 add + "   # and its old address on each of " + Manager.names(known.others())
                                         + " that has a new one, too",
                                 "docker node ls   # the leader comes back by itself within a minute");
-        return new Diagnosis(
-                Reason.ADDRESS_CHANGED,
-                lost + " is gone, it has " + moved.now().address().getHostAddress(),
-                steps);
+        return new Diagnosis(Reason.ADDRESS_CHANGED, moved.text(), steps);
     }
 
     /** The steps to leave a working Swarm and join it again. */
@@ -181,6 +197,15 @@ public record Diagnosis(Reason reason, String detail, List<String> steps) {
                 "docker swarm join --token TOKEN --advertise-addr " + address(known)
                         + " MANAGER:2377   # as printed there",
                 "docker node rm " + id(known) + there);
+    }
+
+    private static List<String> rejoinAsWorker(Known known, String nodeId) {
+        return List.of(
+                "docker swarm join-token worker   # on a manager; go on only if it answers",
+                "docker swarm leave --force   # stops the tasks of this host",
+                "docker swarm join --token TOKEN --advertise-addr " + address(known)
+                        + " MANAGER:2377   # as printed there",
+                "docker node rm " + nodeId + "   # on a manager, after you have given its labels to the new node");
     }
 
     private static String id(Known known) {

@@ -61,6 +61,9 @@ public final class DownNodeReconnector {
         if (own != null) {
             suspects.keySet().retainAll(down.stream().map(SwarmNode::id).toList());
             down.forEach(node -> check(node, own.port(), seen.observedNanos()));
+        } else {
+            // After an election the nodes register again, and need their time for it.
+            suspects.replaceAll((_, was) -> new Suspect(was.checkedNanos(), false, was.resets()));
         }
     }
 

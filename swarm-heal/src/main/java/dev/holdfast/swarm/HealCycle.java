@@ -103,7 +103,7 @@ final class HealCycle {
         this.proposer = new Proposer(ports.peers(), promises, clock, ports.random(), executor);
         this.services = new ServiceWatcher(ports.services(), ports.peers(), ports.managers(), folder, clock, executor);
         this.diagnoses = new DiagnosisWatcher(ports, engine, folder, executor);
-        this.revival = new OverlayNetworkRecovery(ports, engine, journal);
+        this.revival = new OverlayNetworkRecovery(ports, engine, folder, journal);
         this.journal = journal;
         this.cures = new CureRunner(ports, services, journal);
         this.outage = Outage.unknown(clock.nanos(), 0);

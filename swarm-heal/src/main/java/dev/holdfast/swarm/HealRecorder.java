@@ -95,7 +95,10 @@ final class HealRecorder {
         unfinished = null;
         journal.after(id, Action.FORCE, result, Duration.ofNanos(pauseNanos), detail);
         switch (result) {
-            case SUCCESS -> LOG.warn("Swarm: healed, this node leads ({})", detail);
+            case SUCCESS ->
+                LOG.warn(
+                        "Swarm: quorum healed, this node leads; the services restart now and are not checked yet ({})",
+                        detail);
             case NETWORK_DEAD ->
                 LOG.error(
                         "Swarm: not healed: this node leads, but without its overlay network no name is found and no task starts, until the engine restarts ({})",

@@ -5,7 +5,9 @@ import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.net.InetAddress;
 import java.time.Duration;
+import java.util.List;
 import java.util.function.BooleanSupplier;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -41,11 +43,13 @@ final class OverlayNetworkRecovery {
     private final HealDependencies ports;
     private final HealClock clock;
     private final EngineWatcher engine;
+    private final StateFolder folder;
     private final Journal journal;
     private @Nullable Ended ended;
     private @Nullable Long retriedNanos;
 
-    OverlayNetworkRecovery(HealDependencies ports, EngineWatcher engine, Journal journal) {
+    OverlayNetworkRecovery(HealDependencies ports, EngineWatcher engine, StateFolder folder, Journal journal) {
+        this.folder = folder;
         this.ports = ports;
         this.clock = ports.clock();
         this.engine = engine;
@@ -65,8 +69,7 @@ final class OverlayNetworkRecovery {
                 || Thread.currentThread().isInterrupted()) {
             return true;
         }
-        // Another manager may have joined meanwhile, and a second force would throw it out.
-        if (!engine.isLeaderNow() || engine.managers().size() > 1 || !mayAct.getAsBoolean()) {
+        if (!leadsAlone() || !mayAct.getAsBoolean()) {
             return accepted && isAlive(request, NETWORK_WITHIN);
         }
         String id = journal.begin(new Plan.Act(
@@ -79,8 +82,14 @@ final class OverlayNetworkRecovery {
             return false;
         }
         long index = ports.gateway().lastIndex();
+        // The journal and the raft log are on a disk that may have taken seconds.
+        if (!leadsAlone() || !mayAct.getAsBoolean()) {
+            journal.end(id, Action.REVIVE_NETWORK, false, "cancelled right before the call");
+            return false;
+        }
         String answer = HealRecorder.describe(ports.gateway().reviveNetwork(request));
-        ended = new Ended(id, request, answer, index, clock.nanos() + REVIVAL_WITHIN.toNanos());
+        ended = new Ended(
+                id, request, answer, index, clock.nanos() + limit(index).toNanos());
         boolean over = clock.await(
                 () -> {
                     engine.poll();
@@ -89,6 +98,16 @@ final class OverlayNetworkRecovery {
                 },
                 HealCycle.VERIFY_WITHIN);
         return over && isAlive(request, NETWORK_WITHIN);
+    }
+
+    /** Another manager may have joined since the force, and a second force would throw it out. */
+    private boolean leadsAlone() {
+        return engine.isLeaderNow() && engine.managers().size() <= 1;
+    }
+
+    /** An agent that can't read the raft log would not notice that an operator made the node leave, so it gives up sooner. */
+    private static Duration limit(long index) {
+        return index > 0 ? REVIVAL_WITHIN : HealCycle.VERIFY_WITHIN;
     }
 
     private boolean isAlive(SwarmGateway.ForceRequest request, Duration within) {
@@ -106,13 +125,17 @@ final class OverlayNetworkRecovery {
         }
         Endpoint node = before == null ? null : Endpoint.parse(before.subject(), Endpoint.SWARM_PORT);
         InetAddress address = node == null ? null : node.address();
-        if (before != null && node != null && address != null && before.age().compareTo(REVIVAL_WITHIN) < 0) {
+        if (before == null || node == null || address == null) {
+            return;
+        }
+        long index = ports.gateway().lastIndex();
+        if (before.age().compareTo(REVIVAL_WITHIN) < 0) {
             ended = new Ended(
                     before.id(),
                     new SwarmGateway.ForceRequest(address, node.port(), engine.dataPathPortBefore()),
                     "the agent stopped meanwhile",
-                    ports.gateway().lastIndex(),
-                    clock.nanos() + REVIVAL_WITHIN.toNanos());
+                    index,
+                    clock.nanos() + limit(index).toNanos());
         }
     }
 
@@ -129,20 +152,39 @@ final class OverlayNetworkRecovery {
         String answer = node.answer();
         // If the data is gone, somebody made the node leave, and a force would make an empty Swarm.
         boolean left = node.index() > 0 && ports.gateway().lastIndex() == 0;
-        boolean elsewhere = ports.peers().heardWithin(SwarmSnapshot.MAX_AGE, clock.nanos()).stream()
-                .anyMatch(report -> report.state() == SwarmState.HAS_LEADER);
         boolean leads = seen.selfIsLeader();
         boolean due = retriedNanos == null || clock.nanos() - retriedNanos >= RETRY.toNanos();
-        if (seen.state() == SwarmState.INACTIVE && !left && !elsewhere && due) {
-            journal.note("retry", "the node was stopped to revive its network; forcing again to start it");
-            answer = HealRecorder.describe(ports.gateway().forceNewCluster(node.request()));
+        if (seen.state() == SwarmState.INACTIVE && !left && due) {
+            if (!hasLeaderElsewhere()) {
+                journal.note("retry", "the node was stopped to revive its network; forcing again to start it");
+                if (engine.poll().state() == SwarmState.INACTIVE) {
+                    answer = HealRecorder.describe(ports.gateway().forceNewCluster(node.request()));
+                }
+                leads = engine.isLeaderNow();
+            }
             retriedNanos = clock.nanos();
-            leads = engine.isLeaderNow();
         }
         if (leads || left || node.untilNanos() - clock.nanos() <= 0) {
             journal.end(
                     node.id(), Action.REVIVE_NETWORK, leads, (leads ? "this node leads again; " : "failed; ") + answer);
             ended = null;
         }
+    }
+
+    /** Asks over the channel and over plain HTTP: a lie can only prevent a force. */
+    private boolean hasLeaderElsewhere() {
+        List<Manager> before;
+        try {
+            KnownManagers known = KnownManagers.read(folder, KnownManagers.FILE_BEFORE_HEAL);
+            before = known.managers().stream()
+                    .filter(manager -> !manager.id().equals(known.nodeId()))
+                    .toList();
+        } catch (IOException e) {
+            before = List.of();
+        }
+        return Stream.concat(
+                        ports.peers().heardWithin(SwarmSnapshot.MAX_AGE, clock.nanos()).stream(),
+                        ports.statuses().ask(before).stream())
+                .anyMatch(report -> report.state() == SwarmState.HAS_LEADER);
     }
 }

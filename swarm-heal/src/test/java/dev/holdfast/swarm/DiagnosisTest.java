@@ -126,6 +126,18 @@ class DiagnosisTest {
     }
 
     @Test
+    void aWorkerIsNeitherForcedNorPromoted() {
+        Diagnosis.Known worker = new Diagnosis.Known(
+                null, Swarms.managers(3, 0), "b", known(3, "", OLD, false).moved(), 0, false, "/data");
+        assertThat(steps(seen(SwarmState.WORKER, "w1", "a worker"), worker))
+                .contains("docker swarm join-token worker", "docker node rm w1")
+                .anyMatch(step -> step.contains("--advertise-addr 10.0.0.99 "));
+        Diagnosis expired = Diagnosis.of(seen(SwarmState.BROKEN, "", EXPIRED), Diagnosis.Known.NOTHING);
+        assertThat(expired).isNotNull();
+        assertThat(expired.steps().getFirst()).contains("this is a worker: skip the other steps", "join-token worker");
+    }
+
+    @Test
     void whatOthersCallThemselvesIsNoCommand() {
         SwarmSnapshot expired = seen(SwarmState.BROKEN, "", EXPIRED);
         assertThat(Diagnosis.of(expired, known(3, "b\nrm -rf /", null, false)).steps())

@@ -437,6 +437,7 @@ class SwarmHealerTest {
     @EnumSource(names = {"GUARDED", "OBSERVE"})
     void aNodeThatWasEndedForItsNetworkIsCalledUntilItLeadsAgain(HealMode meanwhile) throws IOException {
         Rig rig = withADeadNetwork();
+        rig.lastIndex = 100;
         var works = rig.onForce;
         long start = rig.clock.nanos();
         rig.onRevive = () -> {
@@ -459,6 +460,18 @@ class SwarmHealerTest {
                 .filteredOn(line -> line.contains("\"event\":\"attempt\"") || line.contains("\"event\":\"retry\""))
                 .hasSameSizeAs(rig.forced);
         assertThat(rig.healer.status().state()).isEqualTo(SwarmState.HAS_LEADER);
+    }
+
+    /** The engine is behind tcp://, so the agent can't see whether an operator made the node leave meanwhile. */
+    @Test
+    void withoutTheRaftLogAStoppedNodeIsCalledOnlyForAMinute() {
+        Rig rig = withADeadNetwork();
+        rig.onRevive = () -> {
+            rig.engine = Swarms::inactive;
+            rig.onForce = _ -> new ApiReply.Refused<>(500, "address already in use");
+        };
+        rig.runSeconds(600);
+        assertThat(rig.forced).hasSizeBetween(2, 8);
     }
 
     @Test

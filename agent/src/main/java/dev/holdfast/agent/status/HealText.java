@@ -261,7 +261,11 @@ public final class HealText {
     public static String outcome(JsonNode outcome) {
         return switch (outcome.path("result").asText("")) {
             case "success" ->
-                "healed, this host leads the Swarm (" + outcome.path("detail").asText() + ")";
+                "healed, this host leads the Swarm (" + outcome.path("detail").asText()
+                        + "). The services restart now; holdfast test shows when they are whole";
+            case "network-dead" ->
+                "this host leads the Swarm, but its overlay network is dead: restart Docker ("
+                        + outcome.path("detail").asText() + ")";
             case "failure" ->
                 "the force did not help (" + outcome.path("detail").asText() + ")";
             default ->

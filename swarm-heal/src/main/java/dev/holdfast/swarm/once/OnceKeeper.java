@@ -55,8 +55,13 @@ public final class OnceKeeper implements PeerRequestHandler, AutoCloseable {
      * Saved state, for an agent that starts without a leader or while the engine hangs.
      *
      * @param until the freeze deadline at the last clean shutdown; otherwise 0
+     * @param manager whether the last answer came from this host's own engine; null in the file of an older agent
      */
-    private record Known(Set<String> services, List<TaskContainer> guarded, long until) {}
+    private record Known(
+            Set<String> services,
+            List<TaskContainer> guarded,
+            long until,
+            @Nullable Boolean manager) {}
 
     /** The state of a task that must not run twice. */
     public enum State implements Labelled {
@@ -90,6 +95,9 @@ public final class OnceKeeper implements PeerRequestHandler, AutoCloseable {
     /** Whether the leader has answered before. If not, silence does not indicate a partition. */
     private volatile boolean answered;
 
+    /** Whether the last answer came from this host's own engine. */
+    private boolean manager;
+
     /** The agents that have asked the leader for this one. */
     private final Set<String> helpers = new HashSet<>();
 
@@ -119,9 +127,11 @@ public final class OnceKeeper implements PeerRequestHandler, AutoCloseable {
         this.folder = folder;
         this.clock = clock;
         this.freezer = freezer;
-        this.known = Objects.requireNonNullElse(folder.recall(FILE, Known.class), new Known(Set.of(), List.of(), 0));
+        this.known =
+                Objects.requireNonNullElse(folder.recall(FILE, Known.class), new Known(Set.of(), List.of(), 0, false));
         this.running = known.guarded();
-        this.answered = !known.guarded().isEmpty();
+        this.manager = Boolean.TRUE.equals(known.manager());
+        this.answered = manager || !known.guarded().isEmpty();
         long now = clock.sinceBoot().toMillis();
         this.policy = new OncePolicy(known.services(), known.until(), now);
         // The first poll may take long if the engine hangs.
@@ -178,11 +188,18 @@ public final class OnceKeeper implements PeerRequestHandler, AutoCloseable {
         }
         long asked = clock.sinceBoot().toMillis();
         TaskAssignments word = engine.ask(node);
-        if (word == null) {
+        if (word != null) {
+            manager = true;
+        } else {
             List<Endpoint> managers = engine.managers();
             // A worker's engine takes a second to refuse, which must not shorten the time that the answer gives.
             asked = managers.isEmpty() ? asked : clock.sinceBoot().toMillis();
             word = askOthers(node, managers);
+            if (manager && !managers.isEmpty()) {
+                // It was demoted. Its engine will never answer again, and there may be no agent to ask.
+                manager = false;
+                answered = word != null;
+            }
         }
         save(apply(asked, word));
     }
@@ -199,17 +216,18 @@ public final class OnceKeeper implements PeerRequestHandler, AutoCloseable {
 
     /** The engine starts a task that it was given even after it has lost the leader, while {@link #poll} waits seconds for an answer. */
     void guardNewContainers() {
-        List<TaskContainer> seen =
-                isLeaderSilent() && isInUse() && !nodeId.get().isEmpty() ? engine.tasks() : null;
+        List<TaskContainer> seen = isCutOff() && isInUse() && !nodeId.get().isEmpty() ? engine.tasks() : null;
         synchronized (this) {
-            if (seen != null && isLeaderSilent() && !closed) {
+            if (seen != null && isCutOff() && !closed) {
                 freezer.freezeAt(policy.deadline(seen), containers(policy.guarded(seen)));
             }
         }
     }
 
-    private synchronized boolean isLeaderSilent() {
-        return answered && clock.sinceBoot().toMillis() - policy.heard() >= SILENT;
+    /** {@return whether the leader is silent, or has given this node up} */
+    private synchronized boolean isCutOff() {
+        long now = clock.sinceBoot().toMillis();
+        return answered && (now - policy.heard() >= SILENT || now >= policy.until());
     }
 
     private synchronized Known apply(long asked, @Nullable TaskAssignments word) {
@@ -238,7 +256,7 @@ public final class OnceKeeper implements PeerRequestHandler, AutoCloseable {
         outOfReach.retainAll(unreached);
         conclude(step.guarded().stream().map(this::describe).toList());
         outOfReach = unreached;
-        return new Known(policy.services(), guarded, 0);
+        return new Known(policy.services(), guarded, 0, manager);
     }
 
     private static List<String> containers(List<TaskContainer> tasks) {
@@ -344,7 +362,7 @@ public final class OnceKeeper implements PeerRequestHandler, AutoCloseable {
         }
         engine.close();
         if (!known.guarded().isEmpty()) {
-            save(new Known(known.services(), known.guarded(), policy.until()));
+            save(new Known(known.services(), known.guarded(), policy.until(), manager));
         }
         if (!status.isEmpty()) {
             LOG.warn("Swarm: nobody guards the tasks that must not run twice until the agent is back");

@@ -74,7 +74,7 @@ public final class CurePolicy {
                 .sorted(Comparator.comparing((ServiceHealth.Fault fault) -> !fault.worked())
                         .thenComparing(fault -> cure(fault.check())))
                 .map(fault -> {
-                    Plan plan = plan(fault, seen, turn(seen, health), mode, canRestart, begun, nowNanos);
+                    Plan plan = plan(fault, seen, health, mode, canRestart, begun, nowNanos);
                     if (plan instanceof Plan.Act act && act.action() != Action.RESTART_ENGINE) {
                         plan = ifSafe(act, fault.check().subject(), health, risk);
                     }
@@ -111,7 +111,7 @@ public final class CurePolicy {
     private static Plan plan(
             ServiceHealth.Fault fault,
             SwarmSnapshot seen,
-            long turn,
+            ServiceHealth health,
             HealMode mode,
             boolean canRestart,
             ToIntFunction<Action> begun,
@@ -122,7 +122,7 @@ public final class CurePolicy {
         boolean network = check.kind() == Check.Kind.NETWORK;
         long until = fault.sinceNanos()
                 + (network ? NETWORK_PERSISTS : PERSISTS).toNanos()
-                + (task ? 0 : turn) * (network ? ENGINE_TURN : SERVICE_TURN).toNanos();
+                + (task ? 0 : turn(seen, health)) * (network ? ENGINE_TURN : SERVICE_TURN).toNanos();
         if (until - nowNanos > 0) {
             return new Plan.Wait(Reason.SETTLING, check.text(), until);
         }
@@ -132,8 +132,10 @@ public final class CurePolicy {
                             Reason.NETWORK_DEAD, "restarting the engine did not help; see journalctl -u docker")
                     : new Plan.Refuse(Reason.NO_CURE, check.text());
         }
-
-        if (network && !canRestart) {
+        // Without a leader, the tasks that a restart stops would not come back.
+        boolean leaderUnknown =
+                seen.state() == SwarmState.WORKER && !health.readyNodes().contains(seen.nodeId());
+        if (network && (!canRestart || leaderUnknown)) {
             return new Plan.Refuse(Reason.NETWORK_DEAD, "restart the engine: systemctl restart docker");
         }
         if (network && isNeeded(seen)) {

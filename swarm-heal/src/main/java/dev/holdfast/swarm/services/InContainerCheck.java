@@ -30,6 +30,7 @@ final class InContainerCheck {
     static final String SCRIPT = """
             answers() { ping -c 1 -W 2 "$1"; } >/dev/null 2>&1
             command -v nslookup >/dev/null || command -v getent >/dev/null || exit 1
+            resolve() { if command -v nslookup >/dev/null; then nslookup "$1" 127.0.0.11; else getent ahostsv4 "$1"; fi; } 2>&1
             answers 127.0.0.1 && ping=1
             read begun rest </proc/uptime
             for word; do
@@ -37,8 +38,7 @@ final class InContainerCheck {
               [ $((${now%.*} - ${begun%.*})) -lt 8 ] || break
               case $word in
                 *.*) [ -z "$ping" ] || { echo "address $word"; answers "$word" || answers "$word" || echo "silent $word"; } ;;
-                *) echo "name $word"
-                   if command -v nslookup >/dev/null; then nslookup "tasks.$word" 127.0.0.11; else getent ahostsv4 "tasks.$word"; fi 2>&1 ;;
+                *) echo "name $word"; ! resolve "tasks.$word" || { echo "service $word"; resolve "$word."; } ;;
               esac
             done
             echo asked
@@ -68,11 +68,16 @@ final class InContainerCheck {
     /**
      * The output of the script in one container.
      *
-     * @param names the addresses to which each name leads
+     * @param names the addresses to which {@code tasks.NAME} leads, by the name of the service
+     * @param plainNames the same for the name itself, which clients use: its virtual address, or its tasks
      * @param addresses which ones it tried
      * @param silent which of them did not answer
      */
-    record Answer(Map<String, Set<String>> names, Set<String> addresses, Set<String> silent) {
+    record Answer(
+            Map<String, Set<String>> names,
+            Map<String, Set<String>> plainNames,
+            Set<String> addresses,
+            Set<String> silent) {
 
         /** {@return whether no name at all was found} */
         boolean isDeaf() {
@@ -225,6 +230,7 @@ final class InContainerCheck {
             return null;
         }
         Map<String, Set<String>> names = new HashMap<>();
+        Map<String, Set<String>> plainNames = new HashMap<>();
         Set<String> addresses = new HashSet<>();
         Set<String> silent = new HashSet<>();
         Set<String> listed = new HashSet<>();
@@ -232,6 +238,8 @@ final class InContainerCheck {
             String[] words = line.strip().split(" ", 2);
             if (words.length == 2 && words[0].equals("name")) {
                 listed = names.computeIfAbsent(words[1], _ -> new LinkedHashSet<>());
+            } else if (words.length == 2 && words[0].equals("service")) {
+                listed = plainNames.computeIfAbsent(words[1], _ -> new HashSet<>());
             } else if (words.length == 2 && words[0].equals("address")) {
                 addresses.add(words[1]);
             } else if (words.length == 2 && words[0].equals("silent")) {
@@ -243,7 +251,7 @@ final class InContainerCheck {
                 }
             }
         }
-        return new Answer(names, addresses, silent);
+        return new Answer(names, plainNames, addresses, silent);
     }
 
     /** {@return how many tasks fit in a DNS answer over UDP} */
@@ -279,14 +287,13 @@ final class InContainerCheck {
                     && wanted.stream()
                             .anyMatch(each -> listed.containsAll(each)
                                     || (!listed.isEmpty() && each.size() > mostListed(service.name())));
+            boolean found =
+                    !answer.plainNames().getOrDefault(service.name(), listed).isEmpty();
+            String verdict = !right
+                    ? "leads to " + listed + ", while its tasks have " + wanted.getFirst()
+                    : found ? "right" : "not found, although its tasks are";
             checks.add(Check.of(
-                    Check.Kind.NAME,
-                    service.id(),
-                    right,
-                    "name " + service.name() + from
-                            + (right
-                                    ? ": right"
-                                    : ": leads to " + listed + ", while its tasks have " + wanted.getFirst())));
+                    Check.Kind.NAME, service.id(), right && found, "name " + service.name() + from + ": " + verdict));
             Set<String> silent = wanted.stream()
                     .flatMap(Set::stream)
                     .filter(answer.silent()::contains)

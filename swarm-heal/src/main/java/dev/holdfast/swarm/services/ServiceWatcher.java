@@ -22,6 +22,8 @@ import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
@@ -100,6 +102,7 @@ public final class ServiceWatcher {
     private @Nullable Instant checkedAt;
     private long checkedNanos;
     private boolean confirming;
+    private @Nullable Long networkDeadNanos;
     private final AtomicBoolean requested = new AtomicBoolean();
     private volatile @Nullable Long refreshedNanos;
     private volatile @Nullable ServiceHealth health;
@@ -135,9 +138,9 @@ public final class ServiceWatcher {
     /** Handles a poll. With a leader it reads the services periodically, and checks them as a client after an event. */
     public void polled(SwarmSnapshot seen) {
         boolean worker = seen.state() == SwarmState.WORKER;
-
         if (!worker && seen.state() != SwarmState.HAS_LEADER) {
             forget();
+            networkDeadNanos = null;
             refreshedNanos = null;
             return;
         }
@@ -152,6 +155,7 @@ public final class ServiceWatcher {
             if (worker) {
                 forget();
                 refreshedNanos = now;
+                health = checkNetworkAlone(seen, now);
             }
             return;
         }
@@ -162,11 +166,8 @@ public final class ServiceWatcher {
             remember(seen, services, list.tasks());
         }
         List<Check> checks = new ArrayList<>(list.checks());
-        if (!seen.nodeAddress().isEmpty()) {
-            boolean up = probe.listensHere(new Endpoint(seen.nodeAddress(), NETWORK_PORT));
-            checks.add(Check.of(Check.Kind.NETWORK, seen.nodeId(), up, up ? "" : NETWORK_DEAD));
-        }
-
+        checkNetwork(seen).ifPresent(checks::add);
+        networkDeadNanos = null;
         tracker.enter(SWARMS_OWN, checks, services, now);
         reportMissing(now);
         Set<String> before = missing;
@@ -203,6 +204,24 @@ public final class ServiceWatcher {
                 list.readyNodes(),
                 open,
                 confirming && last != null ? last.checkedAt() : checkedAt);
+    }
+
+    private Optional<Check> checkNetwork(SwarmSnapshot seen) {
+        if (seen.nodeAddress().isEmpty()) {
+            return Optional.empty();
+        }
+        boolean up = probe.listensHere(new Endpoint(seen.nodeAddress(), NETWORK_PORT));
+        return Optional.of(Check.of(Check.Kind.NETWORK, seen.nodeId(), up, up ? "" : NETWORK_DEAD));
+    }
+
+    /** A worker without a list of the services still knows its own port. {@return null unless that port stays closed} */
+    private @Nullable ServiceHealth checkNetworkAlone(SwarmSnapshot seen, long now) {
+        Check failed = checkNetwork(seen).filter(check -> !check.good()).orElse(null);
+        long since = Objects.requireNonNullElse(networkDeadNanos, now);
+        networkDeadNanos = failed == null ? null : since;
+        return failed == null || now - since < STAYS.toNanos()
+                ? null
+                : new ServiceHealth(0, List.of(new ServiceHealth.Fault(failed, since, now, true)));
     }
 
     /** {@return the ids of the services that had a container here at the last poll; null on a manager with a leader, and if unknown} */
@@ -294,7 +313,7 @@ public final class ServiceWatcher {
     /** A request neither shortens the time in which an event settles, nor makes checks run all the time. */
     private boolean isRequestDue(long now) {
         return requested.get()
-                && health != null
+                && !ready.isEmpty()
                 && now - eventNanos >= SETTLE.toNanos()
                 && (checkedAt == null || now - checkedNanos >= EVERY.toNanos() / 2);
     }

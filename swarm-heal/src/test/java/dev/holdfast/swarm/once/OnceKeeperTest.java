@@ -35,6 +35,9 @@ class OnceKeeperTest {
     private @Nullable TaskAssignments lie;
     private List<String> guarded = List.of();
     private boolean started = true;
+    private boolean isManager;
+    private boolean hasLeader = true;
+    private String state = "ready";
     private long until;
     private long now = START;
     private OnceKeeper keeper = keeper();
@@ -80,6 +83,45 @@ class OnceKeeperTest {
         now += 3_000;
         keeper.guardNewContainers();
         assertThat(guarded).isEmpty();
+    }
+
+    @Test
+    void oneThatStartsOnANodeThatTheLeaderHasGivenUpIsFrozenAtOnce() {
+        started = false;
+        state = "down";
+        lookAfter(0);
+        started = true;
+        keeper.guardNewContainers();
+        assertThat(guarded).containsExactly("db");
+        assertThat(until).isLessThanOrEqualTo(now);
+    }
+
+    @Test
+    void anEmptyManagerStillGuardsAfterARestartDuringTheCut() {
+        isManager = true;
+        started = false;
+        lookAfter(0);
+        hasLeader = false;
+        lookAfter(20_000);
+        keeper = keeper();
+        started = true;
+        keeper.guardNewContainers();
+        assertThat(guarded).containsExactly("db");
+        assertThat(until).isLessThanOrEqualTo(now);
+    }
+
+    @Test
+    void runsOnWhenItsManagerIsDemotedAndHasNobodyToAsk() {
+        isManager = true;
+        managers.clear();
+        lookAfter(0);
+        assertThat(guarded).containsExactly("db");
+        isManager = false;
+        lookAfter(1_000);
+        assertThat(guarded).isEmpty();
+        assertThat(keeper.status())
+                .singleElement()
+                .satisfies(task -> assertThat(task.plan()).isEqualTo("not-guarded"));
     }
 
     @Test
@@ -170,12 +212,14 @@ class OnceKeeperTest {
 
         @Override
         public @Nullable TaskAssignments ask(String nodeId) {
-            return null;
+            return isManager && hasLeader
+                    ? new TaskAssignments(state, wanted, List.of(), followed, services, 5_000)
+                    : null;
         }
 
         @Override
         public List<Endpoint> managers() {
-            return List.of(new Endpoint("m1", 2377), new Endpoint("m2", 2377));
+            return isManager ? List.of() : List.of(new Endpoint("m1", 2377), new Endpoint("m2", 2377));
         }
 
         @Override
@@ -227,7 +271,7 @@ class OnceKeeperTest {
                 return new PeerReply.Word(lie);
             }
             return managers.contains(agent)
-                    ? new PeerReply.Word(new TaskAssignments("ready", wanted, List.of(), followed, services, 5_000))
+                    ? new PeerReply.Word(new TaskAssignments(state, wanted, List.of(), followed, services, 5_000))
                     : new PeerReply.NoAnswer("");
         }
     }

@@ -183,7 +183,9 @@ class CurePolicyTest {
                 0);
         assertThat(decide(HealMode.GUARDED, true, 0, worker, fault("LOCAL_TASK", 600, true), fault("NAME", 600, true)))
                 .isEqualTo(Plan.allWell());
-        assertThat(decide(HealMode.GUARDED, true, 0, worker, fault("NETWORK", 120, true))
+        ServiceHealth first =
+                new ServiceHealth(1, List.of(fault("NETWORK", 120, true)), Set.of("m1", "w1"), List.of(), null);
+        assertThat(CurePolicy.decide(first, worker, HealMode.GUARDED, true, _ -> 0, _ -> "", NOW)
                         .kind())
                 .isEqualTo("restart-engine");
         ServiceHealth second =

@@ -103,6 +103,20 @@ class InContainerCheckTest {
         assertThat(faults.getFirst().text()).contains("[10.0.1.3, 10.0.1.9]", "[10.0.1.3, 10.0.1.4]");
     }
 
+    /** Clients ask for {@code web}, which Docker keeps apart from {@code tasks.web}. */
+    @Test
+    void theNameThatClientsUseMustBeFoundToo() {
+        List<Check> faults = faults(
+                found("web", "10.0.1.3", "10.0.1.4"),
+                "service web\n" + NSLOOKUP + "** server can't find web.: NXDOMAIN",
+                found("db", "10.0.1.7"),
+                "service db\n" + NSLOOKUP + "Name: db.\nAddress: 10.0.1.6",
+                "asked");
+        assertThat(faults)
+                .extracting(Check::text)
+                .containsExactly("name web, asked in web: not found, although its tasks are");
+    }
+
     /** With db in c2 on this host too; {@return the containers that are blamed} */
     private List<String> blamed(String silentInWeb, String silentInDb) {
         here.add(new TaskContainer("c2", "db1", "db", "db", "n1", false, false));

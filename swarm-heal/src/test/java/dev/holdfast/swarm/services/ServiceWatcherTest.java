@@ -7,9 +7,12 @@ import dev.holdfast.swarm.ClusterFacts;
 import dev.holdfast.swarm.Endpoint;
 import dev.holdfast.swarm.EngineFault;
 import dev.holdfast.swarm.FakeClock;
+import dev.holdfast.swarm.HealMode;
 import dev.holdfast.swarm.Manager;
 import dev.holdfast.swarm.ManagerProbe;
 import dev.holdfast.swarm.Outage;
+import dev.holdfast.swarm.Plan;
+import dev.holdfast.swarm.Reason;
 import dev.holdfast.swarm.StateFolder;
 import dev.holdfast.swarm.SwarmNode;
 import dev.holdfast.swarm.SwarmSnapshot;
@@ -393,6 +396,24 @@ class ServiceWatcherTest {
                         new ServiceList(services, tasks, self, List.of(Check.of(Check.Kind.NETWORK, "n2", false, "")))))
                 .allSatisfy(list ->
                         assertThat(healthOfWorker(new PeerReply.Services(list))).isNull());
+    }
+
+    @Test
+    void aWorkerWithoutAListReportsItsDeadNetworkButDoesNotRestartItsEngine() {
+        answering.remove("10.0.0.2");
+        assertThat(healthOfWorker(new PeerReply.NoAnswer(""))).isNull();
+        clock.advance(Duration.ofMinutes(10));
+        pollAsWorker();
+        ServiceHealth health = watcher.health();
+        assertThat(health.networkUp()).isFalse();
+        SwarmSnapshot worker =
+                new SwarmSnapshot(SwarmState.WORKER, "", null, "n2", "10.0.0.2", List.of(), List.of(), null, 0);
+        assertThat(CurePolicy.decide(health, worker, HealMode.GUARDED, true, _ -> 0, _ -> "", clock.nanos()))
+                .isEqualTo(new Plan.Refuse(Reason.NETWORK_DEAD, "restart the engine: systemctl restart docker"));
+        answering.add("10.0.0.2");
+        clock.advance(ServiceWatcher.EVERY);
+        pollAsWorker();
+        assertThat(watcher.health()).isNull();
     }
 
     /** Each agent has the name of its node. */
