@@ -38,11 +38,11 @@
     <awaitility.version>4.4.0</awaitility.version>
     <bouncycastle.version>1.87</bouncycastle.version>
     <docker-java.version>3.7.1</docker-java.version>
-    <errorprone.version>2.50.0</errorprone.version>
+    <errorprone.version>2.54.0</errorprone.version>
     <!-- 5.7 lacks a constructor that docker-java 3.7.1 calls. -->
     <httpclient.version>5.6.5</httpclient.version>
     <httpcore.version>5.5.1</httpcore.version>
-    <immutables.version>2.12.0</immutables.version>
+    <immutables.version>2.12.3</immutables.version>
     <jackson.version>2.23.1</jackson.version>
     <jspecify.version>1.0.1</jspecify.version>
     <jazzer.version>0.30.0</jazzer.version>
@@ -50,7 +50,7 @@
     <logback.version>1.6.10</logback.version>
     <micrometer.version>1.18.1</micrometer.version>
     <netty.version>4.2.22.Final</netty.version>
-    <nullaway.version>0.14.3</nullaway.version>
+    <nullaway.version>0.14.4</nullaway.version>
     <palantir-java-format.version>2.103.0</palantir-java-format.version>
     <picocli.version>4.7.7</picocli.version>
     <!-- The one that Micrometer asks for. -->
@@ -123,6 +123,32 @@
         <groupId>dev.holdfast</groupId>
         <artifactId>agent</artifactId>
         <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>io.prometheus</groupId>
+        <artifactId>prometheus-metrics-exposition-textformats</artifactId>
+        <version>${prometheus.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>org.immutables</groupId>
+        <artifactId>value-annotations</artifactId>
+        <version>${immutables.version}</version>
+      </dependency>
+      <!-- Tools of the build. They are listed so that ./dev outdated finds them. -->
+      <dependency>
+        <groupId>com.google.errorprone</groupId>
+        <artifactId>error_prone_core</artifactId>
+        <version>${errorprone.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>com.uber.nullaway</groupId>
+        <artifactId>nullaway</artifactId>
+        <version>${nullaway.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>com.palantir.javaformat</groupId>
+        <artifactId>palantir-java-format</artifactId>
+        <version>${palantir-java-format.version}</version>
       </dependency>
       <!-- All three, so that they have one version. -->
       <dependency>

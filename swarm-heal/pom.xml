@@ -39,7 +39,6 @@
     <dependency>
       <groupId>org.immutables</groupId>
       <artifactId>value-annotations</artifactId>
-      <version>${immutables.version}</version>
       <scope>provided</scope>
     </dependency>
     <dependency>

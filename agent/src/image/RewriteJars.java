@@ -10,7 +10,9 @@ import java.lang.classfile.ClassTransform;
 import java.lang.classfile.CodeModel;
 import java.lang.classfile.CodeTransform;
 import java.lang.classfile.attribute.StackMapTableAttribute;
+import java.lang.classfile.instruction.InvokeInstruction;
 import java.lang.constant.ClassDesc;
+import java.lang.constant.MethodTypeDesc;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -38,6 +40,7 @@ import java.util.stream.Stream;
  *   <li>Of some large libraries only the classes stay that the other jars name, directly or through each other.
  *   <li>picocli is compiled for Java 5, and an AOT cache takes no classes that old. They get the stack maps of Java 8.
  *   <li>HttpClient would keep ten thousand domains in memory, for cookies that no Docker engine sends. The list is left out.
+ *   <li>SLF4J loads a named provider with its own class loader, and has none on the boot class path. It gets the system's.
  *   <li>logback stays as it is, because its licence sets conditions for changed copies.
  * </ul>
  */
@@ -121,6 +124,9 @@ final class RewriteJars {
                 copy.setTimeLocal(entry.getTimeLocal());
                 out.putNextEntry(copy);
                 String name = entry.getName();
+                if (name.equals("org/slf4j/LoggerFactory.class")) {
+                    content = withSystemClassLoader(format, content);
+                }
                 out.write(name.endsWith(".class") ? compact(name, modern(format, content)) : content);
             }
         }
@@ -140,6 +146,17 @@ final class RewriteJars {
                                 .ifPresent(maps -> code.with(StackMapTableAttribute.of(maps.entries())))));
             } else {
                 method.with(element);
+            }
+        }));
+    }
+
+    private static byte[] withSystemClassLoader(ClassFile format, byte[] content) {
+        ClassDesc loader = ClassDesc.of("java.lang.ClassLoader");
+        return format.transformClass(format.parse(content), ClassTransform.transformingMethodBodies((code, element) -> {
+            if (element instanceof InvokeInstruction call && call.name().equalsString("getClassLoader")) {
+                code.pop().invokestatic(loader, "getSystemClassLoader", MethodTypeDesc.of(loader));
+            } else {
+                code.with(element);
             }
         }));
     }

@@ -33,8 +33,9 @@ final class StartCache {
         Thread.ofVirtual().name("start-cache").start(() -> {
             try {
                 Thread.sleep(SETTLED);
+                StartUpMemory memory = new StartUpMemory("/holdfast.aot", "/libjvm.so", "/lib/modules");
                 while (true) {
-                    long given = StartUpMemory.giveBack("/holdfast.aot", "/libjvm.so");
+                    long given = memory.giveBack();
                     rehearsal.run();
                     LOG.debug("{} bytes of the start cache and of Java may leave memory", given);
                     Thread.sleep(AGAIN);

@@ -112,14 +112,14 @@ class ImageTest {
                 .allMatch(module -> ModuleLayer.boot().findLoader(module) == null);
     }
 
-    /** It is 90 MB with Temurin. Debian's would bring 700 MB of symbols for debuggers. */
+    /** It is 86 MB with Temurin. Debian's Java is larger, and would bring 700 MB of symbols for debuggers. */
     @Test
     void itIsNoLargerThanItsJavaAndItsJars() throws IOException {
         try (Stream<Path> files = Files.walk(IMAGE)) {
             long bytes = files.filter(file -> Files.isRegularFile(file, LinkOption.NOFOLLOW_LINKS))
                     .mapToLong(file -> file.toFile().length())
                     .sum();
-            assertThat(bytes).isBetween(50_000_000L, 130_000_000L);
+            assertThat(bytes).isBetween(50_000_000L, System.getProperty("java.vendor").contains("Adoptium") ? 90_000_000L : 130_000_000L);
         }
     }
 

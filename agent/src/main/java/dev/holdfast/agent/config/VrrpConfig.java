@@ -73,7 +73,7 @@ public record VrrpConfig(
     public boolean isBusy() {
         return instances.stream()
                         .mapToLong(instance ->
-                                Duration.ofSeconds(1).dividedBy(instance.spec().advertInterval()))
+                                1_000 / instance.spec().advertInterval().toMillis())
                         .sum()
                 > ADVERTS_OF_BUSY_HOST;
     }

@@ -1,6 +1,5 @@
 package dev.holdfast.config.text;
 
-import java.math.BigDecimal;
 import java.time.Duration;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
@@ -10,7 +9,7 @@ public final class Durations {
     /** What {@link #parse} takes, for messages. */
     public static final String FORM = "a time with its unit (ms, s, m, h or d), such as 100ms, 1.5s or 10m";
 
-    private static final Pattern TIME = Pattern.compile("(\\d{1,9}(?:\\.\\d{1,6})?) ?(ms|s|m|h|d)");
+    private static final Pattern TIME = Pattern.compile("(\\d{1,9})(?:\\.(\\d{1,6}))? ?(ms|s|m|h|d)");
 
     private Durations() {}
 
@@ -28,17 +27,16 @@ public final class Durations {
         if (!matcher.matches()) {
             throw new IllegalArgumentException(FORM);
         }
-        long unitNanos = switch (matcher.group(2)) {
-            case "ms" -> 1_000_000L;
-            case "s" -> 1_000_000_000L;
-            case "m" -> 60_000_000_000L;
-            case "h" -> 3_600_000_000_000L;
-            default -> 86_400_000_000_000L;
+        long unitMillis = switch (matcher.group(3)) {
+            case "ms" -> 1;
+            case "s" -> 1_000;
+            case "m" -> 60_000;
+            case "h" -> 3_600_000;
+            default -> 86_400_000;
         };
-        // Days by the hundred million exceed what nanoseconds in a long can hold; the seconds of a Duration don't.
-        BigDecimal nanos = new BigDecimal(matcher.group(1)).multiply(BigDecimal.valueOf(unitNanos));
-        BigDecimal[] parts = nanos.divideAndRemainder(BigDecimal.valueOf(1_000_000_000L));
-        return Duration.ofSeconds(parts[0].longValue(), parts[1].longValue());
+        // Not with BigDecimal, whose first use delays the agent's start by 20 ms.
+        long millionths = matcher.group(2) == null ? 0 : Long.parseLong((matcher.group(2) + "00000").substring(0, 6));
+        return Duration.ofMillis(Long.parseLong(matcher.group(1)) * unitMillis).plusNanos(millionths * unitMillis);
     }
 
     /** The shortest form that {@link #parse} reads back as the same time. */
@@ -54,13 +52,15 @@ public final class Durations {
             }
             return seconds > 60 && seconds % 60 == 0 ? seconds / 60 + "m" : seconds + "s";
         }
-        if (seconds == 0) {
-            return BigDecimal.valueOf(nanos, 6).stripTrailingZeros().toPlainString() + "ms";
-        }
-        return BigDecimal.valueOf(seconds)
-                        .add(BigDecimal.valueOf(nanos, 9))
-                        .stripTrailingZeros()
-                        .toPlainString()
-                + "s";
+        return seconds == 0
+                ? decimal(nanos / 1_000_000, nanos % 1_000_000, 1_000_000) + "ms"
+                : decimal(seconds, nanos, 1_000_000_000) + "s";
+    }
+
+    /** {@return {@code whole + part / parts}, without trailing zeros} */
+    private static String decimal(long whole, long part, long parts) {
+        return part == 0
+                ? Long.toString(whole)
+                : whole + "." + Long.toString(parts + part).substring(1).replaceFirst("0+$", "");
     }
 }

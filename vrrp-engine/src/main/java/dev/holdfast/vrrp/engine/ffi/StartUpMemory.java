@@ -11,7 +11,7 @@ import java.util.stream.Stream;
 
 /**
  * Pages of files that are mapped for reading or running and were touched only during start-up. Once released, they are
- * no longer resident; what is used again comes back from the page cache, a minor fault for 16 pages. Nothing can be
+ * no longer resident; what is used again comes back from the page cache, with a minor fault. Nothing can be
  * lost: only mappings are touched that can't be written and have no page of their own (smaps(5): {@code Anonymous}).
  */
 public final class StartUpMemory {
@@ -20,28 +20,40 @@ public final class StartUpMemory {
     private static final Set<String> READ_ONLY = Set.of("r--p", "r--s", "r-xp");
     private static final int MADV_DONTNEED = 4;
     private static final int MADV_NOHUGEPAGE = 15;
+    private static final int MADV_DONTDUMP = 16;
+
+    /** What one fault may bring back, in bytes. Linux would map 64 KB around it, which soon adds up to the whole file. */
+    static final int PIECE = 8 << 10;
+
+    private final List<Mapping> mappings;
 
     /** Memory from {@code start} to before {@code end}, in bytes. */
     record Mapping(long start, long end) {}
 
-    private StartUpMemory() {}
-
     /**
-     * Gives back the resident pages of each read-only mapping of files with these endings. Blocks for some milliseconds.
+     * Finds the read-only mappings of files with these endings, which must stay mapped until the process ends. Blocks for some milliseconds.
      *
-     * @return how many bytes of mappings were advised; 0 where the system refuses or has none
      * @throws IOException if the system does not tell what is mapped
      */
-    public static long giveBack(String... endings) throws IOException {
-        long given = 0;
-        // All reading comes first, because it brings pages back.
-        for (Mapping mapping : untouched(Files.readAllLines(SMAPS, StandardCharsets.ISO_8859_1), endings)) {
-            long size = mapping.end() - mapping.start();
+    public StartUpMemory(String... endings) throws IOException {
+        mappings = untouched(Files.readAllLines(SMAPS, StandardCharsets.ISO_8859_1), endings);
+        for (Mapping mapping : mappings) {
             // Or one use brings back two megabytes at once. Fails, without harm, where the kernel has no huge pages.
-            boolean _ = Libc.madvise(mapping.start(), size, MADV_NOHUGEPAGE);
-            if (Libc.madvise(mapping.start(), size, MADV_DONTNEED)) {
-                given += size;
+            boolean _ = Libc.madvise(mapping.start(), mapping.end() - mapping.start(), MADV_NOHUGEPAGE);
+            // A fault stays within its mapping, and neighbours with different flags are different mappings.
+            // This flag changes nothing else: a core dump leaves such pages out anyway.
+            for (long at = mapping.start() & -PIECE; at + 2 * PIECE <= mapping.end(); at += 2 * PIECE) {
+                boolean _ = Libc.madvise(at + PIECE, PIECE, MADV_DONTDUMP);
             }
+        }
+    }
+
+    /** Gives their resident pages back. {@return how many bytes of mappings were advised; 0 where the system refuses} */
+    public long giveBack() {
+        long given = 0;
+        for (Mapping mapping : mappings) {
+            long size = mapping.end() - mapping.start();
+            given += Libc.madvise(mapping.start(), size, MADV_DONTNEED) ? size : 0;
         }
         return given;
     }

@@ -10,7 +10,6 @@ import java.nio.channels.FileChannel;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
-import java.util.regex.Pattern;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -31,8 +30,10 @@ class StartUpMemoryTest {
             MemorySegment map = channel.map(FileChannel.MapMode.READ_ONLY, 0, SIZE, arena);
             assertThat(sum(map)).isEqualTo(7L * SIZE / 4096);
             assertThat(residentKib()).isEqualTo(SIZE / 1024);
-            assertThat(StartUpMemory.giveBack(".startup")).isEqualTo(SIZE);
+            assertThat(new StartUpMemory(".startup").giveBack()).isEqualTo(SIZE);
             assertThat(residentKib()).isZero();
+            assertThat(map.get(ValueLayout.JAVA_BYTE, SIZE / 2)).isEqualTo((byte) 7);
+            assertThat(residentKib()).as("after one use").isBetween(1L, StartUpMemory.PIECE / 1024L);
             assertThat(sum(map)).isEqualTo(7L * SIZE / 4096);
         }
     }
@@ -72,16 +73,15 @@ class StartUpMemoryTest {
 
     private static long residentKib() throws IOException {
         List<String> lines = Files.readAllLines(Path.of("/proc/self/smaps"));
-        for (int i = 0; i < lines.size(); i++) {
-            if (lines.get(i).endsWith("/big.startup")) {
-                return lines.subList(i, lines.size()).stream()
-                        .filter(line -> line.startsWith("Rss:"))
-                        .findFirst()
-                        .map(line -> Long.parseLong(
-                                Pattern.compile("\\D+").matcher(line).replaceAll("")))
-                        .orElseThrow();
+        long resident = 0;
+        boolean ours = false;
+        for (String line : lines) {
+            ours |= line.endsWith("/big.startup");
+            if (ours && line.startsWith("Rss:")) {
+                resident += Long.parseLong(line.replaceAll("\\D", ""));
+                ours = false;
             }
         }
-        throw new IllegalStateException("not mapped");
+        return resident;
     }
 }
