@@ -119,7 +119,10 @@ class ImageTest {
             long bytes = files.filter(file -> Files.isRegularFile(file, LinkOption.NOFOLLOW_LINKS))
                     .mapToLong(file -> file.toFile().length())
                     .sum();
-            assertThat(bytes).isBetween(50_000_000L, System.getProperty("java.vendor").contains("Adoptium") ? 90_000_000L : 130_000_000L);
+            assertThat(bytes)
+                    .isBetween(
+                            50_000_000L,
+                            System.getProperty("java.vendor").contains("Adoptium") ? 90_000_000L : 130_000_000L);
         }
     }
 

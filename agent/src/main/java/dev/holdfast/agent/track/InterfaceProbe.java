@@ -3,7 +3,6 @@ package dev.holdfast.agent.track;
 import dev.holdfast.agent.config.TrackerKind;
 import dev.holdfast.vrrp.engine.status.LinkState;
 import java.time.Duration;
-import java.util.Objects;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
@@ -47,6 +46,6 @@ final class InterfaceProbe implements Probe {
 
     @Override
     public int hashCode() {
-        return Objects.hash(name);
+        return name.hashCode();
     }
 }

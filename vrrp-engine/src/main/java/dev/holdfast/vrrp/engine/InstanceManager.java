@@ -190,6 +190,7 @@ final class InstanceManager {
      *
      * @throws EngineException with the reason, if this process can't do the work
      */
+    @SuppressWarnings("MustBeClosedChecker") // The manager closes the arena when it stops.
     static InstanceManager open(EngineLoop loop, EngineListener listener) {
         Arena arena = Arena.ofConfined();
         try {
