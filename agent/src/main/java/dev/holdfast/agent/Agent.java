@@ -3,10 +3,10 @@ package dev.holdfast.agent;
 import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.JsonNodeFactory;
 import com.fasterxml.jackson.databind.node.ObjectNode;
-import dev.holdfast.agent.cli.ConfigSupplier;
+import dev.holdfast.agent.cli.Cli.ConfigSupplier;
 import dev.holdfast.agent.config.ConfigHostChecks;
+import dev.holdfast.agent.config.ConfigHostChecks.Host;
 import dev.holdfast.agent.config.HoldfastConfig;
-import dev.holdfast.agent.config.Host;
 import dev.holdfast.agent.config.InstanceConfig;
 import dev.holdfast.agent.config.LoadedConfig;
 import dev.holdfast.agent.config.NotifyConfig;
@@ -34,8 +34,8 @@ import dev.holdfast.agent.track.LatestSwarmSnapshot;
 import dev.holdfast.agent.track.Trackers;
 import dev.holdfast.agent.whatif.WhatIf;
 import dev.holdfast.config.report.ConfigException;
+import dev.holdfast.config.report.ConfigFault;
 import dev.holdfast.config.report.ConfigWarning;
-import dev.holdfast.config.report.Fault;
 import dev.holdfast.swarm.ApiReply;
 import dev.holdfast.swarm.LocalAddresses;
 import dev.holdfast.swarm.StateFolder;
@@ -356,7 +356,7 @@ public final class Agent {
             for (ConfigWarning warning : e.warnings()) {
                 LOG.warn(AsyncLogAppender.ALWAYS, "{}", warning.message());
             }
-            for (Fault fault : e.faults()) {
+            for (ConfigFault fault : e.faults()) {
                 LOG.error(AsyncLogAppender.ALWAYS, "{}", fault.message());
             }
             LOG.error(

@@ -1,6 +1,6 @@
 package dev.holdfast.agent;
 
-import dev.holdfast.agent.cli.ConfigSupplier;
+import dev.holdfast.agent.cli.Cli.ConfigSupplier;
 import dev.holdfast.agent.service.SystemdNotifier;
 import dev.holdfast.agent.service.SystemdStatusLine;
 import dev.holdfast.agent.service.SystemdWatchdog;

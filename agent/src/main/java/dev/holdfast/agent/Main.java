@@ -1,7 +1,7 @@
 package dev.holdfast.agent;
 
 import dev.holdfast.agent.cli.Cli;
-import dev.holdfast.agent.cli.ConfigSupplier;
+import dev.holdfast.agent.cli.Cli.ConfigSupplier;
 import dev.holdfast.agent.cli.ExitCode;
 import dev.holdfast.agent.log.LogSetup;
 import dev.holdfast.config.report.ConfigException;

@@ -1,7 +1,7 @@
 package dev.holdfast.agent;
 
 import dev.holdfast.agent.config.Command;
-import dev.holdfast.agent.config.ScriptWritePolicy;
+import dev.holdfast.agent.config.UnsafeScriptPath.ScriptWritePolicy;
 import dev.holdfast.agent.script.ScriptResult;
 import dev.holdfast.agent.script.ScriptRunner;
 import dev.holdfast.swarm.ApiReply;

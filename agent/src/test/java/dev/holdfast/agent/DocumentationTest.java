@@ -8,8 +8,8 @@ import dev.holdfast.agent.cli.ExitCode;
 import dev.holdfast.agent.config.ConfigLoader;
 import dev.holdfast.agent.config.ConfigSource;
 import dev.holdfast.config.report.ConfigException;
-import dev.holdfast.config.report.Fault;
-import dev.holdfast.config.report.FaultReason;
+import dev.holdfast.config.report.ConfigFault;
+import dev.holdfast.config.report.ConfigFault.FaultReason;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.io.StringWriter;
@@ -96,7 +96,7 @@ class DocumentationTest {
         String config = "holdfast." + path + ".no-such-key = 1";
         ConfigException refused = catchThrowableOfType(
                 ConfigException.class, () -> new ConfigLoader(Map.of(), () -> "host").load("test.conf", config));
-        Fault unknown = refused.faults().stream()
+        ConfigFault unknown = refused.faults().stream()
                 .filter(fault -> fault.reason() == FaultReason.UNKNOWN_KEY)
                 .findFirst()
                 .orElseThrow();

@@ -1,11 +1,11 @@
 package dev.holdfast.agent;
 
 import dev.holdfast.agent.config.Command;
+import dev.holdfast.agent.config.ConfigFixtures;
 import dev.holdfast.agent.config.InstanceConfig;
 import dev.holdfast.agent.config.NotifyConfig;
-import dev.holdfast.agent.config.ScriptConfig;
-import dev.holdfast.agent.config.TrackConfig;
-import dev.holdfast.agent.config.TrackerReference;
+import dev.holdfast.agent.config.TrackConfig.TrackerReference;
+import dev.holdfast.agent.config.TrackerConfig.ScriptConfig;
 import dev.holdfast.vrrp.engine.spec.InstanceSpec;
 import dev.holdfast.vrrp.engine.spec.VipAddress;
 import dev.holdfast.vrrp.wire.Authentication;
@@ -33,12 +33,12 @@ public final class Fixtures {
     }
 
     public static InstanceConfig instance(InstanceSpec spec, TrackerReference... scripts) {
-        return new InstanceConfig(spec, new TrackConfig(List.of(scripts), List.of()), NotifyConfig.NONE);
+        return new InstanceConfig(spec, ConfigFixtures.track(List.of(scripts), List.of()), NotifyConfig.NONE);
     }
 
     /** Runs every 20 ms with a limit of 300 ms; one result is enough in either direction. */
     public static ScriptConfig script(String name, String... argv) {
-        return new ScriptConfig(
+        return ConfigFixtures.script(
                 name,
                 Command.of(argv),
                 Duration.ofMillis(20),

@@ -2,7 +2,6 @@ package dev.holdfast.keepalived;
 
 import dev.holdfast.config.report.Position;
 import dev.holdfast.keepalived.HoconWriter.Item;
-import dev.holdfast.keepalived.Statement.Word;
 import dev.holdfast.vrrp.net.IpAddress;
 import dev.holdfast.vrrp.net.IpFamily;
 import java.util.ArrayList;
@@ -92,7 +91,7 @@ final class AddressSection {
                 continue;
             }
             Source source = new Source(line.at(), label);
-            List<String> words = line.arguments().stream().map(Word::text).toList();
+            List<String> words = line.words();
             Optional<String> fault = skipped(line.keyword(), words);
             if (fault.isPresent()) {
                 diagnostics.meaning(source, "nobody holds " + line.keyword() + ", as in keepalived: " + fault.get());
@@ -239,9 +238,7 @@ final class AddressSection {
             Map<String, String> options = new LinkedHashMap<>(entry.options());
             options.remove("scope", "global");
             if (!options.containsKey("device") && options.remove("track") != null) {
-                diagnostics.notCarried(
-                        entry.source().position(),
-                        entry.source().label(),
+                diagnostics.notCarried(entry.source(),
                         "no_track without dev is not supported: an address that vanishes is always put back");
             }
             // A repeated address is advertised again, with the options of its first line.

@@ -1,9 +1,11 @@
 package dev.holdfast.keepalived;
 
-import dev.holdfast.config.report.FaultReason;
+import dev.holdfast.config.report.ConfigFault.FaultReason;
 import dev.holdfast.config.report.Position;
+import dev.holdfast.keepalived.GarpOptions.GarpGroup;
 import dev.holdfast.keepalived.HoconWriter.Item;
 import dev.holdfast.keepalived.Keywords.Block;
+import dev.holdfast.keepalived.Preprocessor.Line;
 import dev.holdfast.vrrp.engine.spec.VirtualRule;
 import dev.holdfast.vrrp.net.IpFamily;
 import java.util.ArrayList;
@@ -12,7 +14,6 @@ import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.SortedSet;
@@ -46,8 +47,8 @@ final class Converter implements Definitions {
     private Optional<Item> scriptWriters = Optional.empty();
     private Optional<Item> fifo = Optional.empty();
     private final Map<String, ScriptSection> scripts = new LinkedHashMap<>();
-    private final Map<String, FileSection> files = new LinkedHashMap<>();
-    private final Map<String, ProcessSection> processes = new LinkedHashMap<>();
+    private final Map<String, TrackFileSection> files = new LinkedHashMap<>();
+    private final Map<String, TrackProcessSection> processes = new LinkedHashMap<>();
     private final Map<String, InstanceSection> instances = new LinkedHashMap<>();
     private final Map<String, GroupSection> groups = new LinkedHashMap<>();
     private final GarpOptions garp;
@@ -67,7 +68,7 @@ final class Converter implements Definitions {
         this.garp = new GarpOptions(diagnostics, values);
     }
 
-    Conversion convert(String text) {
+    ConversionResult convert(String text) {
         Preprocessor reader = new Preprocessor(file, context, diagnostics);
         List<Line> lines = reader.read(text);
         forOthers = reader.forOthers();
@@ -104,9 +105,9 @@ final class Converter implements Definitions {
                             statement,
                             name -> new GroupSection(diagnostics, values, name, statement, scriptUser, this));
                 case "track_file", "vrrp_track_file" ->
-                    once(files, statement, name -> new FileSection(diagnostics, values, name, statement));
+                    once(files, statement, name -> new TrackFileSection(diagnostics, values, name, statement));
                 case "vrrp_track_process" ->
-                    once(processes, statement, name -> new ProcessSection(diagnostics, values, name, statement));
+                    once(processes, statement, name -> new TrackProcessSection(diagnostics, values, name, statement));
                 case "vrrp_instance" ->
                     once(
                             instances,
@@ -119,12 +120,12 @@ final class Converter implements Definitions {
             }
         }
         HoconWriter writer = write();
-        return new Conversion(file, writer.toString(), diagnostics.faults(), diagnostics.warnings(), writer.sources());
+        return new ConversionResult(file, writer.toString(), diagnostics.faults(), diagnostics.warnings(), writer.sources());
     }
 
     /** keepalived removes these when it stops, so the user must know before switching. */
     private void leaveOutStatic(Statement block) {
-        List<String> entries = Objects.requireNonNullElse(block.block(), List.<Statement>of()).stream()
+        List<String> entries = block.inner().stream()
                 .map(Statement::text)
                 .toList();
         omissions.put(block.at(), block.keyword());
@@ -148,7 +149,7 @@ final class Converter implements Definitions {
         diagnostics.notCarried(statement.at(), keyword, Keywords.explain(Block.TOP, keyword));
         omissions.put(statement.at(), keyword);
         // Also warn about the known keywords inside the block.
-        for (Statement inner : Objects.requireNonNullElse(statement.block(), List.<Statement>of())) {
+        for (Statement inner : statement.inner()) {
             Keywords.home(keyword)
                     .flatMap(block -> Keywords.find(block, inner.keyword()))
                     .ifPresent(known -> diagnostics.notCarried(
@@ -305,9 +306,9 @@ final class Converter implements Definitions {
 
     /** Which addresses the host does not hold since an instance is ignored. */
     private static String notHeld(Statement block) {
-        String addresses = Objects.requireNonNullElse(block.block(), List.<Statement>of()).stream()
-                .filter(line -> line.keyword().startsWith("virtual_ipaddress") && line.block() != null)
-                .flatMap(line -> Objects.requireNonNull(line.block()).stream())
+        String addresses = block.inner().stream()
+                .filter(line -> line.keyword().startsWith("virtual_ipaddress"))
+                .flatMap(line -> line.inner().stream())
                 .map(Statement::keyword)
                 .collect(Collectors.joining(", "));
         return addresses.isEmpty() ? "" : "; this host will not hold " + addresses;
@@ -354,32 +355,12 @@ final class Converter implements Definitions {
         }
         priorityChanges.ifPresent(flag -> writer.put("notify-priority-changes", flag));
         garp.write(writer);
-        if (!instances.isEmpty()) {
-            writer.open("instances");
-            String general = version.map(Item::rendered).orElse("2");
-            instances.values().forEach(section -> section.write(writer, general, protocol, garpGroups));
-            writer.close();
-        }
-        if (!groups.isEmpty()) {
-            writer.open("groups");
-            groups.values().forEach(section -> section.write(writer));
-            writer.close();
-        }
-        if (!scripts.isEmpty()) {
-            writer.open("scripts");
-            scripts.values().forEach(section -> section.write(writer));
-            writer.close();
-        }
-        if (!files.isEmpty()) {
-            writer.open("files");
-            files.values().forEach(section -> section.write(writer));
-            writer.close();
-        }
-        if (!processes.isEmpty()) {
-            writer.open("processes");
-            processes.values().forEach(section -> section.write(writer));
-            writer.close();
-        }
+        String general = version.map(Item::rendered).orElse("2");
+            writer.putSections("instances", instances, section -> section.write(writer, general, protocol, garpGroups));
+        writer.putSections("groups", groups, section -> section.write(writer));
+        writer.putSections("scripts", scripts, section -> section.write(writer));
+        writer.putSections("files", files, section -> section.write(writer));
+        writer.putSections("processes", processes, section -> section.write(writer));
         fifo.ifPresent(path -> {
             writer.open("notify");
             writer.put("fifo", path);

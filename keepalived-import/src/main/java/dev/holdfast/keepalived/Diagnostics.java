@@ -1,10 +1,11 @@
 package dev.holdfast.keepalived;
 
+import dev.holdfast.config.report.ConfigFault;
+import dev.holdfast.config.report.ConfigFault.FaultReason;
 import dev.holdfast.config.report.ConfigWarning;
-import dev.holdfast.config.report.Fault;
-import dev.holdfast.config.report.FaultReason;
+import dev.holdfast.config.report.ConfigWarning.WarningReason;
 import dev.holdfast.config.report.Position;
-import dev.holdfast.config.report.WarningReason;
+import dev.holdfast.keepalived.HoconWriter.Item;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -13,7 +14,7 @@ import java.util.Map;
 /** Collects the errors and warnings of one conversion. */
 final class Diagnostics {
     private final String file;
-    private final List<Fault> faults = new ArrayList<>();
+    private final List<ConfigFault> faults = new ArrayList<>();
     private final List<ConfigWarning> warnings = new ArrayList<>();
 
     Diagnostics(String file) {
@@ -21,7 +22,7 @@ final class Diagnostics {
     }
 
     void fault(FaultReason reason, Position at, String label, String value, String accepted) {
-        faults.add(new Fault(reason, at, plain(label), plain(value), accepted));
+        faults.add(new ConfigFault(reason, at, plain(label), plain(value), accepted));
     }
 
     void warn(WarningReason reason, Position at, String label, String text) {
@@ -30,6 +31,10 @@ final class Diagnostics {
 
     void notCarried(Position at, String label, String why) {
         warn(WarningReason.NOT_CARRIED_OVER, at, label, why);
+    }
+
+    void notCarried(Source source, String why) {
+        notCarried(source.position(), source.label(), why);
     }
 
     /** Warns about a line whose effect would surprise its author. */
@@ -42,7 +47,14 @@ final class Diagnostics {
         warn(WarningReason.REPEATED, source.position(), source.label(), "is set twice; this line is used");
     }
 
-    List<Fault> faults() {
+    /** Sets a key, and warns if an earlier line has set it. */
+    void putOnce(Map<String, Item> settings, String key, Item item) {
+        if (settings.put(key, item) != null) {
+            repeated(item.source());
+        }
+    }
+
+    List<ConfigFault> faults() {
         return faults;
     }
 

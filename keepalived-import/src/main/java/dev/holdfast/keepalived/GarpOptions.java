@@ -1,12 +1,14 @@
 package dev.holdfast.keepalived;
 
-import dev.holdfast.config.report.WarningReason;
 import dev.holdfast.keepalived.HoconWriter.Item;
+import dev.holdfast.keepalived.Keywords.Block;
 import dev.holdfast.vrrp.engine.spec.AnnounceSpec;
 import java.time.Duration;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.TreeMap;
 
 /** keepalived's keywords about gratuitous ARP and neighbour advertisements, of {@code global_defs} or of one instance. */
@@ -74,13 +76,13 @@ final class GarpOptions {
     private void setting(String key, Statement statement, String label) {
         Source source = new Source(statement.at(), label);
         if (key.endsWith("repeat")) {
-            values.number(statement, label).ifPresent(item -> set(key, atLeastOnce(key, capped(item))));
+            values.number(statement, label).ifPresent(item -> diagnostics.putOnce(settings, key, atLeastOnce(key, capped(item))));
         } else {
             Duration max = INTERVALS.contains(key) ? AnnounceSpec.MAX_INTERVAL : AnnounceSpec.MAX_DELAY;
             values.seconds(statement, label)
                     .map(time -> capped(time, max, source))
                     .ifPresent(time -> {
-                        set(key, ValueParser.time(time, source));
+                        diagnostics.putOnce(settings, key, ValueParser.time(time, source));
                         if (key.equals("refresh")) {
                             refresh = Optional.of(time);
                         }
@@ -92,7 +94,7 @@ final class GarpOptions {
         if (Integer.parseInt(count.rendered()) <= AnnounceSpec.MAX_REPEAT) {
             return count;
         }
-        diagnostics.notCarried(count.source().position(), count.source().label(), CAPPED + AnnounceSpec.MAX_REPEAT);
+        diagnostics.notCarried(count.source(), CAPPED + AnnounceSpec.MAX_REPEAT);
         return new Item(String.valueOf(AnnounceSpec.MAX_REPEAT), count.source());
     }
 
@@ -100,7 +102,7 @@ final class GarpOptions {
         if (time.compareTo(max) <= 0) {
             return time;
         }
-        diagnostics.notCarried(source.position(), source.label(), CAPPED + max.toSeconds() + " s");
+        diagnostics.notCarried(source, CAPPED + max.toSeconds() + " s");
         return max;
     }
 
@@ -109,16 +111,8 @@ final class GarpOptions {
         if (!item.rendered().equals("0") || key.startsWith("lower-priority")) {
             return item;
         }
-        diagnostics.notCarried(item.source().position(), item.source().label(), "0 means 1 in keepalived; it is 1");
+        diagnostics.notCarried(item.source(), "0 means 1 in keepalived; it is 1");
         return new Item("1", item.source());
-    }
-
-    private void set(String key, Item item) {
-        if (settings.put(key, item) != null) {
-            Source source = item.source();
-            diagnostics.warn(
-                    WarningReason.REPEATED, source.position(), source.label(), "is set twice; this line is used");
-        }
     }
 
     /** {@code vrrp_min_garp} announces each address once. Explicit settings override it. */
@@ -170,12 +164,41 @@ final class GarpOptions {
             return;
         }
         writer.open("announce");
-        for (String key : KEYS) {
-            Item item = settings.get(key);
-            if (item != null) {
-                writer.put(key, item);
+        writer.putAll(KEYS, settings);
+        writer.close();
+    }
+
+    /** One {@code garp_group}: intervals between announcements on some interfaces. */
+    static final class GarpGroup {
+        private final Set<String> interfaces = new HashSet<>();
+        private final GarpOptions intervals;
+
+        GarpGroup(Diagnostics diagnostics, ValueParser values, Statement section) {
+            this.intervals = new GarpOptions(diagnostics, values);
+            for (Statement statement : section.inner()) {
+                String label = "garp_group: " + statement.keyword();
+                switch (statement.keyword()) {
+                    case "interface" -> values.word(statement, label).ifPresent(interfaces::add);
+                    case "interfaces" -> {
+                        for (Statement entry : statement.inner()) {
+                            interfaces.add(entry.keyword());
+                            entry.words().forEach(interfaces::add);
+                        }
+                        diagnostics.notCarried(statement.at(), label, "the intervals apply to each interface separately");
+                    }
+                    case "garp_interval", "gna_interval" -> intervals.read(statement.keyword(), statement, label);
+                    default ->
+                        diagnostics.notCarried(
+                                statement.at(), label, Keywords.explain(Block.GARP_GROUP, statement.keyword()));
+                }
             }
         }
-        writer.close();
+
+        /** Hands the intervals to an instance on one of the interfaces. */
+        void applyTo(String interfaceName, GarpOptions instance) {
+            if (interfaces.contains(interfaceName)) {
+                instance.joinGroup(intervals);
+            }
+        }
     }
 }

@@ -42,7 +42,7 @@ final class GroupSection {
         this.at = section.at();
         this.tracks = new TrackBlocks(diagnostics, values, definitions);
         this.hooks = new NotifyOptions(diagnostics, values, scriptUser);
-        for (Statement statement : Optional.ofNullable(section.block()).orElse(List.of())) {
+        for (Statement statement : section.inner()) {
             read(statement);
         }
     }

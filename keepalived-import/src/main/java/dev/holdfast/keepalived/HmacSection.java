@@ -1,11 +1,9 @@
 package dev.holdfast.keepalived;
 
-import dev.holdfast.config.report.Fault;
-import dev.holdfast.config.report.FaultReason;
-import dev.holdfast.config.report.WarningReason;
+import dev.holdfast.config.report.ConfigFault;
+import dev.holdfast.config.report.ConfigFault.FaultReason;
 import dev.holdfast.keepalived.HoconWriter.Item;
 import dev.holdfast.keepalived.Keywords.Block;
-import dev.holdfast.keepalived.Statement.Word;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
@@ -26,7 +24,7 @@ final class HmacSection {
         this.diagnostics = diagnostics;
         this.values = values;
         this.source = source;
-        for (Statement statement : Optional.ofNullable(section.block()).orElse(List.of())) {
+        for (Statement statement : section.inner()) {
             read(statement);
         }
     }
@@ -43,7 +41,7 @@ final class HmacSection {
             case "time_window" ->
                 set("time-window", values.seconds(statement, label).map(time -> ValueParser.time(time, at)));
             default -> {
-                String shown = Keywords.isKnown(keyword) ? keyword : Fault.HIDDEN;
+                String shown = Keywords.isKnown(keyword) ? keyword : ConfigFault.HIDDEN;
                 diagnostics.notCarried(
                         statement.at(), source.label() + ": " + shown, Keywords.explain(Block.AUTH_HMAC, shown));
             }
@@ -56,19 +54,11 @@ final class HmacSection {
     }
 
     private void set(String key, Optional<Item> item) {
-        item.ifPresent(found -> {
-            if (settings.put(key, found) != null) {
-                diagnostics.warn(
-                        WarningReason.REPEATED,
-                        found.source().position(),
-                        found.source().label(),
-                        "is set twice; this line is used");
-            }
-        });
+        item.ifPresent(found -> diagnostics.putOnce(settings, key, found));
     }
 
     private void key(Statement statement, Source at) {
-        List<String> words = statement.arguments().stream().map(Word::text).toList();
+        List<String> words = statement.words();
         if (statement.block() != null || words.size() != 2 || !words.getFirst().matches("\\d{1,3}")) {
             diagnostics.fault(
                     FaultReason.MALFORMED, at.position(), at.label(), "", "key ID VALUE, with an ID of 1..255");
@@ -78,9 +68,7 @@ final class HmacSection {
         String rendered = value.startsWith(FILE)
                 ? "{ file = " + HoconWriter.quote(value.substring(FILE.length())) + " }"
                 : "{ secret = " + HoconWriter.quote(value) + " }";
-        if (keys.put(words.getFirst(), new Item(rendered, at)) != null) {
-            diagnostics.warn(WarningReason.REPEATED, at.position(), at.label(), "is set twice; this line is used");
-        }
+        diagnostics.putOnce(keys, words.getFirst(), new Item(rendered, at));
     }
 
     /** Whether keepalived would sign: without an active key it leaves adverts as they are, and so must this host. */
@@ -88,9 +76,7 @@ final class HmacSection {
         if (settings.containsKey("active-key")) {
             return true;
         }
-        diagnostics.notCarried(
-                source.position(),
-                source.label(),
+        diagnostics.notCarried(source,
                 "without an active_key keepalived ignores it; adverts are not signed");
         return false;
     }

@@ -5,6 +5,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.function.Consumer;
 import java.util.regex.Pattern;
 
 /** Writes HOCON for people, two blanks a level, and remembers which line of keepalived.conf each key comes from. */
@@ -44,6 +45,25 @@ final class HoconWriter {
     void put(String key, Item value) {
         sources.put(fullPath(key), value.source());
         indent().append(key(key)).append(" = ").append(value.rendered()).append('\n');
+    }
+
+    /** Writes those of the keys that have a value, in this order. */
+    void putAll(List<String> keys, Map<String, Item> values) {
+        for (String key : keys) {
+            Item value = values.get(key);
+            if (value != null) {
+                put(key, value);
+            }
+        }
+    }
+
+    /** Writes a block of named sections, unless there is none. */
+    <S> void putSections(String key, Map<String, S> sections, Consumer<S> write) {
+        if (!sections.isEmpty()) {
+            open(key);
+            sections.values().forEach(write);
+            close();
+        }
     }
 
     /** A list, on one line if it fits. */

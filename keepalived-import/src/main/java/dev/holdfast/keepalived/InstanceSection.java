@@ -1,9 +1,10 @@
 package dev.holdfast.keepalived;
 
-import dev.holdfast.config.report.Fault;
-import dev.holdfast.config.report.FaultReason;
+import dev.holdfast.config.report.ConfigFault;
+import dev.holdfast.config.report.ConfigFault.FaultReason;
+import dev.holdfast.config.report.ConfigWarning.WarningReason;
 import dev.holdfast.config.report.Position;
-import dev.holdfast.config.report.WarningReason;
+import dev.holdfast.keepalived.GarpOptions.GarpGroup;
 import dev.holdfast.keepalived.HoconWriter.Item;
 import dev.holdfast.keepalived.Keywords.Block;
 import dev.holdfast.vrrp.engine.spec.VirtualRoute;
@@ -82,7 +83,7 @@ final class InstanceSection {
         this.tracks = new TrackBlocks(diagnostics, values, definitions);
         this.hooks = new NotifyOptions(diagnostics, values, scriptUser);
         this.garp = new GarpOptions(diagnostics, values);
-        for (Statement statement : Optional.ofNullable(section.block()).orElse(List.of())) {
+        for (Statement statement : section.inner()) {
             read(statement);
         }
     }
@@ -202,13 +203,12 @@ final class InstanceSection {
     }
 
     private void set(String key, Optional<Item> item) {
-        item.ifPresent(found -> repeated(settings.put(key, found) != null, found.source()));
+        item.ifPresent(found -> diagnostics.putOnce(settings, key, found));
     }
 
     private void repeated(boolean before, Source source) {
         if (before) {
-            diagnostics.warn(
-                    WarningReason.REPEATED, source.position(), source.label(), "is set twice; this line is used");
+            diagnostics.repeated(source);
         }
     }
 
@@ -230,7 +230,7 @@ final class InstanceSection {
                     });
                 default -> {
                     // Here a word in the wrong place may well be the password.
-                    String shown = Keywords.isKnown(entry.keyword()) ? entry.keyword() : Fault.HIDDEN;
+                    String shown = Keywords.isKnown(entry.keyword()) ? entry.keyword() : ConfigFault.HIDDEN;
                     diagnostics.notCarried(
                             entry.at(), label + ": " + shown, Keywords.explain(Block.AUTHENTICATION, shown));
                     omissions.put(entry.at(), shown);
@@ -289,12 +289,7 @@ final class InstanceSection {
         writer.comment(label() + ", " + diagnostics.where(at));
         diagnostics.comment(writer, omissions);
         writer.open(name, new Source(at, label()));
-        for (String key : KEYS) {
-            Item item = settings.get(key);
-            if (item != null) {
-                writer.put(key, item);
-            }
-        }
+        writer.putAll(KEYS, settings);
         Item own = settings.get("interface");
         String device = own == null ? null : own.rendered();
         addresses.placeOn(device);
@@ -436,16 +431,12 @@ final class InstanceSection {
     private void obeyStrict(ProtocolOptions globalProtocol) {
         protocol.obeyStrict(globalProtocol, new Source(at, label()));
         if (authentication != null && hmac == null) {
-            diagnostics.notCarried(
-                    authentication.position(),
-                    authentication.label(),
+            diagnostics.notCarried(authentication,
                     "strict mode has no authentication, and keepalived ignores it too");
         }
         Item delay = settings.remove("preempt-delay");
         if (delay != null) {
-            diagnostics.notCarried(
-                    delay.source().position(),
-                    delay.source().label(),
+            diagnostics.notCarried(delay.source(),
                     "strict mode has no preemption delay, and keepalived resets it too");
         }
         Item state = settings.get("initial-state");
@@ -453,9 +444,7 @@ final class InstanceSection {
         if (state != null
                 && isMaster()
                 && (priority == null || !priority.rendered().equals("255"))) {
-            diagnostics.notCarried(
-                    state.source().position(),
-                    state.source().label(),
+            diagnostics.notCarried(state.source(),
                     "in strict mode only the owner (priority 255) starts as MASTER, as in keepalived");
             settings.put("initial-state", new Item("backup", state.source()));
         }
@@ -466,14 +455,11 @@ final class InstanceSection {
             return false;
         }
         if (hmac != null) {
-            diagnostics.notCarried(
-                    authentication.position(), authentication.label(), "auth_hmac takes its place, as in keepalived");
+            diagnostics.notCarried(authentication, "auth_hmac takes its place, as in keepalived");
             return false;
         }
         if (three) {
-            diagnostics.notCarried(
-                    authentication.position(),
-                    authentication.label(),
+            diagnostics.notCarried(authentication,
                     "VRRPv3 has no authentication, and keepalived ignores it too");
             return false;
         }

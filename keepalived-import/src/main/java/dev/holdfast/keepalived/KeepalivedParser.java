@@ -1,7 +1,8 @@
 package dev.holdfast.keepalived;
 
-import dev.holdfast.config.report.FaultReason;
+import dev.holdfast.config.report.ConfigFault.FaultReason;
 import dev.holdfast.config.report.Position;
+import dev.holdfast.keepalived.Preprocessor.Line;
 import dev.holdfast.keepalived.Statement.Word;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -17,6 +18,9 @@ final class KeepalivedParser {
     private static final int MAX_DEPTH = 32;
     private static final String NO_KEYWORD = "";
     private static final char NONE = '\0';
+
+    private static final String ESCAPE_LETTERS = "abEfnrtv";
+    private static final String ESCAPE_MEANINGS = "\u0007\b\u001b\f\n\r\t\u000b";
 
     private final Diagnostics diagnostics;
     private final Node root = new Node(new Position("", 0), NO_KEYWORD, List.of());
@@ -96,7 +100,7 @@ final class KeepalivedParser {
                     !words.isEmpty() && Keywords.takesCommand(words.getFirst().text());
             if (c == '\\' && i + 1 < line.length() && script) {
                 inWord = true;
-                i = Escapes.read(line, i, word) - 1;
+                i = escape(line, i, word) - 1;
             } else if (quote != NONE && c != quote) {
                 word.append(c);
             } else if (quote != NONE) {
@@ -166,7 +170,7 @@ final class KeepalivedParser {
     }
 
     private Node add(Position at, List<Word> words) {
-        Node node = node(at, words);
+        Node node = new Node(at, words.getFirst().text(), List.copyOf(words.subList(1, words.size())));
         Node outer = open.getFirst();
         if (outer != root && node.keyword.equals("vrrp_instance")) {
             // keepalived would merge the two instances or lose both.
@@ -240,12 +244,7 @@ final class KeepalivedParser {
     }
 
     private List<Node> current() {
-        Node node = open.peek();
-        return node == null ? root.openBlock() : node.openBlock();
-    }
-
-    private static Node node(Position at, List<Word> words) {
-        return new Node(at, words.getFirst().text(), List.copyOf(words.subList(1, words.size())));
+        return open.getFirst().openBlock();
     }
 
     private void ignored(Position at, String label, String text) {
@@ -255,5 +254,46 @@ final class KeepalivedParser {
     // The line itself is never shown: it may hold a password.
     private void fault(Position at, String accepted) {
         diagnostics.fault(FaultReason.SYNTAX, at, "", "", accepted);
+    }
+
+    /**
+     * Reads one escape of a quoted command.
+     *
+     * @param text where it stands
+     * @param backslash where it begins; something follows
+     * @param into what it stands for is appended
+     * @return where the text goes on
+     */
+    private static int escape(String text, int backslash, StringBuilder into) {
+        int at = backslash + 1;
+        char c = text.charAt(at);
+        int hex = digits(text, at + 1, 2, 16);
+        int octal = digits(text, at, 3, 8);
+        if (c == 'x' && hex > at + 1) {
+            into.append((char) Integer.parseInt(text, at + 1, hex, 16));
+            return hex;
+        }
+        if (c == 'c' && at + 1 < text.length()) {
+            into.append((char) (text.charAt(at + 1) & 0x1F));
+            return at + 2;
+        }
+        if (octal > at) {
+            into.append((char) (Integer.parseInt(text, at, octal, 8) & 0xFF));
+            return octal;
+        }
+        int letter = ESCAPE_LETTERS.indexOf(c);
+        into.append(letter < 0 ? c : ESCAPE_MEANINGS.charAt(letter));
+        return at + 1;
+    }
+
+    private static int digits(String text, int from, int most, int radix) {
+        int end = from;
+        while (end < text.length()
+                && end < from + most
+                && text.charAt(end) < 128
+                && Character.digit(text.charAt(end), radix) >= 0) {
+            end++;
+        }
+        return end;
     }
 }

@@ -563,8 +563,6 @@ public final class Keywords {
                     + String.join(" or ", homes.stream().map(Block::title).toList());
         }
         return "is not a known keyword and is left out"
-                + Suggestions.closest(name, names)
-                        .map(meant -> "; did you mean " + meant + "?")
-                        .orElse("");
+                + Suggestions.didYouMean(name, names);
     }
 }

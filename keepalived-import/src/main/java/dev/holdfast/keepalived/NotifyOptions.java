@@ -1,6 +1,6 @@
 package dev.holdfast.keepalived;
 
-import dev.holdfast.config.report.WarningReason;
+import dev.holdfast.config.report.ConfigWarning.WarningReason;
 import dev.holdfast.keepalived.HoconWriter.Item;
 import java.util.HashMap;
 import java.util.List;

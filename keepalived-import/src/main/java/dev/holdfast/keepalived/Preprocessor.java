@@ -1,20 +1,13 @@
 package dev.holdfast.keepalived;
 
-import dev.holdfast.config.report.ConfigException;
-import dev.holdfast.config.report.FaultReason;
+import dev.holdfast.config.report.ConfigFault.FaultReason;
 import dev.holdfast.config.report.Position;
-import dev.holdfast.config.report.WarningReason;
-import java.io.IOException;
-import java.nio.file.Files;
-import java.nio.file.InvalidPathException;
-import java.nio.file.Path;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Deque;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
 import java.util.SortedSet;
 import java.util.SplittableRandom;
 import java.util.TreeSet;
@@ -28,8 +21,6 @@ import org.jspecify.annotations.Nullable;
  * can make it run for ever.
  */
 final class Preprocessor {
-    private static final int MAX_DEPTH = 16;
-    private static final int MAX_FILES = 1_000;
     /** What looking at a line costs besides its length, so that the number of lines is bounded too. */
     private static final int STEP = 400;
 
@@ -48,15 +39,14 @@ final class Preprocessor {
     private static final Pattern TEMPLATE = Pattern.compile("[^\"'#!]*\\{[{%].*", Pattern.DOTALL);
 
     private final String file;
+    private final IncludeFiles includes;
     private final ImportContext context;
     private final Diagnostics diagnostics;
     private final Map<String, Definition> definitions = new HashMap<>();
     private final List<Line> lines = new ArrayList<>();
-    private final Deque<Path> reading = new ArrayDeque<>();
     private final SortedSet<Position> forOthers = new TreeSet<>();
     private final SplittableRandom random;
     private boolean seeded;
-    private int files;
     private final WorkLimit limit = new WorkLimit();
     private boolean toldTooMuch;
 
@@ -75,6 +65,7 @@ final class Preprocessor {
         this.context = context;
         this.random = new SplittableRandom(context.configId().hashCode());
         this.diagnostics = diagnostics;
+        this.includes = new IncludeFiles(file, context, diagnostics, limit, this::file);
     }
 
     List<Line> read(String text) {
@@ -173,7 +164,7 @@ final class Preprocessor {
             }
             Matcher include = INCLUDE.matcher(next.text());
             if (include.matches()) {
-                include(name, next.at(), include.group(1), include.group(2).strip());
+                includes.include(name, next.at(), include.group(1), include.group(2).strip());
                 if (limit.isSpent()) {
                     tooMuch(next.at());
                 }
@@ -314,7 +305,7 @@ final class Preprocessor {
     private @Nullable Definition predefined(String name, Position at, String variable, String parameter) {
         String value = switch (variable) {
             case "_PWD" ->
-                folder(name)
+                IncludeFiles.folder(name)
                         .map(path -> path.toAbsolutePath().normalize().toString())
                         .orElse(".");
             case "_INSTANCE" -> context.configId();
@@ -405,102 +396,11 @@ final class Preprocessor {
         return text.length();
     }
 
-    private Optional<Path> folder(String name) {
-        try {
-            return Optional.of(Path.of(name).resolveSibling(""));
-        } catch (InvalidPathException e) {
-            return Optional.empty();
-        }
-    }
-
-    private void include(String name, Position at, String strictness, String pattern) {
-        String keyword = "include" + strictness;
-        Optional<Path> folder = folder(name);
-        if (context.files().isEmpty() || folder.isEmpty()) {
-            diagnostics.notCarried(at, keyword, "what it includes is left out, because this text is not from a file");
-            return;
-        }
-        for (String alternative : Glob.alternatives(pattern, limit)) {
-            List<Path> found;
-            try {
-                found = Glob.files(folder.get(), alternative, limit);
-            } catch (InvalidPathException e) {
-                found = List.of();
-            }
-            if (found.isEmpty()) {
-                nothingFound(at, keyword, strictness, alternative, !alternative.equals(pattern));
-            }
-            for (Path path : found) {
-                if (isExecutable(path)) {
-                    diagnostics.warn(
-                            WarningReason.NOT_INCLUDED,
-                            at,
-                            keyword,
-                            path
-                                    + " is left out, as in keepalived, because it is executable; use chmod -x to include it");
-                } else {
-                    include(at, keyword, path, context.files().get());
-                }
-            }
-        }
-    }
-
-    private static boolean isExecutable(Path path) {
-        try {
-            return Files.getPosixFilePermissions(path).stream()
-                    .anyMatch(permission -> permission.name().endsWith("EXECUTE"));
-        } catch (IOException | UnsupportedOperationException e) {
-            return false;
-        }
-    }
-
-    /** Reports an include without a match. For {@code include} and {@code includer} it is not an error. */
-    private void nothingFound(Position at, String keyword, String strictness, String pattern, boolean oneOfBraces) {
-        boolean fault = switch (strictness) {
-            case "a" -> true;
-            case "m" -> !Glob.isPattern(pattern) && !oneOfBraces;
-            case "w" -> !oneOfBraces;
-            case "b" -> oneOfBraces;
-            default -> false;
-        };
-        if (fault) {
-            diagnostics.fault(FaultReason.UNREADABLE, at, keyword, pattern, "files that exist");
-        } else if (!Glob.isPattern(pattern) || pattern.startsWith("\"")) {
-            diagnostics.warn(
-                    WarningReason.NOT_INCLUDED,
-                    at,
-                    keyword,
-                    "there is no file " + pattern + "; nothing is included"
-                            + (pattern.startsWith("\"") ? "; keepalived reads the quotes as part of the name" : ""));
-        }
-    }
-
-    private void include(Position at, String keyword, Path path, ImportContext.FileText texts) {
-        Path real = path.toAbsolutePath().normalize();
-        if (reading.isEmpty()) {
-            reading.push(Path.of(file).toAbsolutePath().normalize());
-        }
-        if (reading.contains(real)) {
-            diagnostics.fault(
-                    FaultReason.MALFORMED, at, keyword, path.toString(), "a file that does not lead back to itself");
-            return;
-        }
-        if (reading.size() > MAX_DEPTH || ++files > MAX_FILES) {
-            diagnostics.fault(
-                    FaultReason.OUT_OF_RANGE,
-                    at,
-                    keyword,
-                    path.toString(),
-                    "at most " + MAX_DEPTH + " files inside each other and " + MAX_FILES + " in all");
-            return;
-        }
-        reading.push(real);
-        try {
-            file(path.toString(), texts.read(path));
-        } catch (ConfigException e) {
-            diagnostics.faults().addAll(e.faults());
-        } finally {
-            reading.pop();
-        }
-    }
+    /**
+     * One line of a keepalived.conf or of what it includes.
+     *
+     * @param at where it stands
+     * @param text without comment, condition and variables; no blanks around it
+     */
+    record Line(Position at, String text) {}
 }

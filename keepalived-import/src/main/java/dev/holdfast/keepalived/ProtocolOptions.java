@@ -60,11 +60,7 @@ final class ProtocolOptions {
             return false;
         }
         Optional<Item> value = key.equals(DOWN_TIMER) ? values.number(statement, label) : values.flag(statement, label);
-        value.ifPresent(item -> {
-            if (settings.put(key, item) != null) {
-                diagnostics.repeated(item.source());
-            }
-        });
+        value.ifPresent(item -> diagnostics.putOnce(settings, key, item));
         return true;
     }
 
@@ -106,20 +102,13 @@ final class ProtocolOptions {
         Item said = settings.getOrDefault(key, general.settings.get(key));
         if (said != null && !said.rendered().equals(value)) {
             Source source = settings.containsKey(key) ? said.source() : instance;
-            diagnostics.notCarried(
-                    source.position(),
-                    source.label(),
+            diagnostics.notCarried(source,
                     "strict mode allows no " + key.replace('-', '_') + ", and keepalived resets it too");
             settings.put(key, new Item(value, source));
         }
     }
 
     void write(HoconWriter writer) {
-        for (String key : KEYS) {
-            Item item = settings.get(key);
-            if (item != null) {
-                writer.put(key, item);
-            }
-        }
+        writer.putAll(KEYS, settings);
     }
 }

@@ -1,7 +1,6 @@
 package dev.holdfast.keepalived;
 
 import dev.holdfast.keepalived.HoconWriter.Item;
-import dev.holdfast.keepalived.Statement.Word;
 import dev.holdfast.vrrp.engine.spec.VipAddress;
 import java.util.ArrayList;
 import java.util.List;
@@ -67,7 +66,7 @@ final class RoutingSection {
     private Optional<Item> line(Statement line, String label) {
         List<String> words = new ArrayList<>();
         words.add(line.keyword());
-        line.arguments().stream().map(Word::text).forEach(words::add);
+        line.words().forEach(words::add);
         List<String> kept = new ArrayList<>();
 
         for (int i = 0; i < words.size(); i++) {

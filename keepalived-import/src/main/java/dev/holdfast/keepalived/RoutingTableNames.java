@@ -31,7 +31,7 @@ final class RoutingTableNames {
     }
 
     private void load(ImportContext.FileText texts) {
-        List<Path> files = new ArrayList<>(Glob.files(FOLDER, "rt_tables.d/*.conf", new WorkLimit()));
+        List<Path> files = new ArrayList<>(IncludeFiles.files(FOLDER, "rt_tables.d/*.conf", new WorkLimit()));
         files.addFirst(FOLDER.resolve("rt_tables"));
         for (Path file : files) {
             try {

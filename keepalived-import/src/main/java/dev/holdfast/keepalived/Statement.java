@@ -23,6 +23,16 @@ record Statement(
         block = block == null ? null : List.copyOf(block);
     }
 
+    /** What stands between its braces; empty without braces. */
+    List<Statement> inner() {
+        return block == null ? List.of() : block;
+    }
+
+    /** The arguments, without quotes. */
+    List<String> words() {
+        return arguments.stream().map(Word::text).toList();
+    }
+
     /** The words of the line, without quotes. */
     String text() {
         return arguments.stream().map(word -> " " + word.text()).collect(Collectors.joining("", keyword, ""));

@@ -1,7 +1,6 @@
 package dev.holdfast.keepalived;
 
 import dev.holdfast.keepalived.HoconWriter.Item;
-import dev.holdfast.keepalived.Statement.Word;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -97,9 +96,7 @@ final class TrackBlocks {
         interfaces.removeIf(reference -> {
             boolean own = HoconWriter.string(reference.name()).equals(ownInterface);
             if (own) {
-                diagnostics.notCarried(
-                        reference.source().position(),
-                        reference.source().label(),
+                diagnostics.notCarried(reference.source(),
                         "the instance's own interface is always tracked, without a weight, as in keepalived");
             }
             return own;
@@ -117,7 +114,7 @@ final class TrackBlocks {
             String name = statement.keyword().equals("track_interface")
                     ? values.withoutComma(entry.keyword(), entry.at(), label)
                     : ValueParser.name(entry.keyword());
-            List<String> words = entry.arguments().stream().map(Word::text).toList();
+            List<String> words = entry.words();
             Optional<String> why = definitions.untracked(statement.keyword(), name);
             if (why.isPresent()) {
                 ignored.add(new Ignored(name, why.get(), source));

@@ -1,17 +1,15 @@
 package dev.holdfast.keepalived;
 
 import dev.holdfast.config.report.Position;
-import dev.holdfast.config.report.WarningReason;
 import dev.holdfast.keepalived.HoconWriter.Item;
 import dev.holdfast.keepalived.Keywords.Block;
-import dev.holdfast.keepalived.Statement.Word;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
 
 /** The definition of a tracked script, file or process. */
-abstract sealed class TrackerSection permits ScriptSection, FileSection, ProcessSection {
+abstract sealed class TrackerSection permits ScriptSection, TrackFileSection, TrackProcessSection {
     final Diagnostics diagnostics;
     final ValueParser values;
     private final Block block;
@@ -45,7 +43,7 @@ abstract sealed class TrackerSection permits ScriptSection, FileSection, Process
 
     /** To be called once by the constructor of each kind. */
     final void readAll(Statement section) {
-        for (Statement statement : Optional.ofNullable(section.block()).orElse(List.of())) {
+        for (Statement statement : section.inner()) {
             String inner = label + ": " + statement.keyword();
             if (!read(statement, inner, new Source(statement.at(), inner))) {
                 diagnostics.notCarried(statement.at(), inner, Keywords.explain(block, statement.keyword()));
@@ -58,17 +56,10 @@ abstract sealed class TrackerSection permits ScriptSection, FileSection, Process
     abstract boolean read(Statement statement, String inner, Source source);
 
     /** Why keepalived ignores this tracker; empty if it is used. */
-    Optional<String> cannotRun() {
-        return Optional.empty();
-    }
+    abstract Optional<String> cannotRun();
 
     final void set(String key, Optional<Item> item) {
-        item.filter(found -> settings.put(key, found) != null)
-                .ifPresent(found -> diagnostics.warn(
-                        WarningReason.REPEATED,
-                        found.source().position(),
-                        found.source().label(),
-                        "is set twice; this line is used"));
+        item.ifPresent(found -> diagnostics.putOnce(settings, key, found));
     }
 
     final Optional<Item> get(String key) {
@@ -84,14 +75,10 @@ abstract sealed class TrackerSection permits ScriptSection, FileSection, Process
         settings.putIfAbsent(key, item);
     }
 
-    final Source source() {
-        return new Source(at, label);
-    }
-
     /** Sets the weight, which {@code reverse} may follow. */
     final void weigh(Statement statement, String inner) {
         Source source = new Source(statement.at(), inner);
-        List<String> words = statement.arguments().stream().map(Word::text).toList();
+        List<String> words = statement.words();
         if (words.isEmpty()) {
             values.number(statement, inner);
             return;
@@ -112,13 +99,8 @@ abstract sealed class TrackerSection permits ScriptSection, FileSection, Process
     final void write(HoconWriter writer) {
         writer.comment(label + ", " + diagnostics.where(at));
         diagnostics.comment(writer, omissions);
-        writer.open(name, source());
-        for (String key : keys) {
-            Item item = settings.get(key);
-            if (item != null) {
-                writer.put(key, item);
-            }
-        }
+        writer.open(name, new Source(at, label));
+        writer.putAll(keys, settings);
         writer.close();
     }
 }

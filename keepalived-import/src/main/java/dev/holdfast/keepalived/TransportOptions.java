@@ -1,7 +1,7 @@
 package dev.holdfast.keepalived;
 
-import dev.holdfast.config.report.FaultReason;
-import dev.holdfast.config.report.WarningReason;
+import dev.holdfast.config.report.ConfigFault.FaultReason;
+import dev.holdfast.config.report.ConfigWarning.WarningReason;
 import dev.holdfast.keepalived.HoconWriter.Item;
 import dev.holdfast.keepalived.Statement.Word;
 import dev.holdfast.vrrp.net.IpAddress;
@@ -227,7 +227,7 @@ final class TransportOptions {
 
     private void lost(@Nullable Item item, String why) {
         if (item != null) {
-            diagnostics.notCarried(item.source().position(), item.source().label(), why);
+            diagnostics.notCarried(item.source(), why);
         }
     }
 

@@ -1,12 +1,11 @@
 package dev.holdfast.keepalived;
 
-import dev.holdfast.config.report.FaultReason;
+import dev.holdfast.config.report.ConfigFault.FaultReason;
+import dev.holdfast.config.report.ConfigWarning.WarningReason;
 import dev.holdfast.config.report.Position;
-import dev.holdfast.config.report.WarningReason;
 import dev.holdfast.config.text.Durations;
 import dev.holdfast.config.text.ShellWords;
 import dev.holdfast.keepalived.HoconWriter.Item;
-import dev.holdfast.keepalived.Statement.Word;
 import java.math.BigDecimal;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -245,7 +244,7 @@ final class ValueParser {
         if (hasBlock(statement, label)) {
             return Optional.empty();
         }
-        List<String> words = statement.arguments().stream().map(Word::text).toList();
+        List<String> words = statement.words();
         if (words.size() > 1) {
             diagnostics.meaning(
                     new Source(statement.at(), label),

@@ -1,6 +1,5 @@
 package dev.holdfast.keepalived;
 
-import dev.holdfast.config.report.WarningReason;
 import dev.holdfast.keepalived.HoconWriter.Item;
 import dev.holdfast.keepalived.Statement.Word;
 import java.util.ArrayList;
@@ -34,11 +33,9 @@ final class VirtualMacSection {
         while (!words.isEmpty()) {
             String word = words.removeFirst().text();
             if (word.equals("netlink_notify_msg")) {
-                diagnostics.notCarried(source.position(), source.label(), "the option " + word + " is not needed");
+                diagnostics.notCarried(source, "the option " + word + " is not needed");
             } else if (word.equals("group") && !words.isEmpty()) {
-                diagnostics.notCarried(
-                        source.position(),
-                        source.label(),
+                diagnostics.notCarried(source,
                         "the option group " + words.removeFirst().text() + " is not supported");
             } else if (word.indexOf(':') >= 0) {
                 address = Optional.of(word);
@@ -57,8 +54,7 @@ final class VirtualMacSection {
 
     private void repeated(@Nullable Source before, Source source) {
         if (before != null) {
-            diagnostics.warn(
-                    WarningReason.REPEATED, source.position(), source.label(), "is set twice; this line is used");
+            diagnostics.repeated(source);
         }
     }
 
@@ -72,7 +68,7 @@ final class VirtualMacSection {
         Source source = used;
         if (source == null) {
             if (base != null) {
-                diagnostics.notCarried(base.position(), base.label(), "has no effect without use_vmac");
+                diagnostics.notCarried(base, "has no effect without use_vmac");
             }
             return;
         }

@@ -1,9 +1,7 @@
 package dev.holdfast.agent.cli;
 
 import com.fasterxml.jackson.databind.JsonNode;
-import dev.holdfast.agent.config.ConfigHostChecks;
 import dev.holdfast.agent.config.ConfigSource;
-import dev.holdfast.agent.config.Host;
 import dev.holdfast.agent.config.LoadedConfig;
 import dev.holdfast.agent.control.ControlClient;
 import dev.holdfast.agent.control.ControlException;
@@ -16,7 +14,6 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Set;
-import java.util.stream.Stream;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Model.PositionalParamSpec;
 import picocli.CommandLine.ParameterException;
@@ -36,34 +33,28 @@ record CheckCommand(Output output) implements Subcommand {
                         .arity("0..1")
                         .description("the same as -c FILE; a keepalived.conf is recognised")
                         .build())
-                .addArgGroup(ConfigFiles.options())
-                .addOption(ConfigFiles.configId())
+                .addArgGroup(ConfigFileOptions.options())
+                .addOption(ConfigFileOptions.configId())
                 .addOption(CommonOptions.runDir());
     }
 
     @Override
-    public ExitCode run(ParseResult parsed) {
-        try {
-            Path file = parsed.matchedPositionalValue(0, ConfigFiles.file(parsed));
-            if (parsed.hasMatchedPositional(0) && ConfigFiles.isNamed(parsed)) {
-                throw new ParameterException(parsed.commandSpec().commandLine(), "one file at a time");
-            }
-            LoadedConfig loaded =
-                    parsed.hasMatchedPositional(0) ? ConfigSource.judge(file) : ConfigFiles.judged(parsed);
-            List<ConfigWarning> warnings = Stream.concat(
-                            loaded.warnings().stream(), ConfigHostChecks.of(loaded, Host.ofThisHost()).stream())
-                    .toList();
-            warnings.forEach(warning -> output.err().println("warning: " + warning.message()));
-            List<Problem> risks = risks(CommonOptions.runDir(parsed), file);
-            risks.forEach(risk -> output.err().println("warning: in the running cluster, " + risk.text()));
-            int instances = loaded.config().vrrp().instances().size();
-            output.out()
-                    .println(file + ": good, " + count(instances, "instance") + ", "
-                            + count(warnings.size() + risks.size(), "warning"));
-            return ExitCode.DONE;
-        } catch (ConfigException e) {
-            return output.refused(e);
+    public ExitCode run(ParseResult parsed) throws ConfigException {
+        Path file = parsed.matchedPositionalValue(0, ConfigFileOptions.file(parsed));
+        if (parsed.hasMatchedPositional(0) && ConfigFileOptions.isNamed(parsed)) {
+            throw new ParameterException(parsed.commandSpec().commandLine(), "one file at a time");
         }
+        LoadedConfig loaded =
+                parsed.hasMatchedPositional(0) ? ConfigSource.judge(file) : ConfigFileOptions.judged(parsed);
+        List<ConfigWarning> warnings = loaded.warningsOnThisHost();
+        output.warnings(warnings);
+        List<Problem> risks = risks(CommonOptions.runDir(parsed), file);
+        risks.forEach(risk -> output.err().println("warning: in the running cluster, " + risk.text()));
+        int instances = loaded.config().vrrp().instances().size();
+        output.out()
+                .println(file + ": good, " + count(instances, "instance") + ", "
+                        + count(warnings.size() + risks.size(), "warning"));
+        return ExitCode.DONE;
     }
 
     /** Finds single points of failure. The file can't show them, so this asks the agent that runs the file, if there is one. */

@@ -1,5 +1,7 @@
 package dev.holdfast.agent.cli;
 
+import dev.holdfast.agent.config.LoadedConfig;
+import dev.holdfast.agent.control.ControlException;
 import dev.holdfast.agent.log.LogSetup;
 import dev.holdfast.agent.status.HoldfastVersion;
 import dev.holdfast.config.report.ConfigException;
@@ -128,6 +130,13 @@ public final class Cli {
             output.err().println(name + ": " + Output.oneLine(String.valueOf(e.getMessage())));
             output.err().println("Try '" + name + " --help'.");
             return ExitCode.USAGE;
+        } catch (ConfigException e) {
+            return output.refused(e);
+        } catch (ControlException e) {
+            return output.failed(String.valueOf(e.getMessage()));
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+            return output.failed("interrupted");
         } finally {
             // Flush the warnings first, because a part of them may be printed already.
             output.err().flush();
@@ -162,16 +171,14 @@ public final class Cli {
                         command,
                         elsewhere == null
                                 ? "there is no command " + word
-                                        + Suggestions.closest(word, known.keySet())
-                                                .map(meant -> "; did you mean " + meant + "?")
-                                                .orElse("")
+                                        + Suggestions.didYouMean(word, known.keySet())
                                 : "the service manager does that: " + elsewhere);
             }
             command = next;
         }
     }
 
-    private ExitCode execute(ParseResult root) {
+    private ExitCode execute(ParseResult root) throws ConfigException, ControlException, InterruptedException {
         ParseResult parsed = root;
         while (parsed.hasSubcommand()) {
             parsed = parsed.subcommand();
@@ -231,5 +238,16 @@ public final class Cli {
         root.addSubcommand("help", CommonOptions.command("help", "Prints this text."));
         root.addSubcommand("version", CommonOptions.command("version", "Prints the version."));
         return root;
+    }
+
+    /** Reads the configuration at the start and at each reload. */
+    @FunctionalInterface
+    public interface ConfigSupplier {
+        /**
+         * Reads the file as it is now.
+         *
+         * @throws ConfigException with every fault if it can't be used
+         */
+        LoadedConfig load() throws ConfigException;
     }
 }

@@ -6,6 +6,7 @@ import java.nio.file.Path;
 import picocli.CommandLine;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Model.OptionSpec;
+import picocli.CommandLine.Model.PositionalParamSpec;
 import picocli.CommandLine.ParseResult;
 
 /** Options that several commands share. */
@@ -25,6 +26,29 @@ final class CommonOptions {
 
     static OptionSpec flag(String name, String description) {
         return OptionSpec.builder(name).description(description).build();
+    }
+
+    static OptionSpec json() {
+        return flag("--json", "prints JSON");
+    }
+
+    /** The one word after a command. {@code arity} is {@code 1}, or {@code 0..1} if it may be left out. */
+    static PositionalParamSpec argument(String label, String arity, String description) {
+        return PositionalParamSpec.builder()
+                .paramLabel(label)
+                .type(String.class)
+                .index("0")
+                .arity(arity)
+                .description(description)
+                .build();
+    }
+
+    static OptionSpec option(String name, String label, String description) {
+        return OptionSpec.builder(name)
+                .paramLabel(label)
+                .type(String.class)
+                .description(description)
+                .build();
     }
 
     static OptionSpec runDir() {

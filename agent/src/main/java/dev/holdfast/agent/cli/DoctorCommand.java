@@ -26,40 +26,33 @@ record DoctorCommand(Output output) implements Subcommand {
     @Override
     public CommandSpec spec() {
         return CommonOptions.command("doctor", "Checks this host for problems, and prints the command that fixes each.")
-                .addArgGroup(ConfigFiles.options())
-                .addOption(ConfigFiles.configId())
-                .addOption(CommonOptions.flag("--json", "prints JSON"))
+                .addArgGroup(ConfigFileOptions.options())
+                .addOption(ConfigFileOptions.configId())
+                .addOption(CommonOptions.json())
                 .addOption(CommonOptions.flag("--verbose", "also lists what could not be checked"))
                 .addOption(CommonOptions.runDir());
     }
 
     @Override
-    public ExitCode run(ParseResult parsed) {
-        try {
-            Optional<JsonNode> agents = agents(parsed);
-            Doctor.Result result = examine(parsed, agents);
-            if (parsed.hasMatchedOption("--json")) {
-                output.json(json(result));
-            } else {
-                output.text(text(result, agents.isPresent(), parsed.hasMatchedOption("--verbose")));
-            }
-            return result.findings().isEmpty() ? ExitCode.DONE : ExitCode.FAILED;
-        } catch (ConfigException e) {
-            return output.refused(e);
-        } catch (InterruptedException e) {
-            Thread.currentThread().interrupt();
-            return output.failed("interrupted");
+    public ExitCode run(ParseResult parsed) throws ConfigException, InterruptedException {
+        Optional<JsonNode> agents = agents(parsed);
+        Doctor.Result result = examine(parsed, agents);
+        if (parsed.hasMatchedOption("--json")) {
+            output.json(json(result));
+        } else {
+            output.text(text(result, agents.isPresent(), parsed.hasMatchedOption("--verbose")));
         }
+        return result.findings().isEmpty() ? ExitCode.DONE : ExitCode.FAILED;
     }
 
     private Doctor.Result examine(ParseResult parsed, Optional<JsonNode> agents)
             throws ConfigException, InterruptedException {
         ControlClient agent = new ControlClient(CommonOptions.runDir(parsed), LIMIT.multipliedBy(3));
-        if (ConfigFiles.isNamed(parsed)) {
+        if (ConfigFileOptions.isNamed(parsed)) {
             return Doctor.of(
-                    ConfigFiles.judged(parsed),
-                    ConfigFiles.file(parsed),
-                    ConfigFiles.isHocon(parsed),
+                    ConfigFileOptions.judged(parsed),
+                    ConfigFileOptions.file(parsed),
+                    ConfigFileOptions.isHocon(parsed),
                     agents,
                     agent,
                     this::progress);
@@ -68,7 +61,7 @@ record DoctorCommand(Output output) implements Subcommand {
         Path file = agents.map(all -> all.at("/agents/0/status/config/file").asText())
                 .filter(running -> !running.isEmpty())
                 .map(Path::of)
-                .orElse(ConfigFiles.DEFAULT);
+                .orElse(ConfigFileOptions.DEFAULT);
         if (agents.isPresent() && !Files.isReadable(file)) {
             return Doctor.ofAgentsAlone(agents.get());
         }

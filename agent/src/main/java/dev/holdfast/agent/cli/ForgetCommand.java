@@ -4,7 +4,6 @@ import dev.holdfast.agent.control.ControlClient;
 import dev.holdfast.agent.control.ControlException;
 import java.util.Map;
 import picocli.CommandLine.Model.CommandSpec;
-import picocli.CommandLine.Model.PositionalParamSpec;
 import picocli.CommandLine.ParseResult;
 
 /** {@code holdfast forget}. */
@@ -12,33 +11,23 @@ record ForgetCommand(Output output) implements Subcommand {
     @Override
     public CommandSpec spec() {
         return CommonOptions.command("forget", "Removes a host that is permanently gone from the status.")
-                .addPositional(PositionalParamSpec.builder()
-                        .paramLabel("HOST")
-                        .type(String.class)
-                        .index("0")
-                        .arity("1")
-                        .description("its name or address, as the status shows it")
-                        .build())
+                .addPositional(CommonOptions.argument("HOST", "1", "its name or address, as the status shows it"))
                 .addOption(CommonOptions.runDir());
     }
 
     @Override
-    public ExitCode run(ParseResult parsed) {
+    public ExitCode run(ParseResult parsed) throws ControlException {
         String host = parsed.matchedPositionalValue(0, "");
-        try {
-            boolean known = new ControlClient(CommonOptions.runDir(parsed))
-                    .ask("forget", Map.of("host", host))
-                    .path("known")
-                    .asBoolean();
-            if (!known) {
-                return output.failed("no host " + host
-                        + " is in the list of known hosts. The configuration, unicast peers and the Swarm also name hosts. "
-                        + "Remove a dead node with docker node rm");
-            }
-            output.out().println(host + " is forgotten here, until it is heard again. Run this on the other hosts too");
-            return ExitCode.DONE;
-        } catch (ControlException e) {
-            return output.failed(String.valueOf(e.getMessage()));
+        boolean known = new ControlClient(CommonOptions.runDir(parsed))
+                .ask("forget", Map.of("host", host))
+                .path("known")
+                .asBoolean();
+        if (!known) {
+            return output.failed("no host " + host
+                    + " is in the list of known hosts. The configuration, unicast peers and the Swarm also name hosts. "
+                    + "Remove a dead node with docker node rm");
         }
+        output.out().println(host + " is forgotten here, until it is heard again. Run this on the other hosts too");
+        return ExitCode.DONE;
     }
 }

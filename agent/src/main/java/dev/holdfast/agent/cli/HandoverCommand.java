@@ -6,7 +6,6 @@ import dev.holdfast.agent.control.ControlException;
 import java.time.Duration;
 import java.util.Map;
 import picocli.CommandLine.Model.CommandSpec;
-import picocli.CommandLine.Model.PositionalParamSpec;
 import picocli.CommandLine.ParseResult;
 
 /** {@code holdfast handover}: succeeds only if each instance was handed over. */
@@ -19,35 +18,25 @@ record HandoverCommand(Output output) implements Subcommand {
         return CommonOptions.command(
                         "handover",
                         "Moves the addresses to another host without a gap. This host stays BACKUP, even with a higher priority.")
-                .addPositional(PositionalParamSpec.builder()
-                        .paramLabel("INSTANCE")
-                        .type(String.class)
-                        .index("0")
-                        .arity("0..1")
-                        .description("the instance (default: all that are MASTER here)")
-                        .build())
+                .addPositional(CommonOptions.argument("INSTANCE", "0..1", "the instance (default: all that are MASTER here)"))
                 .addOption(CommonOptions.runDir());
     }
 
     @Override
-    public ExitCode run(ParseResult parsed) {
+    public ExitCode run(ParseResult parsed) throws ControlException {
         String instance = parsed.matchedPositionalValue(0, "");
-        try {
-            JsonNode results = new ControlClient(CommonOptions.runDir(parsed), LIMIT)
-                    .ask("handover", instance.isEmpty() ? Map.of() : Map.of("instance", instance));
-            ExitCode code = ExitCode.DONE;
-            for (JsonNode result : results) {
-                String line = result.path("instance").asText() + ": "
-                        + result.path("text").asText();
-                if (result.path("handedOver").asBoolean()) {
-                    output.out().println(line);
-                } else {
-                    code = output.failed(line);
-                }
+        JsonNode results = new ControlClient(CommonOptions.runDir(parsed), LIMIT)
+                .ask("handover", instance.isEmpty() ? Map.of() : Map.of("instance", instance));
+        ExitCode code = ExitCode.DONE;
+        for (JsonNode result : results) {
+            String line = result.path("instance").asText() + ": "
+                    + result.path("text").asText();
+            if (result.path("handedOver").asBoolean()) {
+                output.out().println(line);
+            } else {
+                code = output.failed(line);
             }
-            return code;
-        } catch (ControlException e) {
-            return output.failed(String.valueOf(e.getMessage()));
         }
+        return code;
     }
 }

@@ -26,29 +26,25 @@ record HealNowCommand(Output output) implements Subcommand {
     }
 
     @Override
-    public ExitCode run(ParseResult parsed) {
+    public ExitCode run(ParseResult parsed) throws ControlException {
         Path runDir = CommonOptions.runDir(parsed);
-        try {
-            JsonNode preview = new ControlClient(runDir, PREVIEW_LIMIT).ask("heal-preview");
-            output.text(HealText.preview(preview));
-            output.out().flush();
-            if (!preview.path("wouldForce").asBoolean()) {
-                return output.failed(
-                        "nothing was done: " + preview.path("explanation").asText());
-            }
-            if (!parsed.hasMatchedOption("--yes") && !agreed()) {
-                return output.failed("nothing was done: answer yes at a terminal, or use --yes");
-            }
-            JsonNode outcome = new ControlClient(runDir, ORDER_LIMIT).ask("heal-now");
-            String text = HealText.outcome(outcome);
-            if (!outcome.path("result").asText().equals("success")) {
-                return output.failed(text);
-            }
-            output.out().println(text);
-            return ExitCode.DONE;
-        } catch (ControlException e) {
-            return output.failed(String.valueOf(e.getMessage()));
+        JsonNode preview = new ControlClient(runDir, PREVIEW_LIMIT).ask("heal-preview");
+        output.text(HealText.preview(preview));
+        output.out().flush();
+        if (!preview.path("wouldForce").asBoolean()) {
+            return output.failed(
+                    "nothing was done: " + preview.path("explanation").asText());
         }
+        if (!parsed.hasMatchedOption("--yes") && !agreed()) {
+            return output.failed("nothing was done: answer yes at a terminal, or use --yes");
+        }
+        JsonNode outcome = new ControlClient(runDir, ORDER_LIMIT).ask("heal-now");
+        String text = HealText.outcome(outcome);
+        if (!outcome.path("result").asText().equals("success")) {
+            return output.failed(text);
+        }
+        output.out().println(text);
+        return ExitCode.DONE;
     }
 
     private boolean agreed() {

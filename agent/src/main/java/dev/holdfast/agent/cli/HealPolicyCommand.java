@@ -22,14 +22,10 @@ record HealPolicyCommand(Output output, String policy, String description) imple
     }
 
     @Override
-    public ExitCode run(ParseResult parsed) {
-        try {
-            JsonNode swarm =
-                    new ControlClient(CommonOptions.runDir(parsed), LIMIT).ask("heal-policy", Map.of("policy", policy));
-            output.text(HealText.policy(swarm));
-            return ExitCode.DONE;
-        } catch (ControlException e) {
-            return output.failed(String.valueOf(e.getMessage()));
-        }
+    public ExitCode run(ParseResult parsed) throws ControlException {
+        JsonNode swarm =
+                new ControlClient(CommonOptions.runDir(parsed), LIMIT).ask("heal-policy", Map.of("policy", policy));
+        output.text(HealText.policy(swarm));
+        return ExitCode.DONE;
     }
 }

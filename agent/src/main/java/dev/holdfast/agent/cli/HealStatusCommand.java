@@ -13,22 +13,18 @@ record HealStatusCommand(Output output) implements Subcommand {
     @Override
     public CommandSpec spec() {
         return CommonOptions.command("status", "Shows what healing sees, waits for and refuses, and what comes next.")
-                .addOption(CommonOptions.flag("--json", "prints JSON"))
+                .addOption(CommonOptions.json())
                 .addOption(CommonOptions.runDir());
     }
 
     @Override
-    public ExitCode run(ParseResult parsed) {
-        try {
-            JsonNode heal = new ControlClient(CommonOptions.runDir(parsed)).ask("heal");
-            if (parsed.hasMatchedOption("--json")) {
-                output.json(heal);
-            } else {
-                output.text(HealText.status(heal, Instant.now()));
-            }
-            return ExitCode.DONE;
-        } catch (ControlException e) {
-            return output.failed(String.valueOf(e.getMessage()));
+    public ExitCode run(ParseResult parsed) throws ControlException {
+        JsonNode heal = new ControlClient(CommonOptions.runDir(parsed)).ask("heal");
+        if (parsed.hasMatchedOption("--json")) {
+            output.json(heal);
+        } else {
+            output.text(HealText.status(heal, Instant.now()));
         }
+        return ExitCode.DONE;
     }
 }

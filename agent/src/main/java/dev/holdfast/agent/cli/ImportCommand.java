@@ -13,7 +13,7 @@ record ImportCommand(Output output) implements Subcommand {
     public CommandSpec spec() {
         return CommonOptions.command(
                         "import", "Prints a keepalived.conf as a configuration of Holdfast; warnings go to stderr.")
-                .addOption(ConfigFiles.configId())
+                .addOption(ConfigFileOptions.configId())
                 .addPositional(PositionalParamSpec.builder()
                         .paramLabel("FILE")
                         .type(Path.class)
@@ -25,18 +25,11 @@ record ImportCommand(Output output) implements Subcommand {
     }
 
     @Override
-    public ExitCode run(ParseResult parsed) {
+    public ExitCode run(ParseResult parsed) throws ConfigException {
         Path file = parsed.matchedPositionalValue(0, Path.of(""));
-        try {
-            String configId = ConfigFiles.configId(parsed);
-            KeepalivedImporter.Imported imported = configId.isEmpty()
-                    ? KeepalivedImporter.importFile(file)
-                    : KeepalivedImporter.importFile(file, configId);
-            imported.warnings().forEach(warning -> output.err().println("warning: " + warning.message()));
-            output.out().print(imported.hocon());
-            return ExitCode.DONE;
-        } catch (ConfigException e) {
-            return output.refused(e);
-        }
+        KeepalivedImporter.Imported imported = KeepalivedImporter.importFile(file, ConfigFileOptions.configId(parsed));
+        output.warnings(imported.warnings());
+        output.out().print(imported.hocon());
+        return ExitCode.DONE;
     }
 }

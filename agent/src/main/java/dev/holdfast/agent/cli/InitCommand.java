@@ -1,16 +1,14 @@
 package dev.holdfast.agent.cli;
 
-import dev.holdfast.agent.config.ConfigHostChecks;
+import dev.holdfast.agent.config.ConfigHostChecks.Host;
 import dev.holdfast.agent.config.ConfigSource;
-import dev.holdfast.agent.config.Host;
 import dev.holdfast.agent.config.KeepalivedImporter;
 import dev.holdfast.agent.config.LoadedConfig;
 import dev.holdfast.agent.init.HostSurvey;
 import dev.holdfast.agent.init.InitConfigFile;
 import dev.holdfast.agent.init.InitDefaults;
-import dev.holdfast.agent.init.InitRefusal;
 import dev.holdfast.agent.init.InitRefusedException;
-import dev.holdfast.agent.init.LocalHostSurvey;
+import dev.holdfast.agent.init.InitRefusedException.InitRefusal;
 import dev.holdfast.agent.init.OtherHost;
 import dev.holdfast.agent.init.VipUsage;
 import dev.holdfast.config.report.ConfigException;
@@ -37,7 +35,6 @@ import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import picocli.CommandLine.Model.CommandSpec;
-import picocli.CommandLine.Model.OptionSpec;
 import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.ParseResult;
 
@@ -56,30 +53,30 @@ record InitCommand(Output output, Path keepalivedConf) implements Subcommand {
                         "init",
                         "Writes this host's first configuration. If another host already has the address, this host joins it."
                                 + " At a terminal, asks for missing options.")
-                .addOption(option(
+                .addOption(CommonOptions.option(
                         "--vip",
                         "ADDRESS[/PREFIX]",
                         "the virtual address (default prefix: that of this host's network)"))
-                .addOption(option(
+                .addOption(CommonOptions.option(
                         "--interface",
                         "NAME",
                         "the network interface (default: the one in the network of the address)"))
-                .addOption(option(
+                .addOption(CommonOptions.option(
                         "--virtual-router-id",
                         "ID",
                         "1..255 (default: the id of the hosts that it joins, otherwise the first free id from 51)"))
-                .addOption(option(
+                .addOption(CommonOptions.option(
                         "--nodes",
                         "NAME[=PRIORITY],...",
                         "the nodes, highest priority first (default: the Swarm's nodes, or only this host)"))
-                .addOption(option(
+                .addOption(CommonOptions.option(
                         "--peers",
                         "ADDRESS,...",
                         "for unicast: the addresses of all nodes, or swarm for the Swarm's nodes (default: multicast)"))
                 .addOption(CommonOptions.path(
                         "--output",
                         "FILE",
-                        "the file to write, or - for standard output (" + ConfigFiles.DEFAULT + ")"))
+                        "the file to write, or - for standard output (" + ConfigFileOptions.DEFAULT + ")"))
                 .addOption(
                         CommonOptions.flag(
                                 "--force",
@@ -87,17 +84,9 @@ record InitCommand(Output output, Path keepalivedConf) implements Subcommand {
                 .addOption(CommonOptions.flag("--yes", "accepts all defaults and does not ask"));
     }
 
-    private static OptionSpec option(String name, String label, String description) {
-        return OptionSpec.builder(name)
-                .paramLabel(label)
-                .type(String.class)
-                .description(description)
-                .build();
-    }
-
     @Override
     public ExitCode run(ParseResult parsed) {
-        Path file = parsed.matchedOptionValue("--output", ConfigFiles.DEFAULT);
+        Path file = parsed.matchedOptionValue("--output", ConfigFileOptions.DEFAULT);
         try {
             boolean replaces = !file.equals(STDOUT) && saysSomething(file);
             boolean force = parsed.hasMatchedOption("--force");
@@ -108,7 +97,7 @@ record InitCommand(Output output, Path keepalivedConf) implements Subcommand {
             if (asks(parsed) && !parsed.hasMatchedOption("--vip") && Files.isReadable(keepalivedConf) && takesOver()) {
                 return takeOver(file);
             }
-            HostSurvey host = LocalHostSurvey.look(SwarmConfig.dockerHost(null, System.getenv()));
+            HostSurvey host = HostSurvey.look(SwarmConfig.dockerHost(null, System.getenv()));
             // --force overrides only one refusal. Replacing a file must not also allow two holders of the address.
             return write(parsed, host, place(parsed, host, force && !replaces), file);
         } catch (IllegalArgumentException e) {
@@ -148,7 +137,7 @@ record InitCommand(Output output, Path keepalivedConf) implements Subcommand {
         } catch (ConfigException e) {
             return output.refused(e);
         }
-        imported.warnings().forEach(warning -> output.err().println("warning: " + warning.message()));
+        output.warnings(imported.warnings());
         // It may hold a password.
         return write(
                 imported.hocon(),
@@ -198,7 +187,7 @@ record InitCommand(Output output, Path keepalivedConf) implements Subcommand {
             }
             Set<ObservedAdvert> heard = Set.of();
             try {
-                VipUsage found = LocalHostSurvey.find(vip.address(), card, host);
+                VipUsage found = host.find(vip.address(), card);
                 heard = found.heard();
                 Optional<ObservedAdvert> master = found.toJoin(vip.address(), id, parsed.hasMatchedOption("--peers"));
                 if (master.isPresent()) {
@@ -429,7 +418,7 @@ record InitCommand(Output output, Path keepalivedConf) implements Subcommand {
             // Warnings show the final file name.
             String name = print ? "the configuration" : file.toString();
             Set<String> known = told.stream().map(ConfigWarning::text).collect(Collectors.toSet());
-            Stream.concat(loaded.warnings().stream(), ConfigHostChecks.of(loaded, Host.ofThisHost()).stream())
+            loaded.warningsOnThisHost().stream()
                     .filter(warning -> !known.contains(warning.text()))
                     .forEach(warning ->
                             output.err().println("warning: " + warning.message().replace(draft.toString(), name)));

@@ -3,9 +3,12 @@ package dev.holdfast.agent.cli;
 import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
+import dev.holdfast.agent.cli.Terminal.Colours;
 import dev.holdfast.config.report.ConfigException;
-import dev.holdfast.config.report.Fault;
+import dev.holdfast.config.report.ConfigFault;
+import dev.holdfast.config.report.ConfigWarning;
 import java.io.PrintWriter;
+import java.util.List;
 
 /**
  * Where commands write.
@@ -15,10 +18,15 @@ import java.io.PrintWriter;
  * @param terminal who reads it
  */
 record Output(PrintWriter out, PrintWriter err, Terminal terminal) {
+    /** Prints one line for each warning. */
+    void warnings(List<ConfigWarning> warnings) {
+        warnings.forEach(warning -> err.println("warning: " + warning.message()));
+    }
+
     /** Prints one line for each warning and fault of an invalid configuration. */
     ExitCode refused(ConfigException e) {
-        e.warnings().forEach(warning -> err.println("warning: " + warning.message()));
-        for (Fault fault : e.faults()) {
+        warnings(e.warnings());
+        for (ConfigFault fault : e.faults()) {
             err.println("error: " + fault.message());
         }
         return ExitCode.CONFIGURATION;

@@ -12,23 +12,21 @@ record RunCommand(Cli.Runner runner, Output output) implements Subcommand {
     @Override
     public CommandSpec spec() {
         return CommonOptions.command("run", "Runs the agent until TERM or INT; HUP reloads the configuration.")
-                .addArgGroup(ConfigFiles.options())
-                .addOption(ConfigFiles.configId())
+                .addArgGroup(ConfigFileOptions.options())
+                .addOption(ConfigFileOptions.configId())
                 .addOption(CommonOptions.runDir())
                 .addOption(CommonOptions.path(
                         "--state-dir", "DIR", "for state that must survive a restart (" + DEFAULT_STATE_DIR + ")"));
     }
 
     @Override
-    public ExitCode run(ParseResult parsed) {
+    public ExitCode run(ParseResult parsed) throws ConfigException {
         try {
             runner.run(
-                    ConfigFiles.source(parsed),
+                    ConfigFileOptions.source(parsed),
                     CommonOptions.runDir(parsed),
                     parsed.matchedOptionValue("--state-dir", DEFAULT_STATE_DIR));
             return ExitCode.DONE;
-        } catch (ConfigException e) {
-            return output.refused(e);
         } catch (Cli.RunFailure e) {
             return output.failed(String.valueOf(e.getMessage()));
         }

@@ -10,7 +10,6 @@ import java.time.Clock;
 import java.time.Duration;
 import java.time.ZoneId;
 import picocli.CommandLine.Model.CommandSpec;
-import picocli.CommandLine.Model.PositionalParamSpec;
 import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.ParseResult;
 
@@ -23,13 +22,7 @@ record StatusCommand(Output output) implements Subcommand {
     @Override
     public CommandSpec spec() {
         return CommonOptions.command("status", "Shows who holds each address, who is next, and the state of each host.")
-                .addPositional(PositionalParamSpec.builder()
-                        .paramLabel("HOST")
-                        .type(String.class)
-                        .index("0")
-                        .arity("0..1")
-                        .description("details of one host: its name, its address, or " + THIS_HOST)
-                        .build())
+                .addPositional(CommonOptions.argument("HOST", "0..1", "details of one host: its name, its address, or " + THIS_HOST))
                 .addOption(CommonOptions.flag(
                         "--all", "all hosts (the default for text); with --json, the status of each"))
                 .addOption(CommonOptions.flag("--json", "the same as /api/v1/status"))
@@ -38,20 +31,16 @@ record StatusCommand(Output output) implements Subcommand {
     }
 
     @Override
-    public ExitCode run(ParseResult parsed) {
+    public ExitCode run(ParseResult parsed) throws ControlException {
         if (parsed.hasMatchedOption("--watch")) {
             return watch(parsed);
         }
-        try {
-            if (parsed.hasMatchedOption("--json")) {
-                output.json(json(parsed));
-            } else {
-                output.text(text(parsed));
-            }
-            return ExitCode.DONE;
-        } catch (ControlException e) {
-            return output.failed(String.valueOf(e.getMessage()));
+        if (parsed.hasMatchedOption("--json")) {
+            output.json(json(parsed));
+        } else {
+            output.text(text(parsed));
         }
+        return ExitCode.DONE;
     }
 
     private ExitCode watch(ParseResult parsed) {

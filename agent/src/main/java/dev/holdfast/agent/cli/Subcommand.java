@@ -1,5 +1,7 @@
 package dev.holdfast.agent.cli;
 
+import dev.holdfast.agent.control.ControlException;
+import dev.holdfast.config.report.ConfigException;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.ParseResult;
 
@@ -8,6 +10,9 @@ interface Subcommand {
     /** Creates a new description of the command's name and options. */
     CommandSpec spec();
 
-    /** Runs the command. For a user's mistake it throws only {@link picocli.CommandLine.ParameterException}. */
-    ExitCode run(ParseResult parsed);
+    /**
+     * Runs the command. For a mistake on the command line it throws {@link picocli.CommandLine.ParameterException}.
+     * {@link Cli} turns each exception into a message and an exit code.
+     */
+    ExitCode run(ParseResult parsed) throws ConfigException, ControlException, InterruptedException;
 }

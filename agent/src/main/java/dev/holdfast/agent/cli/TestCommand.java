@@ -14,31 +14,27 @@ record TestCommand(Output output) implements Subcommand {
         return CommonOptions.command(
                         "test",
                         "Checks whether the services are whole: tasks, networks, published ports. Exit 0: no fault.")
-                .addOption(CommonOptions.flag("--json", "prints JSON"))
+                .addOption(CommonOptions.json())
                 .addOption(CommonOptions.runDir());
     }
 
     @Override
-    public ExitCode run(ParseResult parsed) {
-        try {
-            JsonNode answer = new ControlClient(CommonOptions.runDir(parsed), Duration.ofSeconds(40)).ask("test");
-            boolean whole = answer.path("whole").asBoolean();
-            if (parsed.hasMatchedOption("--json")) {
-                output.json(answer);
-            } else {
-                StringBuilder text = new StringBuilder();
-                answer.path("checks")
-                        .forEach(check -> text.append(mark(check))
-                                .append(check.path("from").asText())
-                                .append(": ")
-                                .append(check.path("text").asText())
-                                .append('\n'));
-                output.text(text.append(summary(answer)).append('\n').toString());
-            }
-            return whole ? ExitCode.DONE : ExitCode.FAILED;
-        } catch (ControlException e) {
-            return output.failed(String.valueOf(e.getMessage()));
+    public ExitCode run(ParseResult parsed) throws ControlException {
+        JsonNode answer = new ControlClient(CommonOptions.runDir(parsed), Duration.ofSeconds(40)).ask("test");
+        boolean whole = answer.path("whole").asBoolean();
+        if (parsed.hasMatchedOption("--json")) {
+            output.json(answer);
+        } else {
+            StringBuilder text = new StringBuilder();
+            answer.path("checks")
+                    .forEach(check -> text.append(mark(check))
+                            .append(check.path("from").asText())
+                            .append(": ")
+                            .append(check.path("text").asText())
+                            .append('\n'));
+            output.text(text.append(summary(answer)).append('\n').toString());
         }
+        return whole ? ExitCode.DONE : ExitCode.FAILED;
     }
 
     private static String mark(JsonNode check) {

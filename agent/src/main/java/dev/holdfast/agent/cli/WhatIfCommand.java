@@ -24,24 +24,20 @@ record WhatIfCommand(Output output) implements Subcommand {
                         .splitRegex(",")
                         .description("a host (cube01, 10.0.0.60), a network (eth1, 10.0.1.0/24) or a witness (gateway)")
                         .build())
-                .addOption(CommonOptions.flag("--json", "prints JSON"))
+                .addOption(CommonOptions.json())
                 .addOption(CommonOptions.runDir());
     }
 
     @Override
-    public ExitCode run(ParseResult parsed) {
+    public ExitCode run(ParseResult parsed) throws ControlException {
         String[] lost = parsed.matchedOptionValue("--lose", new String[0]);
-        try {
-            JsonNode forecast = new ControlClient(CommonOptions.runDir(parsed), Duration.ofSeconds(30))
-                    .ask("whatif", Map.of("lose", String.join(",", lost)));
-            if (parsed.hasMatchedOption("--json")) {
-                output.json(forecast);
-            } else {
-                output.text(WhatIf.text(forecast));
-            }
-            return ExitCode.DONE;
-        } catch (ControlException e) {
-            return output.failed(String.valueOf(e.getMessage()));
+        JsonNode forecast = new ControlClient(CommonOptions.runDir(parsed), Duration.ofSeconds(30))
+                .ask("whatif", Map.of("lose", String.join(",", lost)));
+        if (parsed.hasMatchedOption("--json")) {
+            output.json(forecast);
+        } else {
+            output.text(WhatIf.text(forecast));
         }
+        return ExitCode.DONE;
     }
 }

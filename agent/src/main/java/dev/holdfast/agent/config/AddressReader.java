@@ -1,7 +1,7 @@
 package dev.holdfast.agent.config;
 
 import dev.holdfast.agent.config.HoconSection.Placed;
-import dev.holdfast.config.report.FaultReason;
+import dev.holdfast.config.report.ConfigFault.FaultReason;
 import dev.holdfast.vrrp.engine.spec.AddressOptions;
 import dev.holdfast.vrrp.engine.spec.VipAddress;
 import dev.holdfast.vrrp.net.IpAddress;

@@ -1,8 +1,8 @@
 package dev.holdfast.agent.config;
 
-import dev.holdfast.config.report.Fault;
-import dev.holdfast.config.report.FaultReason;
-import dev.holdfast.config.report.WarningReason;
+import dev.holdfast.config.report.ConfigFault;
+import dev.holdfast.config.report.ConfigFault.FaultReason;
+import dev.holdfast.config.report.ConfigWarning.WarningReason;
 import dev.holdfast.vrrp.wire.Authentication;
 import dev.holdfast.vrrp.wire.HmacKey;
 import dev.holdfast.vrrp.wire.HmacMode;
@@ -27,13 +27,10 @@ final class AuthenticationReader {
     private static final String STAND_IN = "hex:" + "00".repeat(32);
 
     private final SecretFileReader store;
-    private final boolean keysElsewhere;
 
-    /** @param keysElsewhere whether an unreadable secret is only a warning, because the agent may be able to read it */
-    AuthenticationReader(ConfigReport report, SecretFileReader store, boolean keysElsewhere) {
+    AuthenticationReader(ConfigReport report, SecretFileReader store) {
         this.report = report;
         this.store = store;
-        this.keysElsewhere = keysElsewhere;
     }
 
     /**
@@ -142,7 +139,7 @@ final class AuthenticationReader {
             String id = named.name();
             if (!id.matches("[1-9]\\d{0,2}") || Integer.parseInt(id) > 255) {
                 // Hide the ID: the user may have written the key there by mistake.
-                report.fault(FaultReason.OUT_OF_RANGE, section.path("keys"), Fault.HIDDEN, ID_FORM);
+                report.fault(FaultReason.OUT_OF_RANGE, section.path("keys"), ConfigFault.HIDDEN, ID_FORM);
                 continue;
             }
             HmacKey key = key(Integer.parseInt(id), named.section());
@@ -168,23 +165,12 @@ final class AuthenticationReader {
         }
         String key = file.isPresent() ? "file" : credential.isPresent() ? "credential" : "secret";
         try {
-            String text = file.isPresent()
-                    ? store.file(file.get())
-                    : credential.isPresent() ? store.credential(credential.get()) : secret.orElseThrow();
-            return HmacKey.parse(id, text);
-        } catch (SecretFileReader.UnreadableException e) {
-            if (e.elsewhere() && keysElsewhere) {
-                report.warn(
-                        WarningReason.KEY_MISSING,
-                        section.path(key),
-                        e.what() + " can't be read here, and without it the agent does not start; accepted: "
-                                + e.accepted());
-                return HmacKey.parse(id, STAND_IN);
-            }
-            report.fault(FaultReason.UNREADABLE, section.path(key), e.what(), e.accepted());
+            return secret.or(() -> store.text(SecretFileReader.location(section, file, credential), Optional.of(STAND_IN)))
+                    .map(text -> HmacKey.parse(id, text))
+                    .orElse(null);
         } catch (IllegalArgumentException e) {
             report.fault(FaultReason.OUT_OF_RANGE, section.path(key), "", HmacKey.ACCEPTED);
+            return null;
         }
-        return null;
     }
 }

@@ -1,7 +1,11 @@
 package dev.holdfast.agent.config;
 
+import com.typesafe.config.ConfigList;
+import com.typesafe.config.ConfigValue;
+import dev.holdfast.config.report.ConfigFault.FaultReason;
 import dev.holdfast.config.text.ShellWords;
 import java.util.List;
+import java.util.Optional;
 
 /** Reads commands. */
 final class CommandReader {
@@ -18,43 +22,33 @@ final class CommandReader {
 
     private CommandReader() {}
 
-    /** Splits one string as a shell would. */
-    static Command parse(String text) {
-        return ofWords(ShellWords.split(text));
-    }
-
-    /**
-     * A command of these words.
-     *
-     * @throws NoProgramException if the first one is not an absolute path
-     */
-    static Command ofWords(List<String> words) {
-        if (words.isEmpty()) {
-            throw new NoProgramException("\"\"");
+    /** Reads a list of words, or one string that is split as a shell splits it; empty, and reported, if it is wrong. */
+    static Optional<Command> read(ConfigReport report, String key, ConfigValue value, String accepted) {
+        boolean isList = value instanceof ConfigList list && list.stream().noneMatch(HoconSection::isCompound);
+        if (HoconSection.isCompound(value) && !isList) {
+            report.fault(FaultReason.WRONG_TYPE, key, HoconSection.render(value), accepted);
+            return Optional.empty();
         }
+        List<String> words;
+        try {
+            words = value instanceof ConfigList list
+                    ? list.stream().map(HoconSection::text).toList()
+                    : ShellWords.split(HoconSection.text(value));
+        } catch (IllegalArgumentException e) {
+            report.fault(FaultReason.MALFORMED, key, "", accepted + "; " + e.getMessage());
+            return Optional.empty();
+        }
+        String program = words.isEmpty() ? "" : words.getFirst();
         // A PATH search would depend on the environment in which the agent was started.
-        if (!words.getFirst().startsWith("/") || words.getFirst().endsWith("/")) {
-            throw new NoProgramException(words.getFirst().isEmpty() ? "\"\"" : words.getFirst());
+        if (!program.startsWith("/") || program.endsWith("/")) {
+            // Show only the program: the arguments may contain a password.
+            report.fault(FaultReason.MALFORMED, key, program.isEmpty() ? "\"\"" : program, accepted);
+            return Optional.empty();
         }
         if (words.stream().anyMatch(word -> word.indexOf('\0') >= 0)) {
-            throw new IllegalArgumentException("a command must not contain a NUL character");
+            report.fault(FaultReason.MALFORMED, key, "", accepted + "; a command must not contain a NUL character");
+            return Optional.empty();
         }
-        return new Command(words);
-    }
-
-    /** The first word is not the absolute path of a program. */
-    static final class NoProgramException extends IllegalArgumentException {
-        private static final long serialVersionUID = 1L;
-
-        private final String program;
-
-        NoProgramException(String program) {
-            super("not an absolute path");
-            this.program = program;
-        }
-
-        String program() {
-            return program;
-        }
+        return Optional.of(new Command(words));
     }
 }

@@ -1,17 +1,28 @@
 package dev.holdfast.agent.config;
 
+import dev.holdfast.agent.config.NotifyConfig.Hook;
+import dev.holdfast.agent.config.TrackConfig.TrackerReference;
+import dev.holdfast.agent.config.TrackerConfig.ScriptConfig;
+import dev.holdfast.agent.config.UnsafeScriptPath.ScriptWritePolicy;
+import dev.holdfast.agent.config.VrrpConfig.GroupConfig;
 import dev.holdfast.config.report.ConfigWarning;
-import dev.holdfast.config.report.WarningReason;
+import dev.holdfast.config.report.ConfigWarning.WarningReason;
 import dev.holdfast.vrrp.engine.spec.InstanceSpec;
 import dev.holdfast.vrrp.engine.spec.Transport;
 import dev.holdfast.vrrp.engine.spec.VipAddress;
 import dev.holdfast.vrrp.engine.spec.VirtualRoute;
+import java.io.IOException;
 import java.net.InetAddress;
+import java.net.NetworkInterface;
+import java.net.SocketException;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
+import java.util.stream.Stream;
 
 /**
  * Checks a configuration against a host. All findings are warnings: an interface may appear later, and the file may be
@@ -19,10 +30,10 @@ import java.util.Optional;
  */
 public final class ConfigHostChecks {
     private final Host host;
-    private final Positions positions;
+    private final KeyPositions positions;
     private final List<ConfigWarning> warnings = new ArrayList<>();
 
-    private ConfigHostChecks(Host host, Positions positions) {
+    private ConfigHostChecks(Host host, KeyPositions positions) {
         this.host = host;
         this.positions = positions;
     }
@@ -186,5 +197,136 @@ public final class ConfigHostChecks {
     private void warn(WarningReason reason, String key, String text) {
         warnings.add(
                 new ConfigWarning(reason, positions.of(key), positions.called().apply(key), text));
+    }
+
+    /** The facts about a host that {@link ConfigHostChecks} needs. */
+    public interface Host {
+        /** Whether there is a network interface of this name. */
+        boolean hasInterface(String name);
+
+        /** The bridge or bond that an interface is a port of; empty if there is none. */
+        Optional<String> masterOf(String interfaceName);
+
+        /** Whether an interface of this host is a Wi-Fi card. */
+        static boolean isWireless(String interfaceName) {
+            return Stream.of("wireless", "phy80211")
+                    .anyMatch(entry -> Files.exists(Path.of("/sys/class/net", interfaceName, entry)));
+        }
+
+        /** Whether one of the interfaces has this address. */
+        boolean hasAddress(InetAddress address);
+
+        /** Whether there is such a user. */
+        boolean hasUser(String name);
+
+        /** Whether the path leads to something that is not a directory. */
+        boolean hasFile(Path path);
+
+        /** Whether the path leads to a directory. */
+        boolean hasDirectory(Path path);
+
+        /** Whether this process may execute the file. */
+        boolean canExecute(Path path);
+
+        /** A path through which a non-root user can change what the command runs; empty if there is none. */
+        Optional<UnsafeScriptPath> writable(Command command);
+
+        /** The beginning of the file; empty if it can't be read or is not there. */
+        Optional<String> beginningOf(Path path);
+
+        /** The host that this process runs on. */
+        static Host ofThisHost() {
+            return new ThisHost();
+        }
+
+        /** Uses the JDK, /sys and /etc/passwd. */
+        final class ThisHost implements Host {
+            private static final int BEGINNING = 64 * 1024;
+            private static final Path NETWORK = Path.of("/sys/class/net");
+
+            private ThisHost() {}
+
+            @Override
+            public boolean hasInterface(String name) {
+                // Check /sys first: in some containers the JDK omits interfaces that are down.
+                return Files.exists(NETWORK.resolve(name)) || javaKnows(name);
+            }
+
+            private static boolean javaKnows(String name) {
+                try {
+                    return NetworkInterface.getByName(name) != null;
+                } catch (SocketException e) {
+                    return false;
+                }
+            }
+
+            @Override
+            public Optional<String> masterOf(String interfaceName) {
+                Path link = NETWORK.resolve(interfaceName);
+                // Other kinds of master, such as a VRF, let their interfaces have addresses.
+                if (!Files.exists(link.resolve("brport")) && !Files.exists(link.resolve("bonding_slave"))) {
+                    return Optional.empty();
+                }
+                try {
+                    return Optional.of(Files.readSymbolicLink(link.resolve("master"))
+                            .getFileName()
+                            .toString());
+                } catch (IOException e) {
+                    return Optional.empty();
+                }
+            }
+
+            @Override
+            public boolean hasAddress(InetAddress address) {
+                try {
+                    return NetworkInterface.getByInetAddress(address) != null;
+                } catch (SocketException e) {
+                    return false;
+                }
+            }
+
+            @Override
+            public boolean hasUser(String name) {
+                try {
+                    return Files.readAllLines(Path.of("/etc/passwd"), StandardCharsets.ISO_8859_1).stream()
+                            .anyMatch(line -> line.startsWith(name + ":"));
+                } catch (IOException e) {
+                    // The users are unknown, so do not warn.
+                    return true;
+                }
+            }
+
+            @Override
+            public boolean hasFile(Path path) {
+                return Files.exists(path) && !Files.isDirectory(path);
+            }
+
+            @Override
+            public boolean hasDirectory(Path path) {
+                return Files.isDirectory(path);
+            }
+
+            @Override
+            public boolean canExecute(Path path) {
+                return Files.isExecutable(path);
+            }
+
+            @Override
+            public Optional<UnsafeScriptPath> writable(Command command) {
+                return UnsafeScriptPath.of(command);
+            }
+
+            @Override
+            public Optional<String> beginningOf(Path path) {
+                if (!Files.isRegularFile(path)) {
+                    return Optional.empty();
+                }
+                try (var in = Files.newInputStream(path)) {
+                    return Optional.of(new String(in.readNBytes(BEGINNING), StandardCharsets.ISO_8859_1));
+                } catch (IOException e) {
+                    return Optional.empty();
+                }
+            }
+        }
     }
 }

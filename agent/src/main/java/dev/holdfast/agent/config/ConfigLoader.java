@@ -3,32 +3,24 @@ package dev.holdfast.agent.config;
 import com.typesafe.config.ConfigException.Parse;
 import com.typesafe.config.ConfigObject;
 import com.typesafe.config.ConfigSyntax;
+import dev.holdfast.agent.config.HoldfastConfig.HttpConfig;
+import dev.holdfast.agent.config.HoldfastConfig.PeersConfig;
+import dev.holdfast.agent.config.UnsafeScriptPath.ScriptWritePolicy;
 import dev.holdfast.config.report.ConfigException;
-import dev.holdfast.config.report.Fault;
-import dev.holdfast.config.report.FaultReason;
+import dev.holdfast.config.report.ConfigFault;
+import dev.holdfast.config.report.ConfigFault.FaultReason;
+import dev.holdfast.config.report.ConfigWarning.WarningReason;
 import dev.holdfast.config.report.Position;
-import dev.holdfast.config.report.WarningReason;
-import dev.holdfast.config.text.Durations;
-import dev.holdfast.swarm.Endpoint;
-import dev.holdfast.swarm.HealConfig;
-import dev.holdfast.swarm.HealMode;
 import dev.holdfast.swarm.SwarmConfig;
-import dev.holdfast.swarm.Witness;
 import dev.holdfast.swarm.managers.ManagersConfig;
-import dev.holdfast.vrrp.net.IpAddress;
 import java.io.IOException;
-import java.net.InetAddress;
-import java.net.URI;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.Set;
 import java.util.function.Supplier;
 import java.util.regex.Pattern;
-import java.util.stream.Collectors;
 
 /**
  * Turns HOCON into records, or into a list of all errors. {@link ConfigHostChecks} checks separately whether this host has
@@ -37,8 +29,6 @@ import java.util.stream.Collectors;
 public final class ConfigLoader {
     private static final Pattern SECRET_LINE = Pattern.compile("(?i)pass|secret|\\bkey");
     private static final String NODE = "a name of 1..253 letters, digits, dots, - and _";
-    private static final Duration DAY = Duration.ofDays(1);
-    private static final Duration HOUR = Duration.ofHours(1);
 
     private final Map<String, String> environment;
     private final Supplier<String> hostName;
@@ -86,7 +76,7 @@ public final class ConfigLoader {
      * @throws ConfigException with all faults
      */
     public LoadedConfig load(Path file) throws ConfigException {
-        return load(file, ConfigText.read(file));
+        return load(file, ConfigFileReader.read(file));
     }
 
     /** Like {@link #load(Path)}, for a file that was already read. */
@@ -124,14 +114,14 @@ public final class ConfigLoader {
         } catch (HoconIncludes.RefusedException e) {
             throw e.why();
         } catch (com.typesafe.config.ConfigException e) {
-            position = HoconOrigins.position(name, e.origin());
+            position = KeyPositions.ofOrigin(name, e.origin());
             String culprit = includes.text(position.file()).orElse(text);
             accepted = "HOCON" + (mayShow(culprit, position.line(), e) ? " (" + plain(name, e) + ")" : "");
         } catch (StackOverflowError e) {
             position = Position.of(name);
             accepted = "HOCON (this is nested too deeply)";
         }
-        throw new ConfigException(List.of(new Fault(FaultReason.SYNTAX, position, "", "", accepted)));
+        throw new ConfigException(List.of(new ConfigFault(FaultReason.SYNTAX, position, "", "", accepted)));
     }
 
     /**
@@ -164,25 +154,26 @@ public final class ConfigLoader {
                 http.bool("keepalived-metrics", false));
         http.finish();
 
-        SecretFileReader keys = new SecretFileReader(environment);
+        SecretFileReader keys = new SecretFileReader(report, environment, keysElsewhere);
         HoconSection vrrp = holdfast.section("vrrp");
         ScriptWritePolicy writers =
                 vrrp.choice("script-writers", List.of(ScriptWritePolicy.values()), ScriptWritePolicy.GROUP);
         InstanceReader reader = new InstanceReader(
                 report,
                 node,
-                TrackerReader.read(vrrp, writers, report),
-                new AuthenticationReader(report, keys, keysElsewhere),
+                new TrackerReader(vrrp, writers, report),
+                new AuthenticationReader(report, keys),
                 new HookReader(writers));
         VrrpConfig vrrpConfig = reader.instances(vrrp);
         vrrp.finish();
 
         HoconSection watched = holdfast.section("swarm");
         HoconSection healing = watched.section("heal");
-        ManagersConfig managers = new ManagersReader(report, keys, keysElsewhere).read(watched, healing);
-        SwarmConfig swarm = swarm(watched, healing, report, reader.virtualAddresses());
+        SwarmReader swarmReader = new SwarmReader(report, keys, environment);
+        ManagersConfig managers = swarmReader.managers(watched, healing);
+        SwarmConfig swarm = swarmReader.swarm(watched, healing, reader.virtualAddresses());
         PeersConfig peers =
-                new PeersReader(report, keys, keysElsewhere).read(holdfast.section("peers"), reader.virtualAddresses());
+                new PeersReader(report, keys).read(holdfast.section("peers"), reader.virtualAddresses());
         holdfast.finish();
         if (!swarm.enabled() && vrrpConfig.tracksSwarm()) {
             report.fault(
@@ -202,130 +193,5 @@ public final class ConfigLoader {
             throw new IllegalArgumentException(NODE);
         }
         return text;
-    }
-
-    private SwarmConfig swarm(
-            HoconSection swarm, HoconSection healing, ConfigReport report, Set<IpAddress> virtualAddresses) {
-        Set<InetAddress> vips =
-                virtualAddresses.stream().map(IpAddress::toInetAddress).collect(Collectors.toSet());
-        boolean enabled = swarm.bool("enabled", true);
-        String hostForm = "unix:///PATH or tcp://HOST:PORT";
-        Optional<URI> configured = swarm.scalar("docker-host", hostForm, ConfigLoader::dockerHost);
-        URI dockerHost = configured.orElseGet(() -> dockerHostOfEnvironment(swarm, report, hostForm));
-
-        String notVirtual = "an address of this host itself, never a virtual address";
-        Optional<InetAddress> advertise = swarm.scalar(
-                "advertise-address",
-                notVirtual,
-                text -> hostAddress(text, notVirtual).toInetAddress());
-        advertise
-                .filter(vips::contains)
-                .ifPresent(address -> report.fault(
-                        FaultReason.CONFLICT, swarm.path("advertise-address"), address.getHostAddress(), notVirtual));
-        HealConfig heal = heal(healing, report, vips, dockerHost.equals(SwarmConfig.DEFAULT_DOCKER_HOST));
-        swarm.finish();
-        return new SwarmConfig(enabled, dockerHost, advertise.orElse(null), heal, vips);
-    }
-
-    private static HealConfig heal(HoconSection heal, ConfigReport report, Set<InetAddress> vips, boolean usualEngine) {
-        HealConfig defaults = HealConfig.defaults();
-        HealMode policy = heal.choice("policy", List.of(HealMode.values()), defaults.mode());
-        Duration least = Duration.ofMillis(100);
-        Duration hold = heal.duration("hold", least, HOUR, defaults.hold());
-        String witnessForm = "a list, each item " + Witness.ACCEPTED + ", and none a virtual address";
-        List<HoconSection.Placed<Witness>> witnesses = heal.list("witnesses", witnessForm, text -> {
-            Witness witness = Witness.parse(text);
-            if (witness == null) {
-                throw new IllegalArgumentException(witnessForm);
-            }
-            // A MASTER answers for a virtual address itself, even when it is cut off from the network.
-            boolean virtual = switch (witness) {
-                case Witness.Gateway() -> false;
-                case Witness.Host(InetAddress address) -> vips.contains(address);
-                case Witness.Tcp(Endpoint endpoint) ->
-                    vips.stream().anyMatch(vip -> vip.getHostAddress().equals(endpoint.host()));
-            };
-            if (virtual) {
-                throw new HoconSection.OutOfRangeException(witnessForm);
-            }
-            return witness;
-        });
-        HoconSection backoff = heal.section("backoff");
-        Duration min = backoff.duration("min", least, HOUR, defaults.backoffMin());
-        Duration longest = min.compareTo(defaults.backoffMax()) > 0 ? min : defaults.backoffMax();
-        Duration max = backoff.duration("max", least, HOUR, longest);
-        if (max.compareTo(min) < 0) {
-            report.fault(
-                    FaultReason.CONFLICT,
-                    backoff.path("max"),
-                    Durations.format(max),
-                    "not less than min, which is " + Durations.format(min));
-            max = min;
-        }
-        backoff.finish();
-        int attempts = heal.integer("max-attempts", 1, 100, defaults.maxAttempts());
-        Duration cooldown = heal.duration("cooldown", Duration.ofSeconds(1), DAY, defaults.cooldown());
-        Duration grace = heal.duration("boot-grace", Duration.ZERO, HOUR, defaults.bootGrace());
-        Duration patience = heal.duration("patience", Duration.ZERO, DAY, defaults.patience());
-        // An engine on a non-default socket has a different systemd unit, or none.
-        List<String> usual = usualEngine ? HealConfig.RESTART_BY_SYSTEMD : List.of();
-        List<String> restart = heal.isEmptyList("restart-engine")
-                ? List.of()
-                : heal.command("restart-engine").map(Command::argv).orElse(usual);
-        heal.finish();
-        return new HealConfig(
-                policy,
-                hold,
-                HoconSection.Placed.values(witnesses),
-                min,
-                max,
-                attempts,
-                cooldown,
-                grace,
-                patience,
-                restart);
-    }
-
-    private URI dockerHostOfEnvironment(HoconSection swarm, ConfigReport report, String form) {
-        String host = Optional.ofNullable(environment.get("DOCKER_HOST"))
-                .filter(text -> !text.isBlank())
-                .orElse(SwarmConfig.DEFAULT_DOCKER_HOST.toString());
-        try {
-            return dockerHost(host);
-        } catch (IllegalArgumentException e) {
-            if (!swarm.has("docker-host")) {
-                report.fault(
-                        FaultReason.MALFORMED,
-                        swarm.path("docker-host") + " (from the environment's DOCKER_HOST)",
-                        host.contains("@") ? Fault.HIDDEN : host,
-                        form);
-            }
-            return SwarmConfig.DEFAULT_DOCKER_HOST;
-        }
-    }
-
-    private static URI dockerHost(String text) {
-        URI uri = URI.create(text);
-        boolean unix = "unix".equals(uri.getScheme())
-                && uri.getHost() == null
-                && uri.getPath() != null
-                && uri.getPath().length() > 1;
-        boolean tcp = "tcp".equals(uri.getScheme())
-                && uri.getHost() != null
-                && uri.getPort() > 0
-                && uri.getPort() <= 65_535
-                && uri.getUserInfo() == null;
-        if (!unix && !tcp) {
-            throw new IllegalArgumentException(text);
-        }
-        return uri;
-    }
-
-    private static IpAddress hostAddress(String text, String accepted) {
-        IpAddress address = IpAddress.parse(text);
-        if (!NameRules.isHostAddress(address)) {
-            throw new HoconSection.OutOfRangeException(accepted);
-        }
-        return address;
     }
 }

@@ -1,16 +1,17 @@
 package dev.holdfast.agent.config;
 
 import dev.holdfast.config.report.ConfigException;
+import dev.holdfast.config.report.ConfigFault;
+import dev.holdfast.config.report.ConfigFault.FaultReason;
 import dev.holdfast.config.report.ConfigWarning;
-import dev.holdfast.config.report.Fault;
-import dev.holdfast.config.report.FaultReason;
+import dev.holdfast.config.report.ConfigWarning.WarningReason;
 import dev.holdfast.config.report.Position;
-import dev.holdfast.config.report.WarningReason;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.function.UnaryOperator;
 
 /** Collects the errors and warnings of one file, so that the user sees all of them at once. */
 final class ConfigReport {
@@ -18,7 +19,7 @@ final class ConfigReport {
 
     private final String file;
     private final Map<String, Position> places = new HashMap<>();
-    private final List<Fault> faults = new ArrayList<>();
+    private final List<ConfigFault> faults = new ArrayList<>();
     private final List<ConfigWarning> warnings = new ArrayList<>();
 
     ConfigReport(String file) {
@@ -35,16 +36,16 @@ final class ConfigReport {
         places.put(key, position);
     }
 
-    Positions positions() {
-        return new Positions(file, places);
+    KeyPositions positions() {
+        return new KeyPositions(file, places, UnaryOperator.identity());
     }
 
     void fault(FaultReason reason, String key, String value, String accepted) {
-        faults.add(new Fault(reason, Positions.of(file, places, key), key, shown(value), accepted));
+        faults.add(new ConfigFault(reason, KeyPositions.of(file, places, key), key, shown(value), accepted));
     }
 
     void warn(WarningReason reason, String key, String text) {
-        warnings.add(new ConfigWarning(reason, Positions.of(file, places, key), key, text));
+        warnings.add(new ConfigWarning(reason, KeyPositions.of(file, places, key), key, text));
     }
 
     List<ConfigWarning> warnings() {
@@ -57,7 +58,7 @@ final class ConfigReport {
         if (!faults.isEmpty()) {
             throw new ConfigException(
                     faults.stream()
-                            .sorted(Comparator.comparing(Fault::position))
+                            .sorted(Comparator.comparing(ConfigFault::position))
                             .toList(),
                     warnings());
         }

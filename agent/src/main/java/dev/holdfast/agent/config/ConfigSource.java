@@ -2,9 +2,14 @@ package dev.holdfast.agent.config;
 
 import dev.holdfast.config.report.ConfigException;
 import java.nio.file.Path;
+import java.util.regex.Pattern;
 
 /** Loads a configuration for this host, from HOCON or from a keepalived.conf. */
 public final class ConfigSource {
+    private static final Pattern KEEPALIVED = Pattern.compile(
+            "[!@~]|\\$\\w+=|include[rmwba]?\\s++(?!\"|\\w+\\()"
+                    + "|(global_defs|garp_group|bfd_instance|track_file|(static|vrrp|lvs|virtual_server)_\\w+|virtual_server)\\b");
+
     private ConfigSource() {}
 
     /**
@@ -18,8 +23,8 @@ public final class ConfigSource {
 
     private static LoadedConfig load(Path file, ConfigLoader loader) throws ConfigException {
         // A pipe can be read only once.
-        String text = ConfigText.read(file);
-        return KeepalivedImporter.isKeepalived(text)
+        String text = ConfigFileReader.read(file);
+        return isKeepalived(text)
                 ? KeepalivedImporter.load(KeepalivedImporter.convertText(file, text), loader)
                 : loader.load(file, text);
     }
@@ -27,10 +32,20 @@ public final class ConfigSource {
     /** Whether {@link #load(Path)} treats the file as a keepalived.conf; false if it can't be read. */
     public static boolean isKeepalived(Path file) {
         try {
-            return KeepalivedImporter.isKeepalived(ConfigText.read(file));
+            return isKeepalived(ConfigFileReader.read(file));
         } catch (ConfigException e) {
             return false;
         }
+    }
+
+    /** Whether a text is a keepalived.conf rather than HOCON. The first line that is not a comment decides. */
+    static boolean isKeepalived(String text) {
+        return text.lines()
+                .map(String::strip)
+                .filter(line -> !line.isEmpty() && !line.startsWith("#") && !line.startsWith("//"))
+                .findFirst()
+                .filter(line -> KEEPALIVED.matcher(line).lookingAt())
+                .isPresent();
     }
 
     /**
@@ -42,13 +57,8 @@ public final class ConfigSource {
         return load(file, ConfigLoader.ofThisHost().toJudge());
     }
 
-    /** Like {@link #judge(Path)}, for a keepalived.conf. */
-    public static LoadedConfig judgeKeepalived(Path keepalivedConf) throws ConfigException {
-        return judgeKeepalived(keepalivedConf, KeepalivedImporter.defaultConfigId());
-    }
-
     /**
-     * Like {@link #judgeKeepalived(Path)}, for a host with a different name.
+     * Like {@link #judge(Path)}, for a keepalived.conf.
      *
      * @param configId the name that {@code @id} lines are compared with
      */
@@ -60,15 +70,6 @@ public final class ConfigSource {
 
     /**
      * Loads a keepalived.conf; faults and warnings cite its lines.
-     *
-     * @throws ConfigException with all faults
-     */
-    public static LoadedConfig loadKeepalived(Path keepalivedConf) throws ConfigException {
-        return loadKeepalived(keepalivedConf, KeepalivedImporter.defaultConfigId());
-    }
-
-    /**
-     * Like {@link #loadKeepalived(Path)}, for a host with a different name.
      *
      * @param configId the name that {@code @id} lines are compared with
      */

@@ -1,9 +1,10 @@
 package dev.holdfast.agent.config;
 
 import dev.holdfast.agent.config.HoconSection.Placed;
-import dev.holdfast.config.report.FaultReason;
+import dev.holdfast.agent.config.VrrpConfig.GroupConfig;
+import dev.holdfast.config.report.ConfigFault.FaultReason;
+import dev.holdfast.config.report.ConfigWarning.WarningReason;
 import dev.holdfast.config.report.Suggestions;
-import dev.holdfast.config.report.WarningReason;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -60,9 +61,7 @@ final class GroupReader {
                         member.path(),
                         name,
                         "the name of an instance under holdfast.vrrp.instances (" + known + ")"
-                                + Suggestions.closest(name, instances.keySet())
-                                        .map(meant -> "; did you mean " + meant + "?")
-                                        .orElse(""));
+                                + Suggestions.didYouMean(name, instances.keySet()));
                 continue;
             }
             String other = groupOf.putIfAbsent(name, group);

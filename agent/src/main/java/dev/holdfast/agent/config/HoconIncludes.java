@@ -10,8 +10,8 @@ import com.typesafe.config.ConfigObject;
 import com.typesafe.config.ConfigParseOptions;
 import com.typesafe.config.ConfigSyntax;
 import dev.holdfast.config.report.ConfigException;
-import dev.holdfast.config.report.Fault;
-import dev.holdfast.config.report.FaultReason;
+import dev.holdfast.config.report.ConfigFault;
+import dev.holdfast.config.report.ConfigFault.FaultReason;
 import dev.holdfast.config.report.Position;
 import java.io.File;
 import java.net.URL;
@@ -120,7 +120,7 @@ final class HoconIncludes implements ConfigIncluder, ConfigIncluderFile, ConfigI
                         .toList();
         found = found.stream().filter(Files::exists).toList();
         if (found.isEmpty() && !context.parseOptions().getAllowMissing()) {
-            throw new RefusedException(ConfigText.missing(named));
+            throw new RefusedException(ConfigFileReader.missing(named));
         }
         ConfigObject included = ConfigFactory.empty().root();
         for (Path file : found) {
@@ -142,7 +142,7 @@ final class HoconIncludes implements ConfigIncluder, ConfigIncluderFile, ConfigI
                 .orElse(ConfigSyntax.CONF);
         try {
             return new HoconIncludes(name, Optional.of(file.resolveSibling("")), depth + 1, texts, files)
-                    .parse(ConfigText.read(file), syntax);
+                    .parse(ConfigFileReader.read(file), syntax);
         } catch (ConfigException e) {
             throw new RefusedException(e);
         }
@@ -165,6 +165,6 @@ final class HoconIncludes implements ConfigIncluder, ConfigIncluderFile, ConfigI
 
     private RefusedException refused(String accepted) {
         return new RefusedException(new ConfigException(
-                List.of(new Fault(FaultReason.OUT_OF_RANGE, Position.of(includer), "include", "", accepted))));
+                List.of(new ConfigFault(FaultReason.OUT_OF_RANGE, Position.of(includer), "include", "", accepted))));
     }
 }

@@ -6,8 +6,8 @@ import com.typesafe.config.ConfigOrigin;
 import com.typesafe.config.ConfigUtil;
 import com.typesafe.config.ConfigValue;
 import com.typesafe.config.ConfigValueType;
-import dev.holdfast.config.report.Fault;
-import dev.holdfast.config.report.FaultReason;
+import dev.holdfast.config.report.ConfigFault;
+import dev.holdfast.config.report.ConfigFault.FaultReason;
 import dev.holdfast.config.report.Position;
 import dev.holdfast.config.report.Suggestions;
 import dev.holdfast.config.text.Durations;
@@ -98,7 +98,7 @@ final class HoconSection {
     }
 
     private Position position(ConfigOrigin origin) {
-        return HoconOrigins.position(report.file(), origin);
+        return KeyPositions.ofOrigin(report.file(), origin);
     }
 
     /** The section under a key; empty if it is not there. */
@@ -117,7 +117,7 @@ final class HoconSection {
             return new HoconSection(report, path(key), inner, secret);
         }
         if (value != null) {
-            String shown = secret ? Fault.HIDDEN : render(value);
+            String shown = secret ? ConfigFault.HIDDEN : render(value);
             report.fault(FaultReason.WRONG_TYPE, path(key), shown, "an object, " + key + " { ... }");
         }
         return new HoconSection(report, path(key), null, secret);
@@ -235,14 +235,14 @@ final class HoconSection {
     }
 
     private <T> Optional<T> read(String key, ConfigValue value, String accepted, Function<String, T> parse) {
-        if (value.valueType() == ConfigValueType.OBJECT || value.valueType() == ConfigValueType.LIST) {
-            report.fault(FaultReason.WRONG_TYPE, key, secret ? Fault.HIDDEN : render(value), accepted);
+        if (isCompound(value)) {
+            report.fault(FaultReason.WRONG_TYPE, key, secret ? ConfigFault.HIDDEN : render(value), accepted);
             return Optional.empty();
         }
         String text = text(value);
         // A URL may hold a user's password.
         boolean hidden = secret || (text.contains("://") && text.contains("@"));
-        String shown = hidden ? Fault.HIDDEN : text.isEmpty() ? "\"\"" : text;
+        String shown = hidden ? ConfigFault.HIDDEN : text.isEmpty() ? "\"\"" : text;
         try {
             return Optional.of(parse.apply(text));
         } catch (OutOfRangeException e) {
@@ -256,7 +256,7 @@ final class HoconSection {
     /** The items of a list that {@code parse} reads; wrong ones are reported and left out. */
     <T> List<Placed<T>> list(String key, String accepted, Function<String, T> parse) {
         List<Placed<T>> items = new ArrayList<>();
-        for (Item item : items(key, accepted)) {
+        for (Item item : items(key, accepted, secret)) {
             read(item.path(), item.value(), accepted, parse)
                     .ifPresent(value -> items.add(new Placed<>(item.path(), value)));
         }
@@ -267,7 +267,7 @@ final class HoconSection {
     <T> List<Placed<T>> list(
             String key, String accepted, Function<String, T> parse, Function<HoconSection, Optional<T>> object) {
         List<Placed<T>> items = new ArrayList<>();
-        for (Item item : items(key, accepted)) {
+        for (Item item : items(key, accepted, secret)) {
             Optional<T> value = item.value() instanceof ConfigObject inner
                     ? object.apply(new HoconSection(report, item.path(), inner, secret))
                     : read(item.path(), item.value(), accepted, parse);
@@ -284,7 +284,7 @@ final class HoconSection {
                 object.apply(new HoconSection(report, item.path(), inner, true))
                         .ifPresent(found -> items.add(new Placed<>(item.path(), found)));
             } else {
-                report.fault(FaultReason.WRONG_TYPE, item.path(), Fault.HIDDEN, accepted);
+                report.fault(FaultReason.WRONG_TYPE, item.path(), ConfigFault.HIDDEN, accepted);
             }
         }
         return items;
@@ -305,10 +305,10 @@ final class HoconSection {
     <T> List<T> commands(
             String key, String accepted, Function<Command, T> plain, Function<HoconSection, Optional<T>> object) {
         List<T> commands = new ArrayList<>();
-        for (Item item : items(key, accepted)) {
+        for (Item item : items(key, accepted, secret)) {
             Optional<T> read = item.value() instanceof ConfigObject inner
                     ? object.apply(new HoconSection(report, item.path(), inner, secret))
-                    : command(item.path(), item.value(), CommandReader.ACCEPTED_ITEM)
+                    : CommandReader.read(report, item.path(), item.value(), CommandReader.ACCEPTED_ITEM)
                             .map(plain);
             read.ifPresent(commands::add);
         }
@@ -326,61 +326,8 @@ final class HoconSection {
     /** A command: a list of words, or one string that is split as a shell splits it. */
     Optional<Command> command(String key) {
         ConfigValue value = take(key);
-        return value == null ? Optional.empty() : command(path(key), value, CommandReader.ACCEPTED);
+        return value == null ? Optional.empty() : CommandReader.read(report, path(key), value, CommandReader.ACCEPTED);
     }
-
-    private Optional<Command> command(String key, ConfigValue value, String accepted) {
-        boolean words = value instanceof ConfigList list && list.stream().noneMatch(HoconSection::isCompound);
-        if (isCompound(value) && !words) {
-            report.fault(FaultReason.WRONG_TYPE, key, render(value), accepted);
-            return Optional.empty();
-        }
-        try {
-            return Optional.of(
-                    value instanceof ConfigList list
-                            ? CommandReader.ofWords(
-                                    list.stream().map(HoconSection::text).toList())
-                            : CommandReader.parse(text(value)));
-        } catch (CommandReader.NoProgramException e) {
-            // Show only the program: the arguments may contain a password.
-            report.fault(FaultReason.MALFORMED, key, e.program(), accepted);
-        } catch (IllegalArgumentException e) {
-            report.fault(FaultReason.MALFORMED, key, "", accepted + "; " + e.getMessage());
-        }
-        return Optional.empty();
-    }
-
-    /** What is tracked: each item a name, or an object of name, weight and reverse. */
-    List<Reference> references(String key, int maxWeight) {
-        String accepted = "a list of names or of { name = NAME, weight = -" + maxWeight + ".." + maxWeight
-                + ", reverse = true or false }";
-        List<Reference> references = new ArrayList<>();
-        for (Item item : items(key, accepted)) {
-            if (item.value() instanceof ConfigObject inner) {
-                HoconSection section = new HoconSection(report, item.path(), inner, secret);
-                Optional<String> name = section.required("name", "a name", HoconSection::nonEmpty);
-                Optional<Integer> weight = section.optionalInteger("weight", -maxWeight, maxWeight);
-                Optional<Boolean> reverse = section.optionalBool("reverse");
-                section.finish();
-                name.ifPresent(n -> references.add(new Reference(item.path(), n, weight, reverse)));
-            } else {
-                read(item.path(), item.value(), accepted, HoconSection::nonEmpty)
-                        .ifPresent(name ->
-                                references.add(new Reference(item.path(), name, Optional.empty(), Optional.empty())));
-            }
-        }
-        return references;
-    }
-
-    /**
-     * One entry of a track list.
-     *
-     * @param path its place in the list
-     * @param name what it refers to
-     * @param weight the entry's own weight, if it has one
-     * @param reverse whether up and down are swapped, if the entry sets it
-     */
-    record Reference(String path, String name, Optional<Integer> weight, Optional<Boolean> reverse) {}
 
     /** As {@link #scalar}, for a key that must be there. */
     <T> Optional<T> required(String key, String accepted, Function<String, T> parse) {
@@ -397,10 +344,6 @@ final class HoconSection {
 
     private record Item(String path, ConfigValue value) {}
 
-    private List<Item> items(String key, String accepted) {
-        return items(key, accepted, secret);
-    }
-
     private List<Item> items(String key, String accepted, boolean hidden) {
         List<Item> items = new ArrayList<>();
         ConfigValue value = take(key);
@@ -412,7 +355,7 @@ final class HoconSection {
                 items.add(new Item(itemPath, item));
             }
         } else if (value != null) {
-            report.fault(FaultReason.WRONG_TYPE, path(key), hidden ? Fault.HIDDEN : render(value), accepted);
+            report.fault(FaultReason.WRONG_TYPE, path(key), hidden ? ConfigFault.HIDDEN : render(value), accepted);
         }
         return items;
     }
@@ -448,26 +391,26 @@ final class HoconSection {
                 .findFirst();
     }
 
-    private static String nonEmpty(String text) {
+    static String nonEmpty(String text) {
         if (text.isBlank()) {
             throw new IllegalArgumentException("a name");
         }
         return text;
     }
 
-    private static boolean isCompound(ConfigValue value) {
+    static boolean isCompound(ConfigValue value) {
         return value.valueType() == ConfigValueType.OBJECT || value.valueType() == ConfigValueType.LIST;
     }
 
     /** The scalar as it was written, so that 1.50 is not shown as 1.5. */
-    private static String text(ConfigValue value) {
+    static String text(ConfigValue value) {
         return value.valueType() == ConfigValueType.NULL
                 ? "null"
                 : value.atKey("value").getString("value");
     }
 
     /** Formats a value for a message. Hides the contents of lists and objects, which may be secret. */
-    private static String render(ConfigValue value) {
+    static String render(ConfigValue value) {
         return switch (value.valueType()) {
             case OBJECT -> "{...}";
             case LIST -> "[...]";

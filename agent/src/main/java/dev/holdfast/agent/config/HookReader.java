@@ -1,5 +1,7 @@
 package dev.holdfast.agent.config;
 
+import dev.holdfast.agent.config.NotifyConfig.Hook;
+import dev.holdfast.agent.config.UnsafeScriptPath.ScriptWritePolicy;
 import dev.holdfast.config.text.Durations;
 import java.time.Duration;
 import java.util.List;

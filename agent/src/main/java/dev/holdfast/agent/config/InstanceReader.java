@@ -1,9 +1,9 @@
 package dev.holdfast.agent.config;
 
 import dev.holdfast.agent.config.HoconSection.Placed;
-import dev.holdfast.config.report.FaultReason;
-import dev.holdfast.config.report.Suggestions;
-import dev.holdfast.config.report.WarningReason;
+import dev.holdfast.agent.config.VrrpConfig.GroupConfig;
+import dev.holdfast.config.report.ConfigFault.FaultReason;
+import dev.holdfast.config.report.ConfigWarning.WarningReason;
 import dev.holdfast.config.text.Durations;
 import dev.holdfast.vrrp.engine.spec.AnnounceSpec;
 import dev.holdfast.vrrp.engine.spec.InstanceSpec;
@@ -41,8 +41,7 @@ final class InstanceReader {
     private final PriorityReader priorities;
     private final AuthenticationReader authentication;
     private final HookReader hookReader;
-    private final List<TrackerConfig> trackers;
-    private final Set<TrackerConfig> used = new HashSet<>();
+    private final TrackerReader trackers;
     private final Set<IpAddress> virtualAddresses = new LinkedHashSet<>();
     private final Map<LinkAddress, String> claimed = new HashMap<>();
     private final Map<Router, List<Sharer>> routers = new HashMap<>();
@@ -62,7 +61,7 @@ final class InstanceReader {
     InstanceReader(
             ConfigReport report,
             String node,
-            List<TrackerConfig> trackers,
+            TrackerReader trackers,
             AuthenticationReader authentication,
             HookReader hookReader) {
         this.report = report;
@@ -89,25 +88,14 @@ final class InstanceReader {
             NameRules.check(report, named.section().path(), named.name());
             instances.add(instance(named.name(), named.section(), general));
         }
-        List<GroupConfig> groups = new GroupReader(report, instances).groups(vrrp, this::track, hookReader::read);
+        List<GroupConfig> groups = new GroupReader(report, instances).groups(vrrp, trackers::track, hookReader::read);
         Duration startupDelay = vrrp.duration("startup-delay", Duration.ZERO, LONGEST_STARTUP_DELAY, Duration.ZERO);
-        for (TrackerConfig tracker : trackers) {
-            if (!used.contains(tracker)) {
-                String kind = tracker.kind().label();
-                report.warn(
-                        tracker.kind() == TrackerKind.SCRIPT
-                                ? WarningReason.UNUSED_SCRIPT
-                                : WarningReason.UNUSED_TRACKER,
-                        vrrp.path(tracker.kind().key()) + "." + HoconSection.keyOf(tracker.name()),
-                        "no instance tracks this " + kind + ", so it is never "
-                                + (tracker.kind() == TrackerKind.SCRIPT ? "run" : "checked"));
-            }
-        }
+        trackers.warnOfUnused(vrrp);
         HoconSection notify = vrrp.section("notify");
         Optional<Path> fifo = notify.scalar("fifo", "the absolute path of a FIFO", TrackerReader::path);
         notify.finish();
         return new VrrpConfig(
-                instances, trackers, groups, startupDelay, fifo, realTime, announce.perSecond(), priorities.nodes());
+                instances, trackers.defined(), groups, startupDelay, fifo, realTime, announce.perSecond(), priorities.nodes());
     }
 
     /** The addresses of all instances read so far. */
@@ -173,7 +161,7 @@ final class InstanceReader {
         }
         Optional<VirtualMac> virtualMac = virtualMacs.read(section, name, family, virtualRouterId, transport);
         AnnounceSpec announce = AnnounceReader.ofInstance(section.section("announce"), announcements);
-        TrackConfig track = track(section.section("track"));
+        TrackConfig track = trackers.track(section.section("track"));
         priorities.checkFailover(section, track, preempt);
         NotifyConfig hooks = hookReader
                 .read(section.section("notify"))
@@ -314,71 +302,5 @@ final class InstanceReader {
                     }
                 })
                 .orElse(automatic);
-    }
-
-    private TrackConfig track(HoconSection section) {
-        List<TrackerReference> scripts = references(section, TrackerKind.SCRIPT);
-        List<TrackerReference> checks = references(section, TrackerKind.CHECK);
-        List<TrackerReference> files = references(section, TrackerKind.FILE);
-        List<TrackerReference> processes = references(section, TrackerKind.PROCESS);
-        List<TrackerReference> interfaces = interfaces(section);
-        Optional<SwarmTracking> swarm = SwarmTrackingReader.read(section, report);
-        section.finish();
-        return new TrackConfig(scripts, interfaces, checks, files, processes, swarm);
-    }
-
-    private List<TrackerReference> references(HoconSection section, TrackerKind kind) {
-        List<TrackerConfig> candidates =
-                trackers.stream().filter(tracker -> tracker.kind() == kind).toList();
-        List<String> names = candidates.stream().map(TrackerConfig::name).toList();
-        List<TrackerReference> tracked = new ArrayList<>();
-        Set<String> seen = new HashSet<>();
-        for (HoconSection.Reference reference : section.references(kind.key(), TrackerReader.maxWeight(kind))) {
-            Optional<TrackerConfig> found = candidates.stream()
-                    .filter(candidate -> candidate.name().equals(reference.name()))
-                    .findFirst();
-            if (found.isEmpty()) {
-                String known = names.isEmpty() ? "there is none" : String.join(", ", names);
-                String accepted = "the name of a " + kind.label() + " under holdfast.vrrp." + kind.key() + " (" + known
-                        + ")"
-                        + Suggestions.closest(reference.name(), names)
-                                .map(meant -> "; did you mean " + meant + "?")
-                                .orElse("");
-                report.fault(FaultReason.DANGLING_REFERENCE, reference.path(), reference.name(), accepted);
-            } else if (!seen.add(reference.name())) {
-                report.fault(
-                        FaultReason.DUPLICATE, reference.path(), reference.name(), "each " + kind.label() + " once");
-            } else {
-                used.add(found.get());
-                tracked.add(new TrackerReference(
-                        reference.name(),
-                        reference.weight().orElse(found.get().weight()),
-                        reference.reverse().orElse(found.get().reverse())));
-            }
-        }
-        return tracked;
-    }
-
-    private List<TrackerReference> interfaces(HoconSection section) {
-        List<TrackerReference> interfaces = new ArrayList<>();
-        Set<String> seen = new HashSet<>();
-        for (HoconSection.Reference reference :
-                section.references(TrackerKind.INTERFACE.key(), TrackerReader.maxWeight(TrackerKind.INTERFACE))) {
-            try {
-                NameRules.networkInterface(reference.name());
-            } catch (IllegalArgumentException e) {
-                report.fault(FaultReason.MALFORMED, reference.path(), reference.name(), NameRules.INTERFACE_FORM);
-                continue;
-            }
-            if (!seen.add(reference.name())) {
-                report.fault(FaultReason.DUPLICATE, reference.path(), reference.name(), "each interface once");
-                continue;
-            }
-            interfaces.add(new TrackerReference(
-                    reference.name(),
-                    reference.weight().orElse(0),
-                    reference.reverse().orElse(false)));
-        }
-        return interfaces;
     }
 }

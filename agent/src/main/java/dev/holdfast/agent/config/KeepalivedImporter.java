@@ -1,12 +1,13 @@
 package dev.holdfast.agent.config;
 
+import dev.holdfast.agent.config.ConfigHostChecks.Host;
 import dev.holdfast.config.report.ConfigException;
+import dev.holdfast.config.report.ConfigFault;
+import dev.holdfast.config.report.ConfigFault.FaultReason;
 import dev.holdfast.config.report.ConfigWarning;
-import dev.holdfast.config.report.Fault;
-import dev.holdfast.config.report.FaultReason;
+import dev.holdfast.config.report.ConfigWarning.WarningReason;
 import dev.holdfast.config.report.Position;
-import dev.holdfast.config.report.WarningReason;
-import dev.holdfast.keepalived.Conversion;
+import dev.holdfast.keepalived.ConversionResult;
 import dev.holdfast.keepalived.ImportContext;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -18,14 +19,10 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.BiFunction;
-import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 
 /** Converts a keepalived.conf into HOCON for {@link ConfigLoader}, or reports why it can't. */
 public final class KeepalivedImporter {
-    private static final Pattern KEEPALIVED = Pattern.compile(
-            "[!@~]|\\$\\w+=|include[rmwba]?\\s++(?!\"|\\w+\\()"
-                    + "|(global_defs|garp_group|bfd_instance|track_file|(static|vrrp|lvs|virtual_server)_\\w+|virtual_server)\\b");
 
     private KeepalivedImporter() {}
 
@@ -50,22 +47,14 @@ public final class KeepalivedImporter {
     /**
      * Converts a keepalived.conf and checks that the result loads.
      *
-     * @throws ConfigException with all faults, at their lines of the keepalived.conf
-     */
-    public static Imported importFile(Path file) throws ConfigException {
-        return importFile(file, defaultConfigId());
-    }
-
-    /**
-     * Like {@link #importFile(Path)}, for the given host name.
-     *
      * @param configId the name that {@code @id} lines are compared with
+     * @throws ConfigException with all faults, at their lines of the keepalived.conf
      */
     public static Imported importFile(Path file, String configId) throws ConfigException {
         Set<ConfigWarning> warnings = new LinkedHashSet<>();
         // The result may be for another host, so it keeps the checks that this one can't run.
         Imported imported = imported(convert(file, configId, (program, user) -> {
-            ExecutableCheck.why(program, user).ifPresent(why -> warnings.add(keptCheck(file, why)));
+            KeepalivedScriptCheck.why(program, user).ifPresent(why -> warnings.add(keptCheck(file, why)));
             return Optional.empty();
         }));
         warnings.addAll(imported.warnings());
@@ -82,66 +71,56 @@ public final class KeepalivedImporter {
                         + " If it fails on all hosts, nobody holds the addresses that track it without a weight");
     }
 
-    /** As {@link #importFile(Path)}, but without the checks that this host can't run, which keepalived ignores. */
+    /** As {@link #importFile}, but without the checks that this host can't run, which keepalived ignores. */
     public static Imported importForThisHost(Path file) throws ConfigException {
         return imported(convert(file, defaultConfigId()));
     }
 
-    /** Like {@link #importFile(Path)}, for a text that does not come from a file. It can't include files. */
+    /** Like {@link #importFile}, for a text that does not come from a file. It can't include files. */
     public static Imported importText(String name, String text) throws ConfigException {
         return imported(
-                Conversion.of(name, text, new ImportContext(Optional.empty(), defaultConfigId(), Optional.empty())));
+                ConversionResult.of(name, text, new ImportContext(Optional.empty(), defaultConfigId(), Optional.empty())));
     }
 
     /** Converts a file and its includes for this host. Like keepalived, ignores scripts that the host can't run. */
-    static Conversion convert(Path file, String configId) throws ConfigException {
-        return convert(file, configId, ExecutableCheck::why);
+    static ConversionResult convert(Path file, String configId) throws ConfigException {
+        return convert(file, configId, KeepalivedScriptCheck::why);
     }
 
-    static Conversion convert(
+    static ConversionResult convert(
             Path file, String configId, BiFunction<String, Optional<String>, Optional<String>> cannotRun)
             throws ConfigException {
-        return convert(file, ConfigText.read(file), configId, cannotRun);
+        return convert(file, ConfigFileReader.read(file), configId, cannotRun);
     }
 
-    private static Conversion convert(
+    private static ConversionResult convert(
             Path file, String text, String configId, BiFunction<String, Optional<String>, Optional<String>> cannotRun) {
         Optional<String> scriptUser =
                 Optional.of(ImportContext.USUAL_SCRIPT_USER).filter(Host.ofThisHost()::hasUser);
-        return Conversion.of(
+        return ConversionResult.of(
                 file.toString(),
                 text,
-                new ImportContext(Optional.of(ConfigText::read), configId, scriptUser, cannotRun, System.getenv()));
+                new ImportContext(Optional.of(ConfigFileReader::read), configId, scriptUser, cannotRun, System.getenv()));
     }
 
     /** Converts the text of a file for this host. */
-    static Conversion convertText(Path file, String text) {
-        return convert(file, text, defaultConfigId(), ExecutableCheck::why);
-    }
-
-    /** Whether a text is a keepalived.conf rather than HOCON. The first line that is not a comment decides. */
-    static boolean isKeepalived(String text) {
-        return text.lines()
-                .map(String::strip)
-                .filter(line -> !line.isEmpty() && !line.startsWith("#") && !line.startsWith("//"))
-                .findFirst()
-                .filter(line -> KEEPALIVED.matcher(line).lookingAt())
-                .isPresent();
+    static ConversionResult convertText(Path file, String text) {
+        return convert(file, text, defaultConfigId(), KeepalivedScriptCheck::why);
     }
 
     /** The host's name up to the first dot. */
-    static String defaultConfigId() {
+    public static String defaultConfigId() {
         return ConfigLoader.kernelHostName().replaceFirst("\\..*", "");
     }
 
-    private static Imported imported(Conversion conversion) throws ConfigException {
+    private static Imported imported(ConversionResult conversion) throws ConfigException {
         // The result must not depend on the host that runs the import.
         LoadedConfig loaded = load(conversion, new ConfigLoader(Map.of(), () -> "localhost").toJudge());
         return new Imported(conversion.hocon(), loaded.warnings());
     }
 
     /** Loads a converted keepalived.conf; faults, warnings and positions are those of the original. */
-    static LoadedConfig load(Conversion conversion, ConfigLoader loader) throws ConfigException {
+    static LoadedConfig load(ConversionResult conversion, ConfigLoader loader) throws ConfigException {
         boolean syntaxError = conversion.faults().stream().anyMatch(fault -> fault.reason() == FaultReason.SYNTAX);
         if (syntaxError) {
             // After a syntax error the other errors are misleading.
@@ -164,10 +143,10 @@ public final class KeepalivedImporter {
         return new LoadedConfig(
                 loaded.config(),
                 allWarnings(conversion, loaded.warnings()),
-                new Positions(conversion.file(), places, conversion::label));
+                new KeyPositions(conversion.file(), places, conversion::label));
     }
 
-    private static List<ConfigWarning> allWarnings(Conversion conversion, List<ConfigWarning> ofLoader) {
+    private static List<ConfigWarning> allWarnings(ConversionResult conversion, List<ConfigWarning> ofLoader) {
         List<ConfigWarning> warnings = new ArrayList<>(conversion.warnings());
         for (ConfigWarning warning : ofLoader) {
             warnings.add(new ConfigWarning(
@@ -184,21 +163,21 @@ public final class KeepalivedImporter {
         return warnings;
     }
 
-    private static List<Fault> translated(Conversion conversion, List<Fault> ofLoader) {
-        List<Fault> faults = new ArrayList<>(conversion.faults());
-        Set<String> named = conversion.faults().stream().map(Fault::key).collect(Collectors.toSet());
-        for (Fault fault : ofLoader) {
+    private static List<ConfigFault> translated(ConversionResult conversion, List<ConfigFault> ofLoader) {
+        List<ConfigFault> faults = new ArrayList<>(conversion.faults());
+        Set<String> named = conversion.faults().stream().map(ConfigFault::key).collect(Collectors.toSet());
+        for (ConfigFault fault : ofLoader) {
             String label = conversion.label(fault.key());
             // The loader also reports a value that failed to convert. Report it only once.
             if (!named.contains(label)) {
-                faults.add(new Fault(
+                faults.add(new ConfigFault(
                         fault.reason(), conversion.position(fault.key()), label, fault.value(), fault.accepted()));
             }
         }
         return faults;
     }
 
-    private static List<Fault> sorted(List<Fault> faults) {
-        return faults.stream().sorted(Comparator.comparing(Fault::position)).toList();
+    private static List<ConfigFault> sorted(List<ConfigFault> faults) {
+        return faults.stream().sorted(Comparator.comparing(ConfigFault::position)).toList();
     }
 }

@@ -1,7 +1,9 @@
 package dev.holdfast.agent.config;
 
+import dev.holdfast.agent.config.ConfigHostChecks.Host;
 import dev.holdfast.config.report.ConfigWarning;
 import java.util.List;
+import java.util.stream.Stream;
 
 /**
  * A configuration that can be used.
@@ -10,8 +12,14 @@ import java.util.List;
  * @param warnings what the user should know about it, in the order of the file
  * @param positions where its keys were written
  */
-public record LoadedConfig(HoldfastConfig config, List<ConfigWarning> warnings, Positions positions) {
+public record LoadedConfig(HoldfastConfig config, List<ConfigWarning> warnings, KeyPositions positions) {
     public LoadedConfig {
         warnings = List.copyOf(warnings);
+    }
+
+    /** Returns the warnings about the file, and then those about what this host lacks. */
+    public List<ConfigWarning> warningsOnThisHost() {
+        return Stream.concat(warnings.stream(), ConfigHostChecks.of(this, Host.ofThisHost()).stream())
+                .toList();
     }
 }

@@ -1,6 +1,6 @@
 package dev.holdfast.agent.config;
 
-import dev.holdfast.config.report.FaultReason;
+import dev.holdfast.config.report.ConfigFault.FaultReason;
 import dev.holdfast.vrrp.net.IpAddress;
 import dev.holdfast.vrrp.net.IpFamily;
 import java.util.regex.Pattern;
@@ -49,5 +49,14 @@ final class NameRules {
                 ? address.low() >>> 24 == 0 || address.low() >>> 24 == 127 || address.equals(BROADCAST)
                 : address.high() == 0 && address.low() <= 1 && address.low() >= 0;
         return !special && !address.isMulticast();
+    }
+
+    /** Parses an address that can belong to one host; {@code accepted} is the message for any other. */
+    static IpAddress hostAddress(String text, String accepted) {
+        IpAddress address = IpAddress.parse(text);
+        if (!isHostAddress(address)) {
+            throw new HoconSection.OutOfRangeException(accepted);
+        }
+        return address;
     }
 }

@@ -1,7 +1,9 @@
 package dev.holdfast.agent.config;
 
+import dev.holdfast.agent.config.UnsafeScriptPath.ScriptWritePolicy;
 import java.time.Duration;
 import java.util.List;
+import java.util.Optional;
 import java.util.stream.Stream;
 
 /**
@@ -27,7 +29,7 @@ public record NotifyConfig(
     public static final Duration USUAL_WAIT = Duration.ofSeconds(2);
 
     /** Starts nothing. */
-    public static final NotifyConfig NONE = new NotifyConfig(List.of(), List.of(), List.of(), List.of(), List.of());
+    public static final NotifyConfig NONE = new NotifyConfig(List.of(), List.of(), List.of(), List.of(), List.of(), USUAL_WAIT, false);
 
     public NotifyConfig {
         any = List.copyOf(any);
@@ -35,11 +37,6 @@ public record NotifyConfig(
         backup = List.copyOf(backup);
         fault = List.copyOf(fault);
         stop = List.copyOf(stop);
-    }
-
-    /** Uses the default wait and does not report priority changes. */
-    public NotifyConfig(List<Hook> any, List<Hook> master, List<Hook> backup, List<Hook> fault, List<Hook> stop) {
-        this(any, master, backup, fault, stop, USUAL_WAIT, false);
     }
 
     /** Returns a copy that does or does not report priority changes. */
@@ -50,4 +47,14 @@ public record NotifyConfig(
     public Stream<Hook> all() {
         return Stream.of(any, master, backup, fault, stop).flatMap(List::stream);
     }
+
+    /**
+     * A program that transitions start, or a directory of such programs.
+     *
+     * @param command what is run; a hook for any state gets the event's arguments as well
+     * @param user who runs it; empty: the agent's own user
+     * @param timeout when it is killed with its children, 1 s..1 d; empty: never
+     * @param writers who else may be able to change it if it runs as root
+     */
+    public record Hook(Command command, Optional<String> user, Optional<Duration> timeout, ScriptWritePolicy writers) {}
 }

@@ -1,8 +1,8 @@
 package dev.holdfast.agent.config;
 
-import dev.holdfast.config.report.Fault;
-import dev.holdfast.config.report.FaultReason;
-import dev.holdfast.config.report.WarningReason;
+import dev.holdfast.agent.config.HoldfastConfig.PeersConfig;
+import dev.holdfast.config.report.ConfigFault;
+import dev.holdfast.config.report.ConfigFault.FaultReason;
 import dev.holdfast.peer.ClusterSecret;
 import dev.holdfast.vrrp.net.IpAddress;
 import java.net.InetSocketAddress;
@@ -11,26 +11,21 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
-import org.jspecify.annotations.Nullable;
 
 /** Reads {@code peers}. Messages never show a secret. */
 final class PeersReader {
     private static final String AGENT_FORM =
             "a list of all agents' own addresses, each ADDRESS or ADDRESS:PORT with a literal"
                     + " address, and none a virtual address";
-    private static final String SOURCE_FORM = "one of file and credential";
     private static final String OTHERS_FORM = "a list of { file = PATH } or { credential = NAME }, 3 at most";
     private static final int MOST_OTHERS = 3;
 
     private final ConfigReport report;
     private final SecretFileReader store;
-    private final boolean keysElsewhere;
 
-    /** @param keysElsewhere whether an unreadable secret is only a warning, because the agent may be able to read it */
-    PeersReader(ConfigReport report, SecretFileReader store, boolean keysElsewhere) {
+    PeersReader(ConfigReport report, SecretFileReader store) {
         this.report = report;
         this.store = store;
-        this.keysElsewhere = keysElsewhere;
     }
 
     PeersConfig read(HoconSection peers, Set<IpAddress> virtual) {
@@ -92,40 +87,21 @@ final class PeersReader {
     }
 
     private Optional<ClusterSecret> secret(HoconSection section) {
-        Optional<String> file = section.scalar("file", SecretFileReader.FILE_FORM, text -> text);
-        Optional<String> credential = section.scalar("credential", SecretFileReader.CREDENTIAL_FORM, text -> text);
-        section.finish();
-        if (file.isPresent() == credential.isPresent()) {
-            report.fault(FaultReason.CONFLICT, section.path(), "", SOURCE_FORM);
-            return Optional.empty();
-        }
-        String key = section.path(file.isPresent() ? "file" : "credential");
-        if (file.isPresent() && !file.get().startsWith("/")) {
-            // Hide the value: it may be the secret itself.
-            report.fault(FaultReason.UNREADABLE, key, Fault.HIDDEN, SecretFileReader.FILE_FORM);
-            return Optional.empty();
-        }
-        return Optional.ofNullable(secret(key, file, credential));
+        return store.locate(section).flatMap(this::secretAt);
     }
 
-    private @Nullable ClusterSecret secret(String key, Optional<String> file, Optional<String> credential) {
-        try {
-            return ClusterSecret.parse(
-                    file.isPresent() ? store.file(file.get()) : store.credential(credential.orElseThrow()));
-        } catch (SecretFileReader.UnreadableException e) {
-            if (e.elsewhere() && keysElsewhere) {
-                report.warn(
-                        WarningReason.KEY_MISSING,
-                        key,
-                        e.what() + " can't be read here, and without it the agent does not start; accepted: "
-                                + e.accepted());
-                // A placeholder for checking the configuration. No agent runs with it.
-                return ClusterSecret.parse("hex:" + "00".repeat(ClusterSecret.MIN_LENGTH));
-            }
-            report.fault(FaultReason.UNREADABLE, key, e.what(), e.accepted());
-        } catch (IllegalArgumentException e) {
-            report.fault(FaultReason.OUT_OF_RANGE, key, "", ClusterSecret.ACCEPTED);
+    private Optional<ClusterSecret> secretAt(SecretFileReader.Location at) {
+        if (at.isFile() && !at.name().startsWith("/")) {
+            // Hide the value: it may be the secret itself.
+            report.fault(FaultReason.UNREADABLE, at.key(), ConfigFault.HIDDEN, SecretFileReader.FILE_FORM);
+            return Optional.empty();
         }
-        return null;
+        try {
+            return store.text(at, Optional.of("hex:" + "00".repeat(ClusterSecret.MIN_LENGTH)))
+                    .map(ClusterSecret::parse);
+        } catch (IllegalArgumentException e) {
+            report.fault(FaultReason.OUT_OF_RANGE, at.key(), "", ClusterSecret.ACCEPTED);
+            return Optional.empty();
+        }
     }
 }

@@ -1,6 +1,7 @@
 package dev.holdfast.agent.config;
 
-import dev.holdfast.config.report.WarningReason;
+import dev.holdfast.agent.config.TrackConfig.TrackerReference;
+import dev.holdfast.config.report.ConfigWarning.WarningReason;
 import dev.holdfast.vrrp.policy.PriorityRange;
 import java.util.HashMap;
 import java.util.List;

@@ -1,6 +1,6 @@
 package dev.holdfast.agent.config;
 
-import dev.holdfast.config.report.FaultReason;
+import dev.holdfast.config.report.ConfigFault.FaultReason;
 import dev.holdfast.vrrp.engine.spec.ReceiveChecks;
 import dev.holdfast.vrrp.engine.spec.RivalPolicy;
 import dev.holdfast.vrrp.engine.spec.VipAddress;

@@ -1,5 +1,7 @@
 package dev.holdfast.agent.config;
 
+import dev.holdfast.config.report.ConfigFault.FaultReason;
+import dev.holdfast.config.report.ConfigWarning.WarningReason;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.AccessDeniedException;
@@ -8,6 +10,7 @@ import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermission;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 
 /** Reads secrets from outside the configuration: from files and from systemd credentials. */
@@ -25,94 +28,132 @@ final class SecretFileReader {
             PosixFilePermission.OTHERS_READ,
             PosixFilePermission.OTHERS_WRITE);
 
+    private final ConfigReport report;
     private final Map<String, String> environment;
+    private final boolean keysElsewhere;
 
-    SecretFileReader(Map<String, String> environment) {
+    /** @param keysElsewhere whether an unreadable secret is only a warning, because the agent may be able to read it */
+    SecretFileReader(ConfigReport report, Map<String, String> environment, boolean keysElsewhere) {
+        this.report = report;
         this.environment = environment;
+        this.keysElsewhere = keysElsewhere;
     }
 
-    /** A secret can't be read. {@code what} names its location, never its content. */
-    static final class UnreadableException extends Exception {
-        private static final long serialVersionUID = 1L;
+    /**
+     * Where a secret is.
+     *
+     * @param key the full key that names it
+     * @param name the path of a file, or the name of a credential
+     */
+    record Location(String key, boolean isFile, String name) {}
 
-        private final String what;
+    /** Reads and finishes a section that must have either {@code file} or {@code credential}. */
+    Optional<Location> locate(HoconSection section) {
+        Optional<String> file = section.scalar("file", FILE_FORM, text -> text);
+        Optional<String> credential = section.scalar("credential", CREDENTIAL_FORM, text -> text);
+        section.finish();
+        if (file.isPresent() == credential.isPresent()) {
+            report.fault(FaultReason.CONFLICT, section.path(), "", "one of file and credential");
+            return Optional.empty();
+        }
+        return Optional.of(location(section, file, credential));
+    }
+
+    /** The file if there is one, otherwise the credential. */
+    static Location location(HoconSection section, Optional<String> file, Optional<String> credential) {
+        return file.isPresent()
+                ? new Location(section.path("file"), true, file.get())
+                : new Location(section.path("credential"), false, credential.orElseThrow());
+    }
+
+    /**
+     * The text of a secret; empty, and reported, if it can't be read.
+     *
+     * @param standIn replaces an unreadable secret while a configuration is only checked. No agent runs with it
+     */
+    Optional<String> text(Location at, Optional<String> standIn) {
+        try {
+            return Optional.of(at.isFile() ? file(at.name()) : credential(at.name()));
+        } catch (UnreadableException e) {
+            if (e.elsewhere && keysElsewhere) {
+                report.warn(
+                        WarningReason.KEY_MISSING,
+                        at.key(),
+                        at.name() + " can't be read here, and without it the agent does not start; accepted: "
+                                + e.accepted);
+                return standIn;
+            }
+            report.fault(FaultReason.UNREADABLE, at.key(), at.name(), e.accepted);
+            return Optional.empty();
+        }
+    }
+
+    /** A secret can't be read. */
+    private static final class UnreadableException extends Exception {
+        private static final long serialVersionUID = 1L;
         private final String accepted;
+
+        /** Whether the agent may still be able to read it: on another host, as another user, or under systemd. */
         private final boolean elsewhere;
 
-        UnreadableException(String what, String accepted) {
-            this(what, accepted, false);
+        UnreadableException(String accepted) {
+            this(accepted, false);
         }
 
-        UnreadableException(String what, String accepted, boolean elsewhere) {
-            super(what + ": " + accepted);
-            this.what = what;
+        UnreadableException(String accepted, boolean elsewhere) {
+            super(accepted);
             this.accepted = accepted;
             this.elsewhere = elsewhere;
-        }
-
-        String what() {
-            return what;
-        }
-
-        String accepted() {
-            return accepted;
-        }
-
-        /**
-         * Whether the agent may still be able to read it: on another host, as another user, or when systemd starts it.
-         */
-        boolean elsewhere() {
-            return elsewhere;
         }
     }
 
     /** The text of a file without the line break at its end. */
-    String file(String path) throws UnreadableException {
+    private static String file(String path) throws UnreadableException {
         Path file = Path.of(path);
         if (!file.isAbsolute()) {
-            throw new UnreadableException(path, FILE_FORM);
+            throw new UnreadableException(FILE_FORM);
         }
         try {
             if (Files.getPosixFilePermissions(file).stream().anyMatch(OF_OTHERS::contains)) {
-                throw new UnreadableException(path, "a file that only its owner can read: chmod 600 " + path);
+                throw new UnreadableException("a file that only its owner can read: chmod 600 " + path);
             }
         } catch (NoSuchFileException e) {
-            throw new UnreadableException(path, "a file that exists", true);
+            throw new UnreadableException("a file that exists", true);
         } catch (AccessDeniedException e) {
-            throw new UnreadableException(path, FILE_FORM, true);
+            throw new UnreadableException(FILE_FORM, true);
         } catch (IOException e) {
-            throw new UnreadableException(path, FILE_FORM);
+            throw new UnreadableException(FILE_FORM);
         }
-        return read(file, path, FILE_FORM);
+        return read(file, FILE_FORM);
     }
 
     /** The text of a credential without the line break at its end. */
-    String credential(String name) throws UnreadableException {
+    private String credential(String name) throws UnreadableException {
         String folder = environment.get(CREDENTIALS_DIRECTORY);
         if (!name.matches("[A-Za-z0-9._-]+") || name.startsWith(".")) {
-            throw new UnreadableException(name, CREDENTIAL_FORM);
+            throw new UnreadableException(CREDENTIAL_FORM);
         }
         if (folder == null) {
-            throw new UnreadableException(name, CREDENTIAL_FORM, true);
+            throw new UnreadableException(CREDENTIAL_FORM, true);
         }
         // Do not check permissions: systemd sets them, and may let the service's group read the file.
-        return read(Path.of(folder).resolve(name), name, CREDENTIAL_FORM);
+        return read(Path.of(folder).resolve(name), CREDENTIAL_FORM);
     }
 
-    private static String read(Path file, String what, String accepted) throws UnreadableException {
+    private static String read(Path file, String accepted) throws UnreadableException {
         if (Files.exists(file) && !Files.isRegularFile(file)) {
-            throw new UnreadableException(what, "a regular file");
+            throw new UnreadableException("a regular file");
         }
         try (var in = Files.newInputStream(file)) {
             byte[] bytes = in.readNBytes(LONGEST + 1);
             if (bytes.length > LONGEST) {
-                throw new UnreadableException(what, "a file of at most " + LONGEST + " bytes");
+                throw new UnreadableException("a file of at most " + LONGEST + " bytes");
             }
             return new String(bytes, StandardCharsets.UTF_8).stripTrailing();
         } catch (AccessDeniedException e) {
-            throw new UnreadableException(what, accepted, true);
+            throw new UnreadableException(accepted, true);
         } catch (IOException e) {
-            throw new UnreadableException(what, accepted);
+            throw new UnreadableException(accepted);
         }
     }
 }

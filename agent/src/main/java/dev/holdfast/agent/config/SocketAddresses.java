@@ -21,11 +21,17 @@ final class SocketAddresses {
             throw new IllegalArgumentException(text);
         }
         String host = matcher.group(1) == null ? matcher.group(2) : matcher.group(1);
-        int port = Integer.parseInt(matcher.group(3));
+        int port = port(matcher.group(3));
+        return new InetSocketAddress(IpAddress.parse(host).toInetAddress(), port);
+    }
+
+    /** A port of one to five digits. */
+    static int port(String digits) {
+        int port = Integer.parseInt(digits);
         if (port < 1 || port > 65_535) {
             throw new HoconSection.OutOfRangeException("a port 1..65535");
         }
-        return new InetSocketAddress(IpAddress.parse(host).toInetAddress(), port);
+        return port;
     }
 
     /** An address, with or without a port. */

@@ -1,7 +1,8 @@
 package dev.holdfast.agent.config;
 
-import dev.holdfast.agent.config.SwarmTracking.Condition;
-import dev.holdfast.config.report.FaultReason;
+import dev.holdfast.agent.config.TrackConfig.SwarmTracking;
+import dev.holdfast.agent.config.TrackConfig.SwarmTracking.Condition;
+import dev.holdfast.config.report.ConfigFault.FaultReason;
 import java.util.Arrays;
 import java.util.HashSet;
 import java.util.List;
@@ -80,10 +81,6 @@ final class SwarmTrackingReader {
         if (!matcher.matches()) {
             throw new IllegalArgumentException(PORT_FORM);
         }
-        int port = Integer.parseInt(matcher.group(1));
-        if (port < 1 || port > 65_535) {
-            throw new HoconSection.OutOfRangeException("a port 1..65535");
-        }
-        return port;
+        return SocketAddresses.port(matcher.group(1));
     }
 }

@@ -1,20 +1,32 @@
 package dev.holdfast.agent.config;
 
-import dev.holdfast.agent.config.ProcessConfig.ParamMatch;
-import dev.holdfast.config.report.FaultReason;
+import dev.holdfast.agent.config.HoconSection.Placed;
+import dev.holdfast.agent.config.TrackConfig.SwarmTracking;
+import dev.holdfast.agent.config.TrackConfig.TrackerReference;
+import dev.holdfast.agent.config.TrackerConfig.CheckConfig;
+import dev.holdfast.agent.config.TrackerConfig.FileConfig;
+import dev.holdfast.agent.config.TrackerConfig.ProcessConfig;
+import dev.holdfast.agent.config.TrackerConfig.ProcessConfig.ParamMatch;
+import dev.holdfast.agent.config.TrackerConfig.ScriptConfig;
+import dev.holdfast.agent.config.UnsafeScriptPath.ScriptWritePolicy;
+import dev.holdfast.config.report.ConfigFault.FaultReason;
+import dev.holdfast.config.report.ConfigWarning.WarningReason;
+import dev.holdfast.config.report.Suggestions;
 import java.net.InetSocketAddress;
 import java.net.URI;
 import java.nio.file.InvalidPathException;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 import java.util.function.BiFunction;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
-/** Reads what instances can track. */
+/** Reads the trackers, and the lists in which instances and groups name the ones that they track. */
 final class TrackerReader {
     private static final Duration LEAST = Duration.ofMillis(10);
     private static final Duration DAY = Duration.ofDays(1);
@@ -34,20 +46,20 @@ final class TrackerReader {
 
     private final ConfigReport report;
     private final ScriptWritePolicy writers;
+    private final List<TrackerConfig> trackers = new ArrayList<>();
+    private final Set<TrackerConfig> used = new HashSet<>();
 
-    private TrackerReader(ConfigReport report, ScriptWritePolicy writers) {
+    /** Reads everything under {@code scripts}, {@code checks}, {@code files} and {@code processes}, in this order. */
+    TrackerReader(HoconSection vrrp, ScriptWritePolicy writers, ConfigReport report) {
         this.report = report;
         this.writers = writers;
+        all(vrrp, TrackerKind.SCRIPT, this::script);
+        all(vrrp, TrackerKind.CHECK, this::check);
+        all(vrrp, TrackerKind.FILE, this::file);
+        all(vrrp, TrackerKind.PROCESS, this::process);
     }
 
-    /** Everything under {@code scripts}, {@code checks}, {@code files} and {@code processes}, in this order. */
-    static List<TrackerConfig> read(HoconSection vrrp, ScriptWritePolicy writers, ConfigReport report) {
-        TrackerReader reader = new TrackerReader(report, writers);
-        List<TrackerConfig> trackers = new ArrayList<>();
-        reader.all(vrrp, TrackerKind.SCRIPT, reader::script, trackers);
-        reader.all(vrrp, TrackerKind.CHECK, reader::check, trackers);
-        reader.all(vrrp, TrackerKind.FILE, reader::file, trackers);
-        reader.all(vrrp, TrackerKind.PROCESS, reader::process, trackers);
+    List<TrackerConfig> defined() {
         return trackers;
     }
 
@@ -59,14 +71,10 @@ final class TrackerReader {
         };
     }
 
-    private void all(
-            HoconSection vrrp,
-            TrackerKind kind,
-            BiFunction<String, HoconSection, TrackerConfig> read,
-            List<? super TrackerConfig> into) {
+    private void all(HoconSection vrrp, TrackerKind kind, BiFunction<String, HoconSection, TrackerConfig> read) {
         for (HoconSection.Named named : vrrp.named(kind.key())) {
             NameRules.check(report, named.section().path(), named.name());
-            into.add(read.apply(named.name(), named.section()));
+            trackers.add(read.apply(named.name(), named.section()));
             named.section().finish();
         }
     }
@@ -146,10 +154,7 @@ final class TrackerReader {
         if (!matcher.matches()) {
             throw new IllegalArgumentException(ENDPOINT_FORM);
         }
-        int port = Integer.parseInt(matcher.group(3));
-        if (port < 1 || port > 65_535) {
-            throw new HoconSection.OutOfRangeException("a port 1..65535");
-        }
+        int port = SocketAddresses.port(matcher.group(3));
         return InetSocketAddress.createUnresolved(matcher.group(1) == null ? matcher.group(2) : matcher.group(1), port);
     }
 
@@ -232,5 +237,111 @@ final class TrackerReader {
                 section.duration("terminate-delay", Duration.ZERO, MAX_DELAY, delay),
                 weight(section, TrackerKind.PROCESS, 0),
                 section.bool("reverse", false));
+    }
+
+    /** Reads the {@code track} section of an instance or a group. */
+    TrackConfig track(HoconSection section) {
+        List<TrackerReference> scripts = references(section, TrackerKind.SCRIPT);
+        List<TrackerReference> checks = references(section, TrackerKind.CHECK);
+        List<TrackerReference> files = references(section, TrackerKind.FILE);
+        List<TrackerReference> processes = references(section, TrackerKind.PROCESS);
+        List<TrackerReference> interfaces = interfaces(section);
+        Optional<SwarmTracking> swarm = SwarmTrackingReader.read(section, report);
+        section.finish();
+        return new TrackConfig(scripts, interfaces, checks, files, processes, swarm);
+    }
+
+    private List<TrackerReference> references(HoconSection section, TrackerKind kind) {
+        List<TrackerConfig> candidates =
+                trackers.stream().filter(tracker -> tracker.kind() == kind).toList();
+        List<String> names = candidates.stream().map(TrackerConfig::name).toList();
+        List<TrackerReference> tracked = new ArrayList<>();
+        Set<String> seen = new HashSet<>();
+        for (Placed<Entry> entry : entries(section, kind)) {
+            Entry reference = entry.value();
+            Optional<TrackerConfig> found = candidates.stream()
+                    .filter(candidate -> candidate.name().equals(reference.name()))
+                    .findFirst();
+            if (found.isEmpty()) {
+                String known = names.isEmpty() ? "there is none" : String.join(", ", names);
+                String accepted = "the name of a " + kind.label() + " under holdfast.vrrp." + kind.key() + " (" + known
+                        + ")"
+                        + Suggestions.didYouMean(reference.name(), names);
+                report.fault(FaultReason.DANGLING_REFERENCE, entry.path(), reference.name(), accepted);
+            } else if (!seen.add(reference.name())) {
+                report.fault(
+                        FaultReason.DUPLICATE, entry.path(), reference.name(), "each " + kind.label() + " once");
+            } else {
+                used.add(found.get());
+                tracked.add(new TrackerReference(
+                        reference.name(),
+                        reference.weight().orElse(found.get().weight()),
+                        reference.reverse().orElse(found.get().reverse())));
+            }
+        }
+        return tracked;
+    }
+
+    private List<TrackerReference> interfaces(HoconSection section) {
+        List<TrackerReference> interfaces = new ArrayList<>();
+        Set<String> seen = new HashSet<>();
+        for (Placed<Entry> entry : entries(section, TrackerKind.INTERFACE)) {
+            Entry reference = entry.value();
+            try {
+                NameRules.networkInterface(reference.name());
+            } catch (IllegalArgumentException e) {
+                report.fault(FaultReason.MALFORMED, entry.path(), reference.name(), NameRules.INTERFACE_FORM);
+                continue;
+            }
+            if (!seen.add(reference.name())) {
+                report.fault(FaultReason.DUPLICATE, entry.path(), reference.name(), "each interface once");
+                continue;
+            }
+            interfaces.add(new TrackerReference(
+                    reference.name(),
+                    reference.weight().orElse(0),
+                    reference.reverse().orElse(false)));
+        }
+        return interfaces;
+    }
+
+    /**
+     * One entry of a track list.
+     *
+     * @param weight the entry's own weight, if it has one
+     * @param reverse whether up and down are swapped, if the entry sets it
+     */
+    private record Entry(String name, Optional<Integer> weight, Optional<Boolean> reverse) {}
+
+    /** Each item is a name, or an object of name, weight and reverse. */
+    private static List<Placed<Entry>> entries(HoconSection track, TrackerKind kind) {
+        int max = maxWeight(kind);
+        return track.list(
+                kind.key(),
+                "a list of names or of { name = NAME, weight = -" + max + ".." + max + ", reverse = true or false }",
+                text -> new Entry(HoconSection.nonEmpty(text), Optional.empty(), Optional.empty()),
+                item -> {
+                    Optional<String> name = item.required("name", "a name", HoconSection::nonEmpty);
+                    Optional<Integer> weight = item.optionalInteger("weight", -max, max);
+                    Optional<Boolean> reverse = item.optionalBool("reverse");
+                    item.finish();
+                    return name.map(found -> new Entry(found, weight, reverse));
+                });
+    }
+
+    /** Call it after each {@code track} section was read. */
+    void warnOfUnused(HoconSection vrrp) {
+        for (TrackerConfig tracker : trackers) {
+            if (!used.contains(tracker)) {
+                String kind = tracker.kind().label();
+                report.warn(
+                        tracker.kind() == TrackerKind.SCRIPT
+                                ? WarningReason.UNUSED_SCRIPT
+                                : WarningReason.UNUSED_TRACKER,
+                        vrrp.path(tracker.kind().key()) + "." + HoconSection.keyOf(tracker.name()),
+                        "no instance tracks this " + kind + ", so it is never "
+                                + (tracker.kind() == TrackerKind.SCRIPT ? "run" : "checked"));
+            }
+        }
     }
 }

@@ -1,8 +1,8 @@
 package dev.holdfast.agent.config;
 
 import dev.holdfast.agent.config.HoconSection.Placed;
-import dev.holdfast.config.report.FaultReason;
-import dev.holdfast.config.report.WarningReason;
+import dev.holdfast.config.report.ConfigFault.FaultReason;
+import dev.holdfast.config.report.ConfigWarning.WarningReason;
 import dev.holdfast.vrrp.engine.spec.Transport;
 import dev.holdfast.vrrp.net.IpAddress;
 import dev.holdfast.vrrp.net.IpFamily;
@@ -131,10 +131,6 @@ final class TransportReader {
     }
 
     private static IpAddress hostAddress(String text) {
-        IpAddress address = IpAddress.parse(text);
-        if (!NameRules.isHostAddress(address)) {
-            throw new HoconSection.OutOfRangeException("the address of a host");
-        }
-        return address;
+        return NameRules.hostAddress(text, "the address of a host");
     }
 }

@@ -238,4 +238,19 @@ public record UnsafeScriptPath(Path path, ScriptWritePolicy who, String text, St
     private static Optional<UnsafeScriptPath> found(Path path, ScriptWritePolicy who, String name, String remedy) {
         return Optional.of(new UnsafeScriptPath(path, who, name + " can change " + path, remedy + path));
     }
+
+    /** Who besides root may have write access to a program that runs as root. Such a user can become root. */
+    public enum ScriptWritePolicy {
+        /** Nobody, as with keepalived's {@code enable_script_security}. */
+        ROOT,
+        /** The owners and groups of the file and of the directories in its path. */
+        GROUP,
+        /** Any user, as in keepalived without {@code enable_script_security}. */
+        EVERYBODY;
+
+        /** Whether a program that these users can change may run as root. */
+        public boolean accept(ScriptWritePolicy who) {
+            return who.compareTo(this) <= 0;
+        }
+    }
 }

@@ -1,6 +1,6 @@
 package dev.holdfast.agent.config;
 
-import dev.holdfast.config.report.FaultReason;
+import dev.holdfast.config.report.ConfigFault.FaultReason;
 import dev.holdfast.vrrp.engine.spec.Transport;
 import dev.holdfast.vrrp.engine.spec.VirtualMac;
 import dev.holdfast.vrrp.engine.spec.VirtualMac.Transmit;

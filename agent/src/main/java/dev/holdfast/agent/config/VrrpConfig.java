@@ -1,6 +1,6 @@
 package dev.holdfast.agent.config;
 
-import dev.holdfast.vrrp.engine.neighbours.TokenBucket;
+import dev.holdfast.agent.config.TrackerConfig.ScriptConfig;
 import dev.holdfast.vrrp.engine.spec.EngineSpec;
 import dev.holdfast.vrrp.engine.spec.GroupSpec;
 import dev.holdfast.vrrp.engine.spec.InstanceSpec;
@@ -44,19 +44,6 @@ public record VrrpConfig(
         instances = List.copyOf(instances);
         trackers = List.copyOf(trackers);
         groups = List.copyOf(groups);
-    }
-
-    /** Without groups, delay and a FIFO, in real time. */
-    public VrrpConfig(List<InstanceConfig> instances, List<TrackerConfig> trackers) {
-        this(
-                instances,
-                trackers,
-                List.of(),
-                Duration.ZERO,
-                Optional.empty(),
-                true,
-                TokenBucket.DEFAULT_PER_SECOND,
-                Set.of());
     }
 
     /** The configuration for the VRRP engine. */
@@ -134,5 +121,19 @@ public record VrrpConfig(
                 .filter(ScriptConfig.class::isInstance)
                 .map(ScriptConfig.class::cast)
                 .toList();
+    }
+
+    /**
+     * A sync group: instances that are MASTER together or not at all.
+     *
+     * @param name unique among the groups
+     * @param members names of instances, one at least; each is in one group at most
+     * @param track what each member tracks besides its own
+     * @param hooks the programs that the group's transitions start
+     */
+    public record GroupConfig(String name, List<String> members, TrackConfig track, NotifyConfig hooks) {
+        public GroupConfig {
+            members = List.copyOf(members);
+        }
     }
 }

@@ -2,13 +2,9 @@ package dev.holdfast.agent.doctor;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
-import dev.holdfast.agent.config.Command;
-import dev.holdfast.agent.config.ConfigHostChecks;
+import dev.holdfast.agent.config.ConfigHostChecks.Host;
 import dev.holdfast.agent.config.HoldfastConfig;
-import dev.holdfast.agent.config.Host;
 import dev.holdfast.agent.config.LoadedConfig;
-import dev.holdfast.agent.config.NotifyConfig;
-import dev.holdfast.agent.config.ScriptWritePolicy;
 import dev.holdfast.agent.control.ControlClient;
 import dev.holdfast.agent.control.ControlException;
 import dev.holdfast.agent.status.HostProblems;
@@ -125,7 +121,7 @@ public final class Doctor {
         Doctor examination = new Doctor(config, new FixCommand(file, hocon), progress);
         progress.accept("the configuration " + file);
         examination.file(file);
-        examination.programs();
+        ScriptCheck.all(config, examination::add);
         examination.warnings(loaded);
         if (agents.isEmpty()) {
             // A running agent has its capabilities, even if this user does not.
@@ -166,8 +162,8 @@ public final class Doctor {
     private List<String> packets(ControlClient agent) {
         progress.accept("packets to and from the other hosts");
         try {
-            FirewallMeasurement.Report report =
-                    new ObjectMapper().convertValue(agent.ask("probe"), FirewallMeasurement.Report.class);
+            FirewallProbes.Report report =
+                    new ObjectMapper().convertValue(agent.ask("probe"), FirewallProbes.Report.class);
             Map<String, String> outputs = new HashMap<>();
             FirewallAdvice advice = new FirewallAdvice(command -> outputs.computeIfAbsent(command, this::output));
             add(report.lost().stream().map(advice::problem).toList());
@@ -201,8 +197,7 @@ public final class Doctor {
     }
 
     private void warnings(LoadedConfig loaded) {
-        List<ConfigWarning> all = Stream.concat(
-                        loaded.warnings().stream(), ConfigHostChecks.of(loaded, Host.ofThisHost()).stream())
+        List<ConfigWarning> all = loaded.warningsOnThisHost().stream()
                 // These have their own checks, which print a fix.
                 .filter(warning -> switch (warning.reason()) {
                     case SCRIPT_MISSING,
@@ -237,52 +232,6 @@ public final class Doctor {
                                 "everybody may read " + file + ", which holds a password",
                                 "chmod o= " + file))
                         : List.of());
-    }
-
-    /** Something that the agent runs. */
-    private record Run(String name, Command command, Optional<String> user, ScriptWritePolicy writers) {}
-
-    private void programs() throws InterruptedException {
-        Host asked = Host.ofThisHost();
-        Stream<Run> scripts = config.vrrp().scripts().stream()
-                .map(script ->
-                        new Run("the script " + script.name(), script.command(), script.user(), script.writers()));
-        Stream<Run> hooks = Stream.concat(
-                        config.vrrp().instances().stream().map(instance -> instance.hooks()),
-                        config.vrrp().groups().stream().map(group -> group.hooks()))
-                .flatMap(NotifyConfig::all)
-                .map(hook ->
-                        new Run("the hook " + hook.command().program(), hook.command(), hook.user(), hook.writers()));
-        for (Run run : Stream.concat(scripts, hooks).distinct().toList()) {
-            if (run.user().isPresent()) {
-                user(run.name(), run.user().get(), asked);
-            }
-            Path program = run.command().program();
-            boolean folder = asked.hasDirectory(program);
-            boolean asRoot = run.user().isEmpty() || run.user().get().equals("root");
-            add(ScriptCheck.judge(new ScriptCheck.Program(
-                    program,
-                    folder || asked.hasFile(program),
-                    folder || asked.canExecute(program),
-                    asRoot ? asked.writable(run.command()) : Optional.empty(),
-                    run.writers())));
-        }
-    }
-
-    private void user(String name, String user, Host asked) throws InterruptedException {
-        // getent also finds users from LDAP and similar sources.
-        boolean known = asked.hasUser(user)
-                || new HostFacts(new ArrayList<>())
-                        .tool("getent", "passwd", user)
-                        .isPresent();
-        add(
-                known
-                        ? List.of()
-                        : List.of(new Problem(
-                                ProblemKind.USER_UNKNOWN,
-                                name,
-                                name + " is configured to run as " + user + ", a user that this host does not have",
-                                "useradd --system " + user)));
     }
 
     /** @param runs whether an agent runs, which may use Docker's socket even if this user may not */
@@ -344,13 +293,13 @@ public final class Doctor {
         List<InstanceSpec> ofKeepalived = host.keepalived();
         Map<Wire, List<InstanceSpec>> wires = new LinkedHashMap<>();
         for (InstanceSpec spec : specs) {
-            add(InterfaceAndAdvertCheck.card(spec, cards, virtual, setting));
-            add(SystemSettingsCheck.port(spec, Host.ofThisHost()::masterOf, setting));
+            add(InterfaceCheck.card(spec, cards, virtual, setting));
+            add(InterfaceCheck.port(spec, Host.ofThisHost()::masterOf, setting));
             if (Host.isWireless(spec.interfaceName())) {
-                add(SystemSettingsCheck.wireless(spec, setting));
+                add(InterfaceCheck.wireless(spec, setting));
             }
             add(SystemSettingsCheck.kernel(spec, HostFacts::sysctl));
-            add(SystemSettingsCheck.keepalived(spec, ofKeepalived));
+            add(OtherRoutersCheck.keepalived(spec, ofKeepalived));
             for (NetworkCard card : cards) {
                 if (card.name().equals(spec.interfaceName())) {
                     host.networkd(card.index())
@@ -386,7 +335,7 @@ public final class Doctor {
                 "adverts on " + specs.getFirst().interfaceName() + ", for " + Math.max(1, howLong.toSeconds()) + " s");
         try {
             Set<ObservedAdvert> heard = NetworkScan.overhear(wire.ifindex(), wire.family(), groups, howLong);
-            specs.forEach(spec -> add(InterfaceAndAdvertCheck.wire(spec, heard, setting)));
+            specs.forEach(spec -> add(OtherRoutersCheck.wire(spec, heard, setting)));
         } catch (EngineException e) {
             unseen.add("adverts on " + specs.getFirst().interfaceName() + ": " + e.getMessage());
         }

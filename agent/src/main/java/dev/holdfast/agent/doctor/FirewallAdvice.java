@@ -25,7 +25,7 @@ final class FirewallAdvice {
         this.output = output;
     }
 
-    Problem problem(FirewallMeasurement.Lost lost) {
+    Problem problem(FirewallProbes.Lost lost) {
         String packets = lost.traffic().text() + " from " + lost.from();
         if (lost.traffic().large() && !lost.atSender()) {
             return new Problem(

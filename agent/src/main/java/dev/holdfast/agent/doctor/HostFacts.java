@@ -1,6 +1,7 @@
 package dev.holdfast.agent.doctor;
 
 import dev.holdfast.agent.config.ConfigSource;
+import dev.holdfast.agent.config.KeepalivedImporter;
 import dev.holdfast.config.report.ConfigException;
 import dev.holdfast.vrrp.engine.spec.InstanceSpec;
 import java.io.IOException;
@@ -138,7 +139,7 @@ final class HostFacts {
         }
         for (Path file : files) {
             try {
-                specs.addAll(ConfigSource.judgeKeepalived(file).config().vrrp().specs());
+                specs.addAll(ConfigSource.judgeKeepalived(file, KeepalivedImporter.defaultConfigId()).config().vrrp().specs());
             } catch (ConfigException e) {
                 unseen.add("the keepalived that runs here: its configuration " + file + " can't be read");
             }

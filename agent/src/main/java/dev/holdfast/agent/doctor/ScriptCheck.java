@@ -1,12 +1,19 @@
 package dev.holdfast.agent.doctor;
 
-import dev.holdfast.agent.config.ScriptWritePolicy;
+import dev.holdfast.agent.config.Command;
+import dev.holdfast.agent.config.ConfigHostChecks.Host;
+import dev.holdfast.agent.config.HoldfastConfig;
+import dev.holdfast.agent.config.NotifyConfig;
 import dev.holdfast.agent.config.UnsafeScriptPath;
+import dev.holdfast.agent.config.UnsafeScriptPath.ScriptWritePolicy;
 import dev.holdfast.agent.status.Problem;
 import dev.holdfast.agent.status.ProblemKind;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.function.Consumer;
+import java.util.stream.Stream;
 
 /** Checks the programs that the agent runs. */
 final class ScriptCheck {
@@ -24,6 +31,49 @@ final class ScriptCheck {
             boolean executable,
             Optional<UnsafeScriptPath> writable,
             ScriptWritePolicy writers) {}
+
+    /** Something that the agent runs. */
+    private record Run(String name, Command command, Optional<String> user, ScriptWritePolicy writers) {}
+
+    /** Checks each script and hook, and its user. {@code findings} gets the result of each check. */
+    static void all(HoldfastConfig config, Consumer<List<Problem>> findings) throws InterruptedException {
+        Host asked = Host.ofThisHost();
+        Stream<Run> scripts = config.vrrp().scripts().stream()
+                .map(script ->
+                        new Run("the script " + script.name(), script.command(), script.user(), script.writers()));
+        Stream<Run> hooks = Stream.concat(
+                        config.vrrp().instances().stream().map(instance -> instance.hooks()),
+                        config.vrrp().groups().stream().map(group -> group.hooks()))
+                .flatMap(NotifyConfig::all)
+                .map(hook ->
+                        new Run("the hook " + hook.command().program(), hook.command(), hook.user(), hook.writers()));
+        for (Run run : Stream.concat(scripts, hooks).distinct().toList()) {
+            if (run.user().isPresent()) {
+                findings.accept(user(run.name(), run.user().get(), asked));
+            }
+            Path program = run.command().program();
+            boolean folder = asked.hasDirectory(program);
+            boolean asRoot = run.user().isEmpty() || run.user().get().equals("root");
+            findings.accept(judge(new Program(
+                    program,
+                    folder || asked.hasFile(program),
+                    folder || asked.canExecute(program),
+                    asRoot ? asked.writable(run.command()) : Optional.empty(),
+                    run.writers())));
+        }
+    }
+
+    private static List<Problem> user(String name, String user, Host asked) throws InterruptedException {
+        // getent also finds users from LDAP and similar sources.
+        if (asked.hasUser(user) || new HostFacts(new ArrayList<>()).tool("getent", "passwd", user).isPresent()) {
+            return List.of();
+        }
+        return List.of(new Problem(
+                ProblemKind.USER_UNKNOWN,
+                name,
+                name + " is configured to run as " + user + ", a user that this host does not have",
+                "useradd --system " + user));
+    }
 
     /** What is wrong with it. */
     static List<Problem> judge(Program program) {

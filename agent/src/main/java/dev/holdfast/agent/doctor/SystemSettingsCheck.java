@@ -3,8 +3,6 @@ package dev.holdfast.agent.doctor;
 import dev.holdfast.agent.status.Problem;
 import dev.holdfast.agent.status.ProblemKind;
 import dev.holdfast.vrrp.engine.spec.InstanceSpec;
-import dev.holdfast.vrrp.engine.spec.Transport;
-import dev.holdfast.vrrp.fsm.RouterSettings;
 import dev.holdfast.vrrp.net.IpFamily;
 import java.util.ArrayList;
 import java.util.List;
@@ -13,7 +11,7 @@ import java.util.Optional;
 import java.util.function.Function;
 import java.util.regex.Pattern;
 
-/** Checks other host settings that affect a virtual router. */
+/** Checks the capabilities, kernel settings and systemd-networkd, which affect a virtual router. */
 final class SystemSettingsCheck {
     private static final Pattern KEEPS =
             Pattern.compile("(?m)^\\s*KeepConfiguration\\s*=\\s*(yes|true|on|1|static)\\s*$");
@@ -51,44 +49,6 @@ final class SystemSettingsCheck {
                     "sudo holdfast doctor   # in a container: --cap-add SYS_NICE"));
         }
         return findings;
-    }
-
-    /**
-     * Checks whether the instance's interface is a port of a bridge or bond.
-     *
-     * @param masterOf the bridge or bond that an interface is a port of
-     */
-    static List<Problem> port(InstanceSpec spec, Function<String, Optional<String>> masterOf, FixCommand setting) {
-        String name = spec.interfaceName();
-        return masterOf.apply(name).stream()
-                .map(master -> new Problem(
-                        ProblemKind.INTERFACE_IS_PORT,
-                        name,
-                        spec.name() + ": " + name + " is a port of " + master + ", which receives all its packets",
-                        setting.edit("write " + master + " as interface of " + spec.name())))
-                .toList();
-    }
-
-    /** Access points send multicast only once, and drop frames that have a second MAC address. */
-    static List<Problem> wireless(InstanceSpec spec, FixCommand setting) {
-        String start = spec.name() + ": " + spec.interfaceName() + " is Wi-Fi, ";
-        if (spec.virtualMac().isPresent()) {
-            return List.of(new Problem(
-                    ProblemKind.WIFI_SETTINGS,
-                    spec.interfaceName(),
-                    start + "where a virtual MAC does not work",
-                    setting.edit("remove the virtual MAC of " + spec.name())));
-        }
-        if (spec.transport() instanceof Transport.Multicast
-                && spec.downTimerAdverts() <= RouterSettings.USUAL_DOWN_TIMER_ADVERTS) {
-            return List.of(new Problem(
-                    ProblemKind.WIFI_SETTINGS,
-                    spec.interfaceName(),
-                    start
-                            + "which often loses multicast, so this host may take over without need; use unicast, or wait for more adverts",
-                    setting.command(spec.name(), "down-timer-adverts", 8)));
-        }
-        return List.of();
     }
 
     /**
@@ -154,20 +114,5 @@ final class SystemSettingsCheck {
                 .map(line -> line.substring(key.length() + 1).strip())
                 .filter(value -> !value.isEmpty())
                 .findFirst();
-    }
-
-    /** Whether a keepalived that runs on this host has one of its virtual routers. */
-    static List<Problem> keepalived(InstanceSpec spec, List<InstanceSpec> ofKeepalived) {
-        return ofKeepalived.stream()
-                .filter(other -> other.interfaceName().equals(spec.interfaceName())
-                        && other.virtualRouterId() == spec.virtualRouterId()
-                        && other.family() == spec.family())
-                .map(other -> new Problem(
-                        ProblemKind.KEEPALIVED_BESIDE,
-                        spec.name(),
-                        spec.name() + ": a keepalived on this host runs the virtual router id " + spec.virtualRouterId()
-                                + " on " + spec.interfaceName() + " too, as " + other.name(),
-                        "systemctl disable --now keepalived"))
-                .toList();
     }
 }

@@ -1,14 +1,37 @@
 package dev.holdfast.agent.init;
 
+import dev.holdfast.agent.config.ConfigLoader;
+import dev.holdfast.agent.init.InitRefusedException.InitRefusal;
+import dev.holdfast.swarm.ApiReply;
 import dev.holdfast.swarm.DefaultGateway;
+import dev.holdfast.swarm.EngineInfo;
+import dev.holdfast.swarm.EngineReplies;
+import dev.holdfast.swarm.SwarmNode;
+import dev.holdfast.swarm.docker.DockerSwarmGateway;
+import dev.holdfast.vrrp.engine.advert.NetworkScan;
+import dev.holdfast.vrrp.engine.advert.ObservedAdvert;
+import dev.holdfast.vrrp.engine.ffi.SystemCallException;
 import dev.holdfast.vrrp.engine.host.NetworkCard;
+import dev.holdfast.vrrp.engine.neighbours.ArpPing;
+import dev.holdfast.vrrp.engine.spec.Transport;
+import dev.holdfast.vrrp.engine.status.EngineException;
 import dev.holdfast.vrrp.net.IpAddress;
+import dev.holdfast.vrrp.net.IpFamily;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.net.URI;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
 import java.util.Collection;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
+import java.util.stream.Stream;
 
 /**
- * Facts about this host and its network.
+ * Facts about this host, Docker and the network, and how {@code holdfast init} gathers them. Changes nothing.
  *
  * @param hostName its name
  * @param cards its network interfaces
@@ -26,6 +49,16 @@ public record HostSurvey(
         List<String> nodes,
         List<IpAddress> nodeAddresses,
         boolean inSwarm) {
+    /** Three adverts at keepalived's default of one each second, plus a margin. */
+    private static final Duration LISTEN = Duration.ofMillis(3_200);
+
+    /** Extra time if a host has the address but sent no advert: its interval may be longer. */
+    private static final Duration LISTEN_ON = Duration.ofSeconds(7);
+
+    private static final Duration ANSWER = Duration.ofMillis(500);
+
+    private static final Set<IpAddress> UNSPECIFIED = Set.of(IpAddress.parse("0.0.0.0"), IpAddress.parse("::"));
+
     /** Copies the lists. */
     public HostSurvey {
         cards = List.copyOf(cards);
@@ -38,5 +71,102 @@ public record HostSurvey(
         return cards.stream()
                 .flatMap(card -> card.addresses().stream())
                 .anyMatch(own -> addresses.contains(own.address()));
+    }
+
+    /**
+     * Reads this host's name, interfaces, default route and Swarm nodes.
+     *
+     * @param docker where the engine listens
+     * @throws EngineException if the kernel does not list its interfaces
+     */
+    public static HostSurvey look(URI docker) throws EngineException {
+        boolean reachable = !"unix".equals(docker.getScheme()) || Files.exists(Path.of(docker.getPath()));
+        List<SwarmNode> nodes = List.of();
+        boolean inSwarm = false;
+        if (reachable) {
+            try (DockerSwarmGateway gateway = new DockerSwarmGateway(docker)) {
+                EngineReplies seen = gateway.observe();
+                nodes = swarmNodes(seen);
+                inSwarm = seen.info() instanceof ApiReply.Ok<EngineInfo>(EngineInfo info)
+                        && !info.nodeId().isEmpty();
+            }
+        }
+        return new HostSurvey(
+                ConfigLoader.kernelHostName(),
+                NetworkScan.networkCards(),
+                DefaultGateway.defaultRoute(),
+                reachable,
+                nodes.stream().map(SwarmNode::hostname).distinct().toList(),
+                nodes.stream().flatMap(HostSurvey::address).distinct().toList(),
+                inSwarm);
+    }
+
+    private static List<SwarmNode> swarmNodes(EngineReplies seen) {
+        return seen.nodes() instanceof ApiReply.Ok<List<SwarmNode>>(List<SwarmNode> nodes)
+                ? nodes.stream()
+                        .filter(node -> !node.hostname().isEmpty())
+                        .sorted(Comparator.comparing((SwarmNode node) -> !node.isManagerByRole())
+                                .thenComparing(SwarmNode::hostname))
+                        .toList()
+                : List.of();
+    }
+
+    /** A manager that was made with {@code --advertise-addr} unset may report 0.0.0.0, or nothing. */
+    private static Stream<IpAddress> address(SwarmNode node) {
+        try {
+            IpAddress address = IpAddress.parse(node.address());
+            return UNSPECIFIED.contains(address) ? Stream.empty() : Stream.of(address);
+        } catch (IllegalArgumentException e) {
+            return Stream.empty();
+        }
+    }
+
+    /**
+     * Finds out who has an address, here and on an interface's network; takes three seconds, or ten if somebody has it and does not advertise it.
+     *
+     * @throws InitRefusedException if this process may not listen
+     */
+    public VipUsage find(IpAddress vip, NetworkCard card)
+            throws InitRefusedException, InterruptedException {
+        if (has(Set.of(vip))) {
+            return new VipUsage(holder(vip), Set.of(), false);
+        }
+        Set<ObservedAdvert> heard = routersOn(card, vip.family(), LISTEN);
+        if (heard.stream().anyMatch(router -> router.addresses().contains(vip)) || !answers(vip)) {
+            return new VipUsage(VipUsage.Here.NOTHING, heard, false);
+        }
+        return new VipUsage(VipUsage.Here.NOTHING, routersOn(card, vip.family(), LISTEN_ON), true);
+    }
+
+    private static VipUsage.Here holder(IpAddress own) throws InterruptedException {
+        if (OtherHost.knownTo(own).stream().anyMatch(host -> host.priority() > 0)) {
+            return VipUsage.Here.HOLDFAST;
+        }
+        boolean keepalived = ProcessHandle.allProcesses()
+                .flatMap(process -> process.info().command().stream())
+                .anyMatch(command -> command.endsWith("/keepalived"));
+        return keepalived ? VipUsage.Here.KEEPALIVED : VipUsage.Here.HOST;
+    }
+
+    private static Set<ObservedAdvert> routersOn(NetworkCard card, IpFamily family, Duration howLong)
+            throws InitRefusedException, InterruptedException {
+        Transport.Multicast usual = new Transport.Multicast(Optional.empty());
+        try {
+            return NetworkScan.overhear(card.index(), family, Set.of(usual.group(family)), howLong);
+        } catch (EngineException e) {
+            throw new InitRefusedException(
+                    InitRefusal.CAN_NOT_LISTEN,
+                    "can't check whether another host has the address: " + e.getMessage() + "; run it with sudo");
+        }
+    }
+
+    private static boolean answers(IpAddress vip) {
+        try {
+            return vip.family() == IpFamily.IPV4
+                    ? ArpPing.answers(vip, ANSWER)
+                    : vip.toInetAddress().isReachable((int) ANSWER.toMillis());
+        } catch (IOException | UncheckedIOException | SystemCallException e) {
+            return false;
+        }
     }
 }

@@ -1,5 +1,7 @@
 package dev.holdfast.agent.init;
 
+import java.util.Locale;
+
 /** No configuration is written: {@link InitRefusal} says why. */
 public final class InitRefusedException extends Exception {
     private static final long serialVersionUID = 1L;
@@ -15,5 +17,32 @@ public final class InitRefusedException extends Exception {
     /** The reason. */
     public InitRefusal refusal() {
         return refusal;
+    }
+
+    /** Why no configuration is written for an address: two hosts could hold it at the same time. */
+    public enum InitRefusal {
+        /** This host has the address. */
+        ADDRESS_IS_HERE,
+        /** Somebody has the address, and no advertisement of it arrives. */
+        ADDRESS_TAKEN,
+        /** Virtual routers that don't understand each other advertise the address. */
+        SEVERAL_ROUTERS,
+        /** The advertisements are signed, or their password can't be read. */
+        ADVERTS_SIGNED,
+        /** The advertisements also name this host's own address or its gateway. */
+        ADVERTS_SUSPECT,
+        /** The requested virtual router id differs from the one that advertises the address. */
+        OTHER_ID,
+        /** Unicast was requested, and the address is advertised by multicast. */
+        OTHER_TRANSPORT,
+        /** The address is advertised by unicast, and it is not known to whom. */
+        PEERS_UNKNOWN,
+        /** This process may not listen to advertisements. */
+        CAN_NOT_LISTEN;
+
+        /** The name in messages, for example {@code address-taken}. */
+        public String label() {
+            return name().toLowerCase(Locale.ROOT).replace('_', '-');
+        }
     }
 }

@@ -1,5 +1,6 @@
 package dev.holdfast.agent.init;
 
+import dev.holdfast.agent.init.InitRefusedException.InitRefusal;
 import dev.holdfast.vrrp.engine.advert.ObservedAdvert;
 import dev.holdfast.vrrp.net.IpAddress;
 import java.util.Comparator;

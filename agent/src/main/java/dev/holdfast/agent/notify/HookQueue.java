@@ -1,7 +1,7 @@
 package dev.holdfast.agent.notify;
 
 import dev.holdfast.agent.config.Command;
-import dev.holdfast.agent.config.Hook;
+import dev.holdfast.agent.config.NotifyConfig.Hook;
 import dev.holdfast.agent.script.ScriptResult;
 import dev.holdfast.agent.script.ScriptRunner;
 import java.io.IOException;

@@ -1,7 +1,7 @@
 package dev.holdfast.agent.notify;
 
-import dev.holdfast.agent.config.Hook;
 import dev.holdfast.agent.config.NotifyConfig;
+import dev.holdfast.agent.config.NotifyConfig.Hook;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;

@@ -1,6 +1,6 @@
 package dev.holdfast.agent.peers;
 
-import dev.holdfast.agent.config.PeersConfig;
+import dev.holdfast.agent.config.HoldfastConfig.PeersConfig;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.util.ArrayList;

@@ -1,6 +1,6 @@
 package dev.holdfast.agent.peers;
 
-import dev.holdfast.agent.config.PeersConfig;
+import dev.holdfast.agent.config.HoldfastConfig.PeersConfig;
 import dev.holdfast.agent.status.PeersStatus;
 import dev.holdfast.peer.ChannelResponse;
 import dev.holdfast.peer.PeerChannel;

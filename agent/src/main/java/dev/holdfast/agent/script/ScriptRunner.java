@@ -1,8 +1,8 @@
 package dev.holdfast.agent.script;
 
 import dev.holdfast.agent.config.Command;
-import dev.holdfast.agent.config.ScriptWritePolicy;
 import dev.holdfast.agent.config.UnsafeScriptPath;
+import dev.holdfast.agent.config.UnsafeScriptPath.ScriptWritePolicy;
 import java.io.File;
 import java.io.IOException;
 import java.nio.file.Files;

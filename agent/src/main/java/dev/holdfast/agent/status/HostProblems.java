@@ -1,7 +1,7 @@
 package dev.holdfast.agent.status;
 
 import dev.holdfast.config.report.ConfigWarning;
-import dev.holdfast.config.report.WarningReason;
+import dev.holdfast.config.report.ConfigWarning.WarningReason;
 import dev.holdfast.swarm.Diagnosis;
 import dev.holdfast.swarm.HealStatus;
 import dev.holdfast.swarm.Manager;

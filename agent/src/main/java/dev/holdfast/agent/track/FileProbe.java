@@ -1,6 +1,6 @@
 package dev.holdfast.agent.track;
 
-import dev.holdfast.agent.config.FileConfig;
+import dev.holdfast.agent.config.TrackerConfig.FileConfig;
 import java.io.IOException;
 import java.io.InputStream;
 import java.math.BigInteger;

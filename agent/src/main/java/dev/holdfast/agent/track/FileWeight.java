@@ -1,6 +1,6 @@
 package dev.holdfast.agent.track;
 
-import dev.holdfast.agent.config.TrackerReference;
+import dev.holdfast.agent.config.TrackConfig.TrackerReference;
 import dev.holdfast.vrrp.policy.TrackerState;
 
 /** What the number in a file means for an instance, by keepalived.conf(5), "Track files". */

@@ -1,6 +1,6 @@
 package dev.holdfast.agent.track;
 
-import dev.holdfast.agent.config.CheckConfig;
+import dev.holdfast.agent.config.TrackerConfig.CheckConfig;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.net.Socket;

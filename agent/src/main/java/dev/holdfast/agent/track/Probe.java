@@ -1,10 +1,10 @@
 package dev.holdfast.agent.track;
 
-import dev.holdfast.agent.config.CheckConfig;
-import dev.holdfast.agent.config.FileConfig;
-import dev.holdfast.agent.config.ProcessConfig;
-import dev.holdfast.agent.config.ScriptConfig;
 import dev.holdfast.agent.config.TrackerConfig;
+import dev.holdfast.agent.config.TrackerConfig.CheckConfig;
+import dev.holdfast.agent.config.TrackerConfig.FileConfig;
+import dev.holdfast.agent.config.TrackerConfig.ProcessConfig;
+import dev.holdfast.agent.config.TrackerConfig.ScriptConfig;
 import dev.holdfast.agent.config.TrackerKind;
 import dev.holdfast.vrrp.policy.RiseFall;
 import java.io.IOException;

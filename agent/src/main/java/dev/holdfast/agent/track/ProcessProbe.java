@@ -1,6 +1,6 @@
 package dev.holdfast.agent.track;
 
-import dev.holdfast.agent.config.ProcessConfig;
+import dev.holdfast.agent.config.TrackerConfig.ProcessConfig;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.charset.StandardCharsets;

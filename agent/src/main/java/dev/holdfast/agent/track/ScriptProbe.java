@@ -1,6 +1,6 @@
 package dev.holdfast.agent.track;
 
-import dev.holdfast.agent.config.ScriptConfig;
+import dev.holdfast.agent.config.TrackerConfig.ScriptConfig;
 import dev.holdfast.agent.script.ScriptResult;
 import dev.holdfast.agent.script.ScriptRunner;
 import dev.holdfast.vrrp.policy.RiseFall;

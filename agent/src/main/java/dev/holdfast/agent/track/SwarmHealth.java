@@ -1,7 +1,7 @@
 package dev.holdfast.agent.track;
 
-import dev.holdfast.agent.config.SwarmTracking;
-import dev.holdfast.agent.config.SwarmTracking.Condition;
+import dev.holdfast.agent.config.TrackConfig.SwarmTracking;
+import dev.holdfast.agent.config.TrackConfig.SwarmTracking.Condition;
 import dev.holdfast.swarm.EngineFault;
 import dev.holdfast.swarm.SwarmNode;
 import dev.holdfast.swarm.SwarmSnapshot;

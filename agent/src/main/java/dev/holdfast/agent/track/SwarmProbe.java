@@ -1,6 +1,6 @@
 package dev.holdfast.agent.track;
 
-import dev.holdfast.agent.config.SwarmTracking;
+import dev.holdfast.agent.config.TrackConfig.SwarmTracking;
 import dev.holdfast.agent.config.TrackerKind;
 import java.io.IOException;
 import java.net.InetAddress;

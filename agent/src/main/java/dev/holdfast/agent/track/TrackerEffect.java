@@ -1,7 +1,7 @@
 package dev.holdfast.agent.track;
 
+import dev.holdfast.agent.config.TrackConfig.TrackerReference;
 import dev.holdfast.agent.config.TrackerKind;
-import dev.holdfast.agent.config.TrackerReference;
 import dev.holdfast.vrrp.policy.RiseFall;
 import dev.holdfast.vrrp.policy.TrackerState;
 

@@ -1,8 +1,8 @@
 package dev.holdfast.agent.track;
 
 import dev.holdfast.agent.config.InstanceConfig;
+import dev.holdfast.agent.config.TrackConfig.TrackerReference;
 import dev.holdfast.agent.config.TrackerKind;
-import dev.holdfast.agent.config.TrackerReference;
 import dev.holdfast.agent.config.VrrpConfig;
 import dev.holdfast.vrrp.policy.EffectivePriority;
 import dev.holdfast.vrrp.policy.RiseFall;

@@ -4,8 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.catchThrowableOfType;
 
 import dev.holdfast.config.report.ConfigException;
-import dev.holdfast.config.report.Fault;
-import dev.holdfast.config.report.FaultReason;
+import dev.holdfast.config.report.ConfigFault;
+import dev.holdfast.config.report.ConfigFault.FaultReason;
 import dev.holdfast.vrrp.engine.spec.AddressOptions;
 import dev.holdfast.vrrp.engine.spec.VipAddress;
 import dev.holdfast.vrrp.net.IpAddress;
@@ -116,7 +116,7 @@ class AddressReaderTest {
     void theSameAddressOnTwoDevicesIsThereTwice() {
         ConfigException refused = catchThrowableOfType(
                 ConfigException.class, () -> load("\"10.0.0.70\", { address = \"10.0.0.70\", device = eth1 }"));
-        assertThat(refused.faults()).extracting(Fault::reason).containsExactly(FaultReason.DUPLICATE);
+        assertThat(refused.faults()).extracting(ConfigFault::reason).containsExactly(FaultReason.DUPLICATE);
     }
 
     @ParameterizedTest

@@ -4,10 +4,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.catchThrowableOfType;
 
 import dev.holdfast.config.report.ConfigException;
+import dev.holdfast.config.report.ConfigFault;
+import dev.holdfast.config.report.ConfigFault.FaultReason;
 import dev.holdfast.config.report.ConfigWarning;
-import dev.holdfast.config.report.Fault;
-import dev.holdfast.config.report.FaultReason;
-import dev.holdfast.config.report.WarningReason;
+import dev.holdfast.config.report.ConfigWarning.WarningReason;
 import dev.holdfast.vrrp.engine.spec.InstanceSpec;
 import dev.holdfast.vrrp.wire.Authentication;
 import dev.holdfast.vrrp.wire.HmacKey;
@@ -45,7 +45,7 @@ class AuthenticationReaderTest {
                 .getFirst();
     }
 
-    private List<Fault> faults(String authentication) {
+    private List<ConfigFault> faults(String authentication) {
         return catchThrowableOfType(ConfigException.class, () -> load(authentication))
                 .faults();
     }

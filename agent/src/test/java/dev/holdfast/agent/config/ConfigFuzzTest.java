@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.code_intelligence.jazzer.api.FuzzedDataProvider;
 import com.code_intelligence.jazzer.junit.FuzzTest;
 import dev.holdfast.config.report.ConfigException;
-import dev.holdfast.config.report.Fault;
+import dev.holdfast.config.report.ConfigFault;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
@@ -49,7 +49,7 @@ class ConfigFuzzTest {
     @MethodSource("keepalivedConfs")
     @FuzzTest
     void aKeepalivedConfIsRefusedOrItsImportLoads(byte[] bytes) {
-        String text = ConfigText.decode(bytes);
+        String text = ConfigFileReader.decode(bytes);
         KeepalivedImporter.Imported imported;
         try {
             imported = KeepalivedImporter.importText("k.conf", text);
@@ -77,7 +77,7 @@ class ConfigFuzzTest {
     @MethodSource("hocons")
     @FuzzTest
     void hoconLoadsOrIsRefused(byte[] bytes) {
-        String text = ConfigText.decode(bytes);
+        String text = ConfigFileReader.decode(bytes);
         try {
             LoadedConfig loaded = LOADER.load("h.conf", text);
             assertThat(loaded.warnings())
@@ -89,7 +89,7 @@ class ConfigFuzzTest {
 
     private static void assertSaysWhere(ConfigException e, String file) {
         assertThat(e.faults()).isNotEmpty();
-        for (Fault fault : e.faults()) {
+        for (ConfigFault fault : e.faults()) {
             assertThat(fault.position().file()).isEqualTo(file);
             assertThat(fault.message()).doesNotContain("\n");
             assertThat(fault.accepted()).isNotBlank();

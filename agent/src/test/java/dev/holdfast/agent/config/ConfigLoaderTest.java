@@ -4,12 +4,17 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatCode;
 import static org.assertj.core.api.Assertions.catchThrowableOfType;
 
+import dev.holdfast.agent.config.HoldfastConfig.HttpConfig;
+import dev.holdfast.agent.config.HoldfastConfig.PeersConfig;
+import dev.holdfast.agent.config.NotifyConfig.Hook;
+import dev.holdfast.agent.config.TrackConfig.TrackerReference;
+import dev.holdfast.agent.config.TrackerConfig.ScriptConfig;
 import dev.holdfast.config.report.ConfigException;
+import dev.holdfast.config.report.ConfigFault;
+import dev.holdfast.config.report.ConfigFault.FaultReason;
 import dev.holdfast.config.report.ConfigWarning;
-import dev.holdfast.config.report.Fault;
-import dev.holdfast.config.report.FaultReason;
+import dev.holdfast.config.report.ConfigWarning.WarningReason;
 import dev.holdfast.config.report.Position;
-import dev.holdfast.config.report.WarningReason;
 import dev.holdfast.swarm.Endpoint;
 import dev.holdfast.swarm.HealConfig;
 import dev.holdfast.swarm.HealMode;
@@ -59,7 +64,7 @@ class ConfigLoaderTest {
         return LOADER.load("test.conf", text);
     }
 
-    private static List<Fault> faults(String text) {
+    private static List<ConfigFault> faults(String text) {
         ConfigException e = catchThrowableOfType(ConfigException.class, () -> load(text));
         assertThat(e).as("faults of %s", text).isNotNull();
         return e.faults();
@@ -80,7 +85,7 @@ class ConfigLoaderTest {
 
         LoadedConfig loaded = LOADER.load(file);
 
-        Hook logger = Hook.of("/usr/bin/logger", "now master");
+        Hook logger = ConfigFixtures.hook("/usr/bin/logger", "now master");
         InstanceSpec first = InstanceSpec.builder("VI_1", "eth0", 51)
                 .priority(150)
                 .advertInterval(Duration.ofSeconds(2))
@@ -107,22 +112,22 @@ class ConfigLoaderTest {
                 List.of(
                         new InstanceConfig(
                                 first,
-                                new TrackConfig(
+                                ConfigFixtures.track(
                                         List.of(
                                                 new TrackerReference("apiserver", 0, false),
                                                 new TrackerReference("disk", -20, true)),
                                         List.of(
                                                 new TrackerReference("eth1", 0, false),
                                                 new TrackerReference("eth2", 10, false))),
-                                new NotifyConfig(
-                                        List.of(Hook.of("/etc/holdfast/notify.sh")),
+                                ConfigFixtures.hooks(
+                                        List.of(ConfigFixtures.hook("/etc/holdfast/notify.sh")),
                                         List.of(logger),
-                                        List.of(Hook.of("/usr/bin/logger", "now backup")),
+                                        List.of(ConfigFixtures.hook("/usr/bin/logger", "now backup")),
                                         List.of(),
-                                        List.of(Hook.of("/bin/true"), Hook.of("/bin/true", "again")))),
-                        new InstanceConfig(six, TrackConfig.NONE, NotifyConfig.NONE)),
+                                        List.of(ConfigFixtures.hook("/bin/true"), ConfigFixtures.hook("/bin/true", "again")))),
+                        new InstanceConfig(six, ConfigFixtures.NO_TRACKERS, NotifyConfig.NONE)),
                 List.of(
-                        new ScriptConfig(
+                        ConfigFixtures.script(
                                 "apiserver",
                                 Command.of("/usr/bin/curl", "-sfk", "https://localhost:6443/healthz"),
                                 Duration.ofSeconds(5),
@@ -133,7 +138,7 @@ class ConfigLoaderTest {
                                 false,
                                 ScriptConfig.Init.UNKNOWN,
                                 Optional.of("nobody")),
-                        new ScriptConfig(
+                        ConfigFixtures.script(
                                 "disk",
                                 Command.of("/usr/bin/test", "-w", "/var/lib/my data"),
                                 Duration.ofSeconds(1),
@@ -191,7 +196,7 @@ class ConfigLoaderTest {
         assertThat(config.node()).isEqualTo("this-host");
         assertThat(config.http().listen()).isEqualTo(new InetSocketAddress(InetAddress.ofLiteral("0.0.0.0"), 9651));
         InstanceConfig instance = config.vrrp().instances().getFirst();
-        assertThat(instance.track()).isEqualTo(TrackConfig.NONE);
+        assertThat(instance.track()).isEqualTo(ConfigFixtures.NO_TRACKERS);
         assertThat(instance.hooks()).isEqualTo(NotifyConfig.NONE);
         InstanceSpec spec = instance.spec();
         assertThat(spec.version()).isEqualTo(VrrpVersion.V2);
@@ -221,7 +226,7 @@ class ConfigLoaderTest {
                 """;
 
         assertThat(load(gateways.formatted("eth1")).config().vrrp().instances()).hasSize(2);
-        assertThat(faults(gateways.formatted("eth0"))).extracting(Fault::reason).containsExactly(FaultReason.DUPLICATE);
+        assertThat(faults(gateways.formatted("eth0"))).extracting(ConfigFault::reason).containsExactly(FaultReason.DUPLICATE);
     }
 
     /** keepalived runs them too: neither hears what is meant for the other. */
@@ -238,17 +243,17 @@ class ConfigLoaderTest {
         if (accepted) {
             assertThatCode(() -> load(two)).doesNotThrowAnyException();
         } else {
-            assertThat(faults(two)).extracting(Fault::reason).containsExactly(FaultReason.DUPLICATE);
+            assertThat(faults(two)).extracting(ConfigFault::reason).containsExactly(FaultReason.DUPLICATE);
         }
     }
 
     @Test
     void theKeysWithoutADefaultAreMissedAllAtOnce() {
-        List<Fault> faults = faults("holdfast.vrrp {\n  instances {\n    VI_1 {\n    }\n  }\n  scripts.a {}\n}");
+        List<ConfigFault> faults = faults("holdfast.vrrp {\n  instances {\n    VI_1 {\n    }\n  }\n  scripts.a {}\n}");
 
-        assertThat(faults).extracting(Fault::reason).containsOnly(FaultReason.MISSING);
+        assertThat(faults).extracting(ConfigFault::reason).containsOnly(FaultReason.MISSING);
         assertThat(faults)
-                .extracting(Fault::key)
+                .extracting(ConfigFault::key)
                 .containsExactly(
                         "holdfast.vrrp.instances.VI_1.interface",
                         "holdfast.vrrp.instances.VI_1.virtual-router-id",
@@ -373,15 +378,15 @@ class ConfigLoaderTest {
             """)
     void aWrongValueOfAnInstanceIsNamedWithItsPlaceAndWhatIsAccepted(
             String line, String key, String value, FaultReason reason, String accepted) {
-        List<Fault> faults = faults(INSTANCE.formatted(line));
+        List<ConfigFault> faults = faults(INSTANCE.formatted(line));
 
         assertOneFault(faults, 5, "holdfast.vrrp.instances.VI_1." + key, value, reason, accepted);
     }
 
     private static void assertOneFault(
-            List<Fault> faults, int line, String key, String value, FaultReason reason, String accepted) {
+            List<ConfigFault> faults, int line, String key, String value, FaultReason reason, String accepted) {
         assertThat(faults).hasSize(1);
-        Fault fault = faults.getFirst();
+        ConfigFault fault = faults.getFirst();
         assertThat(fault.reason()).isEqualTo(reason);
         assertThat(fault.position()).isEqualTo(new Position("test.conf", line));
         assertThat(fault.key()).endsWith(key);
@@ -406,14 +411,14 @@ class ConfigLoaderTest {
             notify { masters = [] }      | notify.masters      | did you mean master?
             """)
     void anUnknownKeyIsAFaultWithAGuess(String line, String key, String hint) {
-        List<Fault> faults = faults(INSTANCE.formatted(line));
+        List<ConfigFault> faults = faults(INSTANCE.formatted(line));
 
         assertOneFault(faults, 5, "holdfast.vrrp.instances.VI_1." + key, null, FaultReason.UNKNOWN_KEY, hint);
     }
 
     @Test
     void allFaultsComeAtOnceInTheOrderOfTheFile() {
-        List<Fault> faults = faults("""
+        List<ConfigFault> faults = faults("""
                 holdfast {
                   vrrp.instances {
                     a { interface = eth0, virtual-router-id = 0, addresses = ["10.0.0.1"] }
@@ -466,7 +471,7 @@ class ConfigLoaderTest {
                 "swarm.heal.witnesses = [\"tcp:10.0.0.70:22\"]"
             })
     void aVirtualAddressNeitherIdentifiesThisHostNorWitnesses(String line) {
-        List<Fault> faults = faults(INSTANCE.formatted("") + "holdfast." + line);
+        List<ConfigFault> faults = faults(INSTANCE.formatted("") + "holdfast." + line);
 
         assertThat(faults).singleElement().satisfies(fault -> {
             assertThat(fault.reason()).isIn(FaultReason.CONFLICT, FaultReason.OUT_OF_RANGE);
@@ -548,7 +553,7 @@ class ConfigLoaderTest {
         assertThat(spec.addresses()).isEmpty();
         assertThat(spec.excludedAddresses()).hasSize(1);
         assertThat(faults(INSTANCE.formatted("version = 3, addresses = [], excluded-addresses = [\"10.0.0.9\"]")))
-                .extracting(Fault::reason)
+                .extracting(ConfigFault::reason)
                 .containsExactly(FaultReason.OUT_OF_RANGE);
     }
 
@@ -609,7 +614,7 @@ class ConfigLoaderTest {
     @Test
     void aFileWithoutHoldfastSaysWhatBelongsThere() {
         assertThat(faults("vrrp {}"))
-                .extracting(Fault::reason)
+                .extracting(ConfigFault::reason)
                 .containsExactly(FaultReason.MISSING, FaultReason.UNKNOWN_KEY);
     }
 
@@ -618,7 +623,7 @@ class ConfigLoaderTest {
         assertThat(
                         faults(
                                 "holdfast.vrrp.instances.\"a b\" { interface = e, virtual-router-id = 1, addresses = [\"10.0.0.1\"] }"))
-                .extracting(Fault::reason)
+                .extracting(ConfigFault::reason)
                 .containsExactly(FaultReason.MALFORMED);
     }
 
@@ -651,7 +656,7 @@ class ConfigLoaderTest {
         ConfigException e = catchThrowableOfType(ConfigException.class, () -> LOADER.load(main));
 
         assertThat(e.faults())
-                .extracting(Fault::position)
+                .extracting(ConfigFault::position)
                 .containsExactlyInAnyOrder(new Position(main.toString(), 3), new Position(more.toString(), 3));
     }
 
@@ -664,7 +669,7 @@ class ConfigLoaderTest {
 
         ConfigException e = catchThrowableOfType(ConfigException.class, () -> LOADER.load(main));
 
-        assertThat(e.faults()).singleElement().extracting(Fault::position).isEqualTo(new Position(two.toString(), 2));
+        assertThat(e.faults()).singleElement().extracting(ConfigFault::position).isEqualTo(new Position(two.toString(), 2));
     }
 
     @Test
@@ -674,7 +679,7 @@ class ConfigLoaderTest {
 
         ConfigException e = catchThrowableOfType(ConfigException.class, () -> LOADER.load(main));
 
-        assertThat(e.faults()).singleElement().extracting(Fault::position).isEqualTo(new Position(more.toString(), 2));
+        assertThat(e.faults()).singleElement().extracting(ConfigFault::position).isEqualTo(new Position(more.toString(), 2));
         assertThat(e).hasMessageNotContaining("geheim");
     }
 
@@ -730,7 +735,7 @@ class ConfigLoaderTest {
     @Test
     void aPriorityOfANodeIsHeldAgainstItsRange() {
         assertThat(faults(INSTANCE.formatted("priorities { cube01 = 256, cube02.lan = 90 }")))
-                .extracting(Fault::reason)
+                .extracting(ConfigFault::reason)
                 .containsExactly(FaultReason.OUT_OF_RANGE, FaultReason.WRONG_TYPE);
     }
 }

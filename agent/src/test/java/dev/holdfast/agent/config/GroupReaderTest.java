@@ -3,10 +3,11 @@ package dev.holdfast.agent.config;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.catchThrowableOfType;
 
+import dev.holdfast.agent.config.TrackConfig.TrackerReference;
 import dev.holdfast.config.report.ConfigException;
+import dev.holdfast.config.report.ConfigFault.FaultReason;
 import dev.holdfast.config.report.ConfigWarning;
-import dev.holdfast.config.report.FaultReason;
-import dev.holdfast.config.report.WarningReason;
+import dev.holdfast.config.report.ConfigWarning.WarningReason;
 import dev.holdfast.vrrp.engine.spec.GroupSpec;
 import java.time.Duration;
 import java.util.List;
@@ -48,7 +49,7 @@ class GroupReaderTest {
 
         assertThat(vrrp.engineSpec().groups()).containsExactly(new GroupSpec("G1", List.of("VI_2", "VI_1")));
         assertThat(vrrp.engineSpec().startupDelay()).isEqualTo(Duration.ofSeconds(5));
-        assertThat(vrrp.groups().getFirst().hooks().master()).containsExactly(Hook.of("/bin/m"));
+        assertThat(vrrp.groups().getFirst().hooks().master()).containsExactly(ConfigFixtures.hook("/bin/m"));
         List<InstanceConfig> grouped = vrrp.groupedInstances();
         // Its own weight counts where both name a script.
         assertThat(grouped.get(0).track().scripts()).containsExactly(new TrackerReference("disk", -10, false));
@@ -57,7 +58,7 @@ class GroupReaderTest {
         assertThat(grouped.get(1).track().scripts()).containsExactly(new TrackerReference("disk", 0, false));
         assertThat(grouped.get(1).hooks().priorityChanges()).isTrue();
         assertThat(grouped.get(2)).isEqualTo(vrrp.instances().get(2));
-        assertThat(vrrp.instances().get(1).track()).isEqualTo(TrackConfig.NONE);
+        assertThat(vrrp.instances().get(1).track()).isEqualTo(ConfigFixtures.NO_TRACKERS);
     }
 
     @Test

@@ -4,9 +4,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.catchThrowableOfType;
 import static org.assertj.core.api.Assertions.tuple;
 
+import dev.holdfast.agent.config.NotifyConfig.Hook;
+import dev.holdfast.agent.config.UnsafeScriptPath.ScriptWritePolicy;
 import dev.holdfast.config.report.ConfigException;
-import dev.holdfast.config.report.Fault;
-import dev.holdfast.config.report.FaultReason;
+import dev.holdfast.config.report.ConfigFault;
+import dev.holdfast.config.report.ConfigFault.FaultReason;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
@@ -68,7 +70,7 @@ class HookReaderTest {
         ConfigException refused = catchThrowableOfType(ConfigException.class, () -> load(notify));
 
         assertThat(refused.faults())
-                .extracting(Fault::key, Fault::reason)
+                .extracting(ConfigFault::key, ConfigFault::reason)
                 .containsExactly(tuple("holdfast.vrrp.instances.VI_1.notify." + key, reason));
     }
 }

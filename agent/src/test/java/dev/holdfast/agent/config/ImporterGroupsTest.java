@@ -2,9 +2,14 @@ package dev.holdfast.agent.config;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.holdfast.agent.config.NotifyConfig.Hook;
+import dev.holdfast.agent.config.TrackConfig.TrackerReference;
+import dev.holdfast.agent.config.TrackerConfig.ScriptConfig;
+import dev.holdfast.agent.config.UnsafeScriptPath.ScriptWritePolicy;
+import dev.holdfast.agent.config.VrrpConfig.GroupConfig;
 import dev.holdfast.config.report.ConfigException;
 import dev.holdfast.config.report.ConfigWarning;
-import dev.holdfast.config.report.WarningReason;
+import dev.holdfast.config.report.ConfigWarning.WarningReason;
 import dev.holdfast.vrrp.engine.spec.InstanceSpec;
 import java.time.Duration;
 import java.util.List;
@@ -69,7 +74,7 @@ class ImporterGroupsTest {
                 .containsExactly(new GroupConfig(
                         "G1",
                         List.of("VI_1", "VI_2"),
-                        new TrackConfig(
+                        ConfigFixtures.track(
                                 List.of(new TrackerReference("disk", -5, false)),
                                 List.of(new TrackerReference("eth5", 0, false))),
                         new NotifyConfig(

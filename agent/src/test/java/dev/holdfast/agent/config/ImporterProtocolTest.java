@@ -4,9 +4,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.catchThrowableOfType;
 
 import dev.holdfast.config.report.ConfigException;
+import dev.holdfast.config.report.ConfigFault;
 import dev.holdfast.config.report.ConfigWarning;
-import dev.holdfast.config.report.Fault;
-import dev.holdfast.config.report.WarningReason;
+import dev.holdfast.config.report.ConfigWarning.WarningReason;
 import dev.holdfast.vrrp.engine.spec.InstanceSpec;
 import dev.holdfast.vrrp.engine.spec.ReceiveChecks;
 import dev.holdfast.vrrp.engine.spec.RivalPolicy;
@@ -182,7 +182,7 @@ class ImporterProtocolTest {
         assertThat(spec(loaded).transport()).isEqualTo(multicast(null, null));
         assertThat(loaded.warnings()).extracting(ConfigWarning::reason).contains(WarningReason.NO_PEERS);
         assertThat(refused.faults())
-                .extracting(Fault::key)
+                .extracting(ConfigFault::key)
                 .containsExactly("vrrp_instance VI_1: unicast_fault_no_peer");
     }
 

@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.holdfast.config.report.ConfigException;
 import dev.holdfast.config.report.ConfigWarning;
-import dev.holdfast.keepalived.Conversion;
+import dev.holdfast.keepalived.ConversionResult;
 import dev.holdfast.keepalived.ImportContext;
 import dev.holdfast.vrrp.engine.spec.InstanceSpec;
 import dev.holdfast.vrrp.engine.spec.VipAddress;
@@ -166,7 +166,7 @@ class ImporterSlipsTest {
     void rulesMayHaveNamedTablesAndHostBits() {
         String rules = "virtual_rules {\nfrom 10.0.0.70/24 table isp\nto fd00:0:0:1::70/48 lookup isp\n}\n}";
         ImportContext host = new ImportContext(Optional.of(_ -> "#7 isp\n200\tisp\n"), "host", Optional.empty());
-        assertThat(Conversion.of("k.conf", BEGIN + rules, host).hocon())
+        assertThat(ConversionResult.of("k.conf", BEGIN + rules, host).hocon())
                 .contains("from 10.0.0.0/24 table 200", "to fd00::/48 table 200");
     }
 
@@ -198,8 +198,8 @@ class ImporterSlipsTest {
         ImportContext setting = new ImportContext(
                 Optional.empty(), "h", Optional.empty(), (_, _) -> Optional.empty(), Map.of("PRIO", "120"));
 
-        Conversion conversion =
-                Conversion.of("k.conf", BEGIN + "priority ${_ENV PRIO}\nmcast_src_ip 10.0.0.1${_ENV NO}\n}", setting);
+        ConversionResult conversion =
+                ConversionResult.of("k.conf", BEGIN + "priority ${_ENV PRIO}\nmcast_src_ip 10.0.0.1${_ENV NO}\n}", setting);
 
         assertThat(conversion.hocon()).contains("priority = 120", "10.0.0.1\"");
         assertThat(conversion.warnings())
@@ -214,8 +214,8 @@ class ImporterSlipsTest {
         ImportContext host = new ImportContext(
                 Optional.empty(), "h", Optional.empty(), (_, _) -> Optional.empty(), Map.of("KEYS", "/run/keys"));
 
-        Conversion conversion =
-                Conversion.of("k.conf", BEGIN + "auth_hmac {\nkey 1 file:${_ENV KEYS}/one\nactive_key 1\n}\n}", host);
+        ConversionResult conversion =
+                ConversionResult.of("k.conf", BEGIN + "auth_hmac {\nkey 1 file:${_ENV KEYS}/one\nactive_key 1\n}\n}", host);
 
         assertThat(conversion.faults()).isEmpty();
         assertThat(conversion.hocon()).contains("{ file = \"/run/keys/one\" }");
@@ -259,6 +259,6 @@ class ImporterSlipsTest {
                 ""
             })
     void otherFilesAreHocon(String text) {
-        assertThat(KeepalivedImporter.isKeepalived(text)).isFalse();
+        assertThat(ConfigSource.isKeepalived(text)).isFalse();
     }
 }

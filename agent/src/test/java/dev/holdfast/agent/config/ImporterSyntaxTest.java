@@ -3,11 +3,12 @@ package dev.holdfast.agent.config;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.catchThrowableOfType;
 
+import dev.holdfast.agent.config.NotifyConfig.Hook;
 import dev.holdfast.config.report.ConfigException;
+import dev.holdfast.config.report.ConfigFault;
+import dev.holdfast.config.report.ConfigFault.FaultReason;
 import dev.holdfast.config.report.ConfigWarning;
-import dev.holdfast.config.report.Fault;
-import dev.holdfast.config.report.FaultReason;
-import dev.holdfast.config.report.WarningReason;
+import dev.holdfast.config.report.ConfigWarning.WarningReason;
 import dev.holdfast.vrrp.engine.spec.InstanceSpec;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -104,7 +105,7 @@ class ImporterSyntaxTest {
 
         ConfigException e = refused("! first\ninclude sub/*.conf\n");
 
-        assertThat(e.faults()).extracting(Fault::position).hasToString("[" + included + ":5]");
+        assertThat(e.faults()).extracting(ConfigFault::position).hasToString("[" + included + ":5]");
         assertThat(e.warnings())
                 .extracting(ConfigWarning::message)
                 .singleElement()
@@ -119,7 +120,7 @@ class ImporterSyntaxTest {
         ConfigException e = refused(
                 INSTANCE.replace("virtual_router_id", "virtual_routr_id").formatted(""));
 
-        assertThat(e.faults()).extracting(Fault::key).containsExactly("vrrp_instance VI_1: virtual_router_id");
+        assertThat(e.faults()).extracting(ConfigFault::key).containsExactly("vrrp_instance VI_1: virtual_router_id");
         assertThat(e.warnings())
                 .singleElement()
                 .satisfies(warning -> assertThat(warning.text()).endsWith("did you mean virtual_router_id?"));
@@ -223,7 +224,7 @@ class ImporterSyntaxTest {
         Path file = write(
                 "keepalived.conf", INSTANCE.formatted("@" + KeepalivedImporter.defaultConfigId() + " priority 7"));
 
-        assertThat(ConfigSource.loadKeepalived(file)
+        assertThat(ConfigSource.loadKeepalived(file, KeepalivedImporter.defaultConfigId())
                         .config()
                         .vrrp()
                         .specs()

@@ -2,9 +2,11 @@ package dev.holdfast.agent.config;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.holdfast.agent.config.TrackConfig.TrackerReference;
+import dev.holdfast.agent.config.TrackerConfig.ScriptConfig;
 import dev.holdfast.config.report.ConfigException;
 import dev.holdfast.config.report.ConfigWarning;
-import dev.holdfast.config.report.WarningReason;
+import dev.holdfast.config.report.ConfigWarning.WarningReason;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
@@ -163,7 +165,7 @@ class ImporterTrackersTest {
                 text + "vrrp_instance VI_1 {\ninterface eth0\nvirtual_router_id 51\nvirtual_ipaddress {\n10.0.0.70\n}\n"
                         + "track_script {\n" + String.join("\n", scripts) + "\n}\n}\n");
 
-        LoadedConfig loaded = ConfigSource.loadKeepalived(file);
+        LoadedConfig loaded = ConfigSource.loadKeepalived(file, KeepalivedImporter.defaultConfigId());
 
         assertThat(loaded.config().vrrp().instances().getFirst().track().scripts())
                 .extracting(TrackerReference::name)
@@ -179,7 +181,7 @@ class ImporterTrackersTest {
                         nobody -> assertThat(nobody).endsWith("this host has no user no-such-user"),
                         bare -> assertThat(bare)
                                 .endsWith("true has no path; only scripts that run as root may omit it"));
-        assertThat(load(KeepalivedImporter.importFile(file)).scripts())
+        assertThat(load(KeepalivedImporter.importFile(file, KeepalivedImporter.defaultConfigId())).scripts())
                 .as("an import is for any host")
                 .extracting(ScriptConfig::name)
                 .containsExactlyInAnyOrder("good", "plain", "gone", "nobody", "bare");

@@ -3,12 +3,16 @@ package dev.holdfast.agent.config;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.catchThrowableOfType;
 
+import dev.holdfast.agent.config.NotifyConfig.Hook;
+import dev.holdfast.agent.config.TrackConfig.TrackerReference;
+import dev.holdfast.agent.config.TrackerConfig.ScriptConfig;
+import dev.holdfast.agent.config.UnsafeScriptPath.ScriptWritePolicy;
 import dev.holdfast.config.report.ConfigException;
+import dev.holdfast.config.report.ConfigFault;
+import dev.holdfast.config.report.ConfigFault.FaultReason;
 import dev.holdfast.config.report.ConfigWarning;
-import dev.holdfast.config.report.Fault;
-import dev.holdfast.config.report.FaultReason;
-import dev.holdfast.config.report.WarningReason;
-import dev.holdfast.keepalived.Conversion;
+import dev.holdfast.config.report.ConfigWarning.WarningReason;
+import dev.holdfast.keepalived.ConversionResult;
 import dev.holdfast.keepalived.ImportContext;
 import dev.holdfast.vrrp.engine.spec.InstanceSpec;
 import dev.holdfast.vrrp.engine.spec.Transport;
@@ -79,11 +83,11 @@ class KeepalivedImporterTest {
     @ParameterizedTest
     @MethodSource("fixtures")
     void whatIsImportedLoadsToTheSameAsTheOriginal(Path file) throws ConfigException {
-        KeepalivedImporter.Imported imported = KeepalivedImporter.importFile(file);
+        KeepalivedImporter.Imported imported = KeepalivedImporter.importFile(file, KeepalivedImporter.defaultConfigId());
 
         assertThat(LOADER.load("imported", imported.hocon()).config())
                 .isEqualTo(
-                        LOADER.load("again", KeepalivedImporter.importFile(file).hocon())
+                        LOADER.load("again", KeepalivedImporter.importFile(file, KeepalivedImporter.defaultConfigId()).hocon())
                                 .config());
         LoadedConfig direct = asItRuns(file);
         assertThat(direct.config().vrrp())
@@ -182,7 +186,7 @@ class KeepalivedImporterTest {
         return load(INSTANCE.formatted(line)).config().vrrp().instances().getFirst();
     }
 
-    private static List<Fault> faults(String keepalivedConf) {
+    private static List<ConfigFault> faults(String keepalivedConf) {
         ConfigException e = catchThrowableOfType(
                 ConfigException.class, () -> KeepalivedImporter.importText("k.conf", keepalivedConf));
         assertThat(e).as("faults of %s", keepalivedConf).isNotNull();
@@ -225,7 +229,7 @@ class KeepalivedImporterTest {
                         """))
                 .allSatisfy(text -> {
                     byte[] bytes = text.getBytes(StandardCharsets.UTF_8);
-                    LoadedConfig loaded = load(ConfigText.decode(bytes));
+                    LoadedConfig loaded = load(ConfigFileReader.decode(bytes));
                     assertThat(loaded.config().vrrp()).isEqualTo(plain);
                     assertThat(loaded.warnings()).isEmpty();
                 });
@@ -415,7 +419,7 @@ class KeepalivedImporterTest {
 
         VrrpConfig vrrp = loaded.config().vrrp();
         assertThat(vrrp.instances().getFirst().track())
-                .isEqualTo(new TrackConfig(
+                .isEqualTo(ConfigFixtures.track(
                         List.of(new TrackerReference("a", -20, true), new TrackerReference("b", 5, false)),
                         List.of(new TrackerReference("eth1", -10, false), new TrackerReference("eth2", 0, false))));
         assertThat(vrrp.scripts().getFirst().init()).isEqualTo(ScriptConfig.Init.DOWN);
@@ -452,9 +456,9 @@ class KeepalivedImporterTest {
         String text = "vrrp_script a {\nscript /bin/a\n}\n" + INSTANCE.formatted("notify /bin/n");
         ImportContext host = new ImportContext(Optional.empty(), "h", Optional.of("keepalived_script"));
 
-        assertThat(Conversion.of("k.conf", text, host).hocon().lines().filter(line -> line.contains("user = ")))
+        assertThat(ConversionResult.of("k.conf", text, host).hocon().lines().filter(line -> line.contains("user = ")))
                 .containsExactly("          user = keepalived_script", "        user = keepalived_script");
-        assertThat(Conversion.of("k.conf", "global_defs {\nscript_user root\n}\n" + text, host)
+        assertThat(ConversionResult.of("k.conf", "global_defs {\nscript_user root\n}\n" + text, host)
                         .hocon())
                 .doesNotContain("keepalived_script");
     }
@@ -463,7 +467,7 @@ class KeepalivedImporterTest {
     void withScriptSecurityNothingRunsAsRootThatDoesNotSaySo() {
         String text = "global_defs {\nenable_script_security\n}\n" + INSTANCE.formatted("notify /bin/n");
 
-        assertThat(Conversion.of("k.conf", text, new ImportContext(Optional.empty(), "h", Optional.empty()))
+        assertThat(ConversionResult.of("k.conf", text, new ImportContext(Optional.empty(), "h", Optional.empty()))
                         .hocon())
                 .contains("user = keepalived_script");
     }
@@ -528,7 +532,7 @@ class KeepalivedImporterTest {
 
     @Test
     void allFaultsComeAtOnceWithTheLinesOfTheOriginal() {
-        List<Fault> faults = faults("""
+        List<ConfigFault> faults = faults("""
                 vrrp_script s {
                   script "/bin/s 'a"
                 }
@@ -600,9 +604,9 @@ class KeepalivedImporterTest {
     void aFileThatIsNotThereIsAFault() {
         Path missing = Path.of("no-such.conf");
 
-        assertThat(catchThrowableOfType(ConfigException.class, () -> KeepalivedImporter.importFile(missing)))
+        assertThat(catchThrowableOfType(ConfigException.class, () -> KeepalivedImporter.importFile(missing, KeepalivedImporter.defaultConfigId())))
                 .hasMessage("no-such.conf: can't be read; accepted: a file that exists");
-        assertThat(catchThrowableOfType(ConfigException.class, () -> ConfigSource.loadKeepalived(missing)))
+        assertThat(catchThrowableOfType(ConfigException.class, () -> ConfigSource.loadKeepalived(missing, KeepalivedImporter.defaultConfigId())))
                 .hasMessageContaining("no-such.conf");
         assertThat(catchThrowableOfType(ConfigException.class, () -> ConfigSource.load(missing)))
                 .hasMessageContaining("no-such.conf");

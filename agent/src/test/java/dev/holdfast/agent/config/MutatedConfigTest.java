@@ -141,7 +141,7 @@ class MutatedConfigTest {
         for (int i = 0; i < PER_SEED; i++) {
             byte[] bytes = new byte[random.nextInt(200)];
             random.nextBytes(bytes);
-            String text = ConfigText.decode(bytes);
+            String text = ConfigFileReader.decode(bytes);
             refusedOrLoaded(text);
             try {
                 assertLoads(KeepalivedImporter.importText("k.conf", text).hocon(), text);

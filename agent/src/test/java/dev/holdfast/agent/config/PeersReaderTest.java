@@ -3,10 +3,11 @@ package dev.holdfast.agent.config;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.catchThrowableOfType;
 
+import dev.holdfast.agent.config.HoldfastConfig.PeersConfig;
 import dev.holdfast.config.report.ConfigException;
-import dev.holdfast.config.report.Fault;
-import dev.holdfast.config.report.FaultReason;
-import dev.holdfast.config.report.WarningReason;
+import dev.holdfast.config.report.ConfigFault;
+import dev.holdfast.config.report.ConfigFault.FaultReason;
+import dev.holdfast.config.report.ConfigWarning.WarningReason;
 import dev.holdfast.peer.ClusterSecret;
 import java.io.IOException;
 import java.net.InetAddress;
@@ -46,7 +47,7 @@ class PeersReaderTest {
         return loader().load("f.conf", config(peers)).config().peers();
     }
 
-    private List<Fault> faults(String peers) {
+    private List<ConfigFault> faults(String peers) {
         return catchThrowableOfType(ConfigException.class, () -> load(peers)).faults();
     }
 
@@ -156,11 +157,11 @@ class PeersReaderTest {
                         .waitFor())
                 .isZero();
         assertThat(faults("secret.file = \"" + fifo + "\""))
-                .extracting(Fault::accepted)
+                .extracting(ConfigFault::accepted)
                 .containsExactly("a regular file");
         Path large = file("large", "a".repeat(5000), "rw-------");
         assertThat(faults("secret.file = \"" + large + "\""))
-                .extracting(Fault::accepted)
+                .extracting(ConfigFault::accepted)
                 .containsExactly("a file of at most 4096 bytes");
     }
 }

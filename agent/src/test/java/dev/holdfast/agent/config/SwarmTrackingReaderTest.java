@@ -3,7 +3,8 @@ package dev.holdfast.agent.config;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import dev.holdfast.agent.config.SwarmTracking.Condition;
+import dev.holdfast.agent.config.TrackConfig.SwarmTracking;
+import dev.holdfast.agent.config.TrackConfig.SwarmTracking.Condition;
 import dev.holdfast.config.report.ConfigException;
 import java.util.List;
 import java.util.Map;

@@ -3,12 +3,17 @@ package dev.holdfast.agent.config;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.catchThrowableOfType;
 
-import dev.holdfast.agent.config.ProcessConfig.ParamMatch;
+import dev.holdfast.agent.config.TrackConfig.TrackerReference;
+import dev.holdfast.agent.config.TrackerConfig.CheckConfig;
+import dev.holdfast.agent.config.TrackerConfig.FileConfig;
+import dev.holdfast.agent.config.TrackerConfig.ProcessConfig;
+import dev.holdfast.agent.config.TrackerConfig.ProcessConfig.ParamMatch;
+import dev.holdfast.agent.config.TrackerConfig.ScriptConfig;
 import dev.holdfast.config.report.ConfigException;
+import dev.holdfast.config.report.ConfigFault;
+import dev.holdfast.config.report.ConfigFault.FaultReason;
 import dev.holdfast.config.report.ConfigWarning;
-import dev.holdfast.config.report.Fault;
-import dev.holdfast.config.report.FaultReason;
-import dev.holdfast.config.report.WarningReason;
+import dev.holdfast.config.report.ConfigWarning.WarningReason;
 import java.net.InetSocketAddress;
 import java.net.URI;
 import java.nio.file.Path;
@@ -115,7 +120,7 @@ class TrackerReaderTest {
                         -254,
                         true));
         assertThat(tracker("scripts.s { command = /bin/true, reverse = true, init = down }"))
-                .isEqualTo(new ScriptConfig(
+                .isEqualTo(ConfigFixtures.script(
                         "s",
                         Command.of("/bin/true"),
                         SECOND,
@@ -212,7 +217,7 @@ class TrackerReaderTest {
     void aReferenceToNothingSaysWhatThereIs(String key, String kind) {
         ConfigException e = catchThrowableOfType(ConfigException.class, () -> load("", key + " = [ghost]"));
 
-        assertThat(e.faults()).singleElement().satisfies((Fault fault) -> {
+        assertThat(e.faults()).singleElement().satisfies((ConfigFault fault) -> {
             assertThat(fault.reason()).isEqualTo(FaultReason.DANGLING_REFERENCE);
             assertThat(fault.message()).contains("the name of a " + kind + " under holdfast.vrrp." + key);
         });

@@ -4,8 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.catchThrowableOfType;
 
 import dev.holdfast.config.report.ConfigException;
-import dev.holdfast.config.report.Fault;
-import dev.holdfast.config.report.FaultReason;
+import dev.holdfast.config.report.ConfigFault;
+import dev.holdfast.config.report.ConfigFault.FaultReason;
 import dev.holdfast.vrrp.engine.spec.VirtualMac;
 import dev.holdfast.vrrp.engine.spec.VirtualMac.Transmit;
 import java.util.List;
@@ -79,7 +79,7 @@ class VirtualMacReaderTest {
                         + instance("b", "addresses = [\"fd00::70\"], " + named)));
         assertThat(refused.faults()).singleElement().satisfies(fault -> {
             assertThat(fault.reason()).isEqualTo(FaultReason.DUPLICATE);
-            assertThat(fault).returns("holdfast.vrrp.instances.b.virtual-mac.name", Fault::key);
+            assertThat(fault).returns("holdfast.vrrp.instances.b.virtual-mac.name", ConfigFault::key);
             assertThat(fault.accepted()).contains("a has it");
         });
     }

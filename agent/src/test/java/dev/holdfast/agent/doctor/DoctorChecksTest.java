@@ -3,8 +3,8 @@ package dev.holdfast.agent.doctor;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.holdfast.agent.Fixtures;
-import dev.holdfast.agent.config.ScriptWritePolicy;
 import dev.holdfast.agent.config.UnsafeScriptPath;
+import dev.holdfast.agent.config.UnsafeScriptPath.ScriptWritePolicy;
 import dev.holdfast.agent.status.Problem;
 import dev.holdfast.vrrp.engine.advert.ObservedAdvert;
 import dev.holdfast.vrrp.engine.host.NetworkCard;
@@ -60,15 +60,15 @@ class DoctorChecksTest {
                 carrier,
                 Stream.of(addresses.split(" ", -1)).map(VipAddress::parse).toList());
         Set<IpAddress> virtual = Set.of(IpAddress.parse("10.0.0.70"));
-        assertThat(String.join(" ", labels(InterfaceAndAdvertCheck.card(SPEC, List.of(card), virtual, SETTING))))
+        assertThat(String.join(" ", labels(InterfaceCheck.card(SPEC, List.of(card), virtual, SETTING))))
                 .isEqualTo(expected);
     }
 
     @Test
     void anInterfaceThatIsAPortOfABridge() {
-        assertThat(SystemSettingsCheck.port(SPEC, _ -> Optional.empty(), SETTING))
+        assertThat(InterfaceCheck.port(SPEC, _ -> Optional.empty(), SETTING))
                 .isEmpty();
-        List<Problem> port = SystemSettingsCheck.port(
+        List<Problem> port = InterfaceCheck.port(
                 SPEC, name -> name.equals("eth0") ? Optional.of("br0") : Optional.empty(), SETTING);
         assertThat(labels(port)).containsExactly("interface-is-port");
         assertThat(port.getFirst().remedy()).contains("write br0 as interface of VI_1");
@@ -76,11 +76,11 @@ class DoctorChecksTest {
 
     @Test
     void anIdIsTakenWhereAnotherRouterAdvertisesOtherAddressesWithIt() {
-        assertThat(InterfaceAndAdvertCheck.wire(SPEC, List.of(advert("10.0.0.61", 51, 90, "10.0.0.70")), SETTING))
+        assertThat(OtherRoutersCheck.wire(SPEC, List.of(advert("10.0.0.61", 51, 90, "10.0.0.70")), SETTING))
                 .isEmpty();
-        assertThat(InterfaceAndAdvertCheck.wire(SPEC, List.of(advert("10.0.0.1", 50, 90, "10.0.0.99")), SETTING))
+        assertThat(OtherRoutersCheck.wire(SPEC, List.of(advert("10.0.0.1", 50, 90, "10.0.0.99")), SETTING))
                 .isEmpty();
-        List<Problem> taken = InterfaceAndAdvertCheck.wire(
+        List<Problem> taken = OtherRoutersCheck.wire(
                 SPEC,
                 List.of(advert("10.0.0.1", 51, 90, "10.0.0.99"), advert("10.0.0.1", 52, 90, "10.0.0.98")),
                 SETTING);
@@ -94,10 +94,10 @@ class DoctorChecksTest {
     @Test
     void twoWhoAdvertiseTheSameAddressesAreTwoMastersUnlessOneResigns() {
         ObservedAdvert one = advert("10.0.0.61", 51, 90, "10.0.0.70");
-        assertThat(labels(InterfaceAndAdvertCheck.wire(
+        assertThat(labels(OtherRoutersCheck.wire(
                         SPEC, List.of(one, advert("10.0.0.62", 51, 80, "10.0.0.70")), SETTING)))
                 .containsExactly("two-masters");
-        assertThat(InterfaceAndAdvertCheck.wire(SPEC, List.of(one, advert("10.0.0.62", 51, 0, "10.0.0.70")), SETTING))
+        assertThat(OtherRoutersCheck.wire(SPEC, List.of(one, advert("10.0.0.62", 51, 0, "10.0.0.70")), SETTING))
                 .isEmpty();
     }
 
@@ -142,9 +142,9 @@ class DoctorChecksTest {
 
     @Test
     void aKeepalivedBesideUsIsComplainedOfWhereItHasOurRouter() {
-        assertThat(labels(SystemSettingsCheck.keepalived(SPEC, List.of(Fixtures.spec("other", 51, 1)))))
+        assertThat(labels(OtherRoutersCheck.keepalived(SPEC, List.of(Fixtures.spec("other", 51, 1)))))
                 .containsExactly("keepalived-beside");
-        assertThat(SystemSettingsCheck.keepalived(SPEC, List.of(Fixtures.spec("other", 52, 1))))
+        assertThat(OtherRoutersCheck.keepalived(SPEC, List.of(Fixtures.spec("other", 52, 1))))
                 .isEmpty();
     }
 

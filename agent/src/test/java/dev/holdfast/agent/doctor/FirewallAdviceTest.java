@@ -10,7 +10,7 @@ class FirewallAdviceTest {
     private static String fix(Map<String, String> outputs) {
         RequiredTraffic overlay = new RequiredTraffic("packets", 17, 4789, "");
         return new FirewallAdvice(command -> outputs.getOrDefault(command, ""))
-                .problem(new FirewallMeasurement.Lost(overlay, "b", "a", "10.0.0.61", true, false))
+                .problem(new FirewallProbes.Lost(overlay, "b", "a", "10.0.0.61", true, false))
                 .remedy();
     }
 

@@ -6,9 +6,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
-import dev.holdfast.agent.config.Hook;
+import dev.holdfast.agent.config.ConfigFixtures;
 import dev.holdfast.agent.config.NotifyConfig;
-import dev.holdfast.agent.config.ScriptWritePolicy;
+import dev.holdfast.agent.config.NotifyConfig.Hook;
+import dev.holdfast.agent.config.UnsafeScriptPath.ScriptWritePolicy;
 import dev.holdfast.agent.notify.NotifyEvent.State;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -87,13 +88,13 @@ class NotifierTest {
 
     @Test
     void aHookThatAReloadRemovedIsNoLongerFailing() throws InterruptedException {
-        NotifyConfig broken = onlyAny(Hook.of("/bin/false"));
+        NotifyConfig broken = onlyAny(ConfigFixtures.hook("/bin/false"));
         notifier.replaceHooks(Map.of("VI_1", broken));
         notifier.transition(new NotifyEvent("VI_1", State.MASTER, 1));
         notifier.close(LIMIT);
         notifier.replaceHooks(Map.of("VI_1", broken));
         assertThat(notifier.totals().failing()).hasSize(1);
-        notifier.replaceHooks(Map.of("VI_1", onlyAny(Hook.of("/bin/true")), "VI_2", broken));
+        notifier.replaceHooks(Map.of("VI_1", onlyAny(ConfigFixtures.hook("/bin/true")), "VI_2", broken));
         assertThat(notifier.totals().failing()).isEmpty();
     }
 
@@ -101,7 +102,7 @@ class NotifierTest {
     void aRepairedDirectoryOfHooksIsNoLongerFailing() throws Exception {
         Path directory = folder.resolve("notify.d");
         NotifyEvent event = new NotifyEvent("VI_1", State.MASTER, 1);
-        notifier.replaceHooks(Map.of("VI_1", onlyAny(Hook.of(directory.toString()))));
+        notifier.replaceHooks(Map.of("VI_1", onlyAny(ConfigFixtures.hook(directory.toString()))));
         notifier.transition(event);
         await().until(() -> notifier.totals().failing().size() == 1);
         Path broken = Files.createSymbolicLink(Files.createDirectory(directory).resolve("10-a"), Path.of("/bin/false"));
@@ -121,7 +122,7 @@ class NotifierTest {
         Path planted = Files.writeString(sticky.resolve("hook"), "#!/bin/sh\necho ran >" + log + "\n");
         Files.setAttribute(planted, "unix:mode", 0755);
         Files.setAttribute(planted, "unix:uid", 65534);
-        notifier.replaceHooks(Map.of("VI_1", onlyAny(Hook.of(planted.toString()), Hook.of(sticky.toString()))));
+        notifier.replaceHooks(Map.of("VI_1", onlyAny(ConfigFixtures.hook(planted.toString()), ConfigFixtures.hook(sticky.toString()))));
         notifier.transition(new NotifyEvent("VI_1", State.MASTER, 1));
         notifier.close(LIMIT);
         assertThat(log).doesNotExist();
@@ -138,7 +139,7 @@ class NotifierTest {
             program.toFile().setExecutable(!name.equals("data"));
         }
         Files.createDirectory(directory.resolve("00-folder"));
-        notifier.replaceHooks(Map.of("VI_1", onlyAny(Hook.of(directory.toString(), "mine"), writing("after"))));
+        notifier.replaceHooks(Map.of("VI_1", onlyAny(ConfigFixtures.hook(directory.toString(), "mine"), writing("after"))));
         notifier.transition(new NotifyEvent("VI_1", State.MASTER, 100));
         notifier.close(LIMIT);
         assertThat(read(log).lines())
@@ -155,7 +156,7 @@ class NotifierTest {
     void whatIsNewDoesNotWaitForALongHookWhichGoesOnToItsEnd() throws Exception {
         Path gate = folder.resolve("gate");
         Hook slow =
-                Hook.of(sh("while [ ! -e $1 ]; do sleep 0.02; done; echo late >>$2", gate.toString(), log.toString()));
+                ConfigFixtures.hook(sh("while [ ! -e $1 ]; do sleep 0.02; done; echo late >>$2", gate.toString(), log.toString()));
         notifier.replaceHooks(Map.of(
                 "VI_1",
                 new NotifyConfig(
@@ -202,7 +203,7 @@ class NotifierTest {
             Files.setPosixFilePermissions(
                     program, PosixFilePermissions.fromString(name.equals("10-open") ? "rwxrwxrwx" : "rwxr-xr-x"));
         }
-        notifier.replaceHooks(Map.of("VI_1", onlyAny(Hook.of(directory.toString()))));
+        notifier.replaceHooks(Map.of("VI_1", onlyAny(ConfigFixtures.hook(directory.toString()))));
         notifier.transition(new NotifyEvent("VI_1", State.MASTER, 1));
         notifier.close(LIMIT);
         assertThat(read(log)).isEqualTo("20-safe\n");
@@ -223,7 +224,7 @@ class NotifierTest {
 
     @Test
     void aHookThatHangsDoesNotHoldUpAnotherInstance() {
-        notifier.replaceHooks(Map.of("VI_1", onlyAny(Hook.of(sh("sleep 600"))), "VI_2", onlyAny(writing("free"))));
+        notifier.replaceHooks(Map.of("VI_1", onlyAny(ConfigFixtures.hook(sh("sleep 600"))), "VI_2", onlyAny(writing("free"))));
         notifier.transition(new NotifyEvent("VI_1", State.MASTER, 100));
         notifier.transition(new NotifyEvent("VI_2", State.MASTER, 90));
         await().until(() -> read(log).equals("free: INSTANCE VI_2 MASTER 90\n"));
@@ -235,7 +236,7 @@ class NotifierTest {
         notifier.replaceHooks(Map.of(
                 "VI_1",
                 new NotifyConfig(
-                        List.of(Hook.of(sh("echo $5 >>$1; sleep 600", log.toString()))),
+                        List.of(ConfigFixtures.hook(sh("echo $5 >>$1; sleep 600", log.toString()))),
                         List.of(),
                         List.of(),
                         List.of(),
@@ -253,7 +254,7 @@ class NotifierTest {
 
     @Test
     void closingKillsWhatDoesNotEnd() throws InterruptedException {
-        notifier.replaceHooks(Map.of("VI_1", onlyAny(Hook.of(sh("echo begun >>$1; sleep 600", log.toString())))));
+        notifier.replaceHooks(Map.of("VI_1", onlyAny(ConfigFixtures.hook(sh("echo begun >>$1; sleep 600", log.toString())))));
         notifier.transition(new NotifyEvent("VI_1", State.STOP, 100));
         await().until(() -> read(log).equals("begun\n"));
         long before = System.nanoTime();
@@ -284,7 +285,7 @@ class NotifierTest {
     }
 
     private NotifyConfig allHooks() {
-        return new NotifyConfig(
+        return ConfigFixtures.hooks(
                 List.of(writing("any")),
                 List.of(writing("MASTER")),
                 List.of(writing("BACKUP")),
@@ -293,15 +294,15 @@ class NotifierTest {
     }
 
     private static NotifyConfig onlyAny(Hook... hooks) {
-        return new NotifyConfig(List.of(hooks), List.of(), List.of(), List.of(), List.of());
+        return ConfigFixtures.hooks(List.of(hooks), List.of(), List.of(), List.of(), List.of());
     }
 
     private Hook writing(String mark) {
-        return Hook.of(sh("f=$1; m=$2; shift 2; echo \"$m: $*\" >>$f", log.toString(), mark));
+        return ConfigFixtures.hook(sh("f=$1; m=$2; shift 2; echo \"$m: $*\" >>$f", log.toString(), mark));
     }
 
     private Hook slowly(String mark) {
-        return Hook.of(
+        return ConfigFixtures.hook(
                 sh("f=$1; m=$2; shift 2; echo $m begins >>$f; sleep 0.2; echo \"$m: $*\" >>$f", log.toString(), mark));
     }
 }

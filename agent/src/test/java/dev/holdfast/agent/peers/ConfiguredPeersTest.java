@@ -2,7 +2,7 @@ package dev.holdfast.agent.peers;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.holdfast.agent.config.PeersConfig;
+import dev.holdfast.agent.config.HoldfastConfig.PeersConfig;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.util.Arrays;

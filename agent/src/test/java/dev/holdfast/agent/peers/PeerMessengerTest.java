@@ -3,7 +3,7 @@ package dev.holdfast.agent.peers;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import dev.holdfast.agent.config.PeersConfig;
+import dev.holdfast.agent.config.HoldfastConfig.PeersConfig;
 import dev.holdfast.agent.status.PeersStatus;
 import dev.holdfast.peer.ClusterSecret;
 import dev.holdfast.peer.PeerRefusal;

@@ -7,7 +7,7 @@ import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import dev.holdfast.agent.config.Command;
-import dev.holdfast.agent.config.ScriptWritePolicy;
+import dev.holdfast.agent.config.UnsafeScriptPath.ScriptWritePolicy;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;

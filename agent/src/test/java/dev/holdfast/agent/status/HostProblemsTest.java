@@ -4,8 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.holdfast.agent.notify.NotifyTotals;
 import dev.holdfast.config.report.ConfigWarning;
+import dev.holdfast.config.report.ConfigWarning.WarningReason;
 import dev.holdfast.config.report.Position;
-import dev.holdfast.config.report.WarningReason;
 import dev.holdfast.vrrp.engine.status.EngineStatus;
 import java.util.List;
 import java.util.Map;

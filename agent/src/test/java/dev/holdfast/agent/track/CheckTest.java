@@ -7,12 +7,11 @@ import static org.awaitility.Awaitility.await;
 import com.sun.net.httpserver.HttpServer;
 import com.sun.net.httpserver.HttpsConfigurator;
 import com.sun.net.httpserver.HttpsServer;
-import dev.holdfast.agent.config.CheckConfig;
+import dev.holdfast.agent.config.ConfigFixtures;
 import dev.holdfast.agent.config.InstanceConfig;
 import dev.holdfast.agent.config.NotifyConfig;
-import dev.holdfast.agent.config.TrackConfig;
-import dev.holdfast.agent.config.TrackerReference;
-import dev.holdfast.agent.config.VrrpConfig;
+import dev.holdfast.agent.config.TrackConfig.TrackerReference;
+import dev.holdfast.agent.config.TrackerConfig.CheckConfig;
 import dev.holdfast.vrrp.policy.EffectivePriority;
 import dev.holdfast.vrrp.policy.RiseFall;
 import java.io.IOException;
@@ -228,10 +227,10 @@ class CheckTest {
         CheckConfig check = new CheckConfig("service", target, INTERVAL, timeout, 1, 1, 0, false);
         InstanceConfig instance = new InstanceConfig(
                 spec("VI_1", 51, 100),
-                new TrackConfig(
+                ConfigFixtures.track(
                         List.of(), List.of(), List.of(new TrackerReference("service", 0, false)), List.of(), List.of()),
                 NotifyConfig.NONE);
-        trackers.apply(new VrrpConfig(List.of(instance), List.of(check)));
+        trackers.apply(ConfigFixtures.vrrp(List.of(instance), List.of(check)));
     }
 
     private static CheckConfig.Http http(String url, int lowest, int highest, boolean verify) {

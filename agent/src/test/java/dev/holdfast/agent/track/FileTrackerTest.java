@@ -5,13 +5,12 @@ import static dev.holdfast.agent.Fixtures.spec;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import dev.holdfast.agent.config.FileConfig;
+import dev.holdfast.agent.config.ConfigFixtures;
 import dev.holdfast.agent.config.InstanceConfig;
 import dev.holdfast.agent.config.NotifyConfig;
-import dev.holdfast.agent.config.TrackConfig;
+import dev.holdfast.agent.config.TrackConfig.TrackerReference;
+import dev.holdfast.agent.config.TrackerConfig.FileConfig;
 import dev.holdfast.agent.config.TrackerKind;
-import dev.holdfast.agent.config.TrackerReference;
-import dev.holdfast.agent.config.VrrpConfig;
 import dev.holdfast.vrrp.policy.EffectivePriority;
 import dev.holdfast.vrrp.policy.RiseFall;
 import java.io.IOException;
@@ -158,14 +157,14 @@ class FileTrackerTest {
     private void track(FileConfig file, int weight, boolean reverse) {
         InstanceConfig instance = new InstanceConfig(
                 spec("VI_1", 51, 100),
-                new TrackConfig(
+                ConfigFixtures.track(
                         List.of(),
                         List.of(),
                         List.of(),
                         List.of(new TrackerReference("f", weight, reverse)),
                         List.of()),
                 NotifyConfig.NONE);
-        trackers.apply(new VrrpConfig(List.of(instance), List.of(file)));
+        trackers.apply(ConfigFixtures.vrrp(List.of(instance), List.of(file)));
     }
 
     private TrackerStatus status() {

@@ -4,13 +4,12 @@ import static dev.holdfast.agent.Fixtures.spec;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import dev.holdfast.agent.config.ConfigFixtures;
 import dev.holdfast.agent.config.InstanceConfig;
 import dev.holdfast.agent.config.NotifyConfig;
-import dev.holdfast.agent.config.ProcessConfig;
-import dev.holdfast.agent.config.ProcessConfig.ParamMatch;
-import dev.holdfast.agent.config.TrackConfig;
-import dev.holdfast.agent.config.TrackerReference;
-import dev.holdfast.agent.config.VrrpConfig;
+import dev.holdfast.agent.config.TrackConfig.TrackerReference;
+import dev.holdfast.agent.config.TrackerConfig.ProcessConfig;
+import dev.holdfast.agent.config.TrackerConfig.ProcessConfig.ParamMatch;
 import dev.holdfast.vrrp.policy.EffectivePriority;
 import dev.holdfast.vrrp.policy.RiseFall;
 import java.io.IOException;
@@ -194,10 +193,10 @@ class ProcessTrackerTest {
     private void track(ProcessConfig process) {
         InstanceConfig instance = new InstanceConfig(
                 spec("VI_1", 51, 100),
-                new TrackConfig(
+                ConfigFixtures.track(
                         List.of(), List.of(), List.of(), List.of(), List.of(new TrackerReference("p", 0, false))),
                 NotifyConfig.NONE);
-        trackers.apply(new VrrpConfig(List.of(instance), List.of(process)));
+        trackers.apply(ConfigFixtures.vrrp(List.of(instance), List.of(process)));
     }
 
     private TrackerStatus status() {

@@ -4,12 +4,12 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import dev.holdfast.agent.Fixtures;
+import dev.holdfast.agent.config.ConfigFixtures;
 import dev.holdfast.agent.config.InstanceConfig;
 import dev.holdfast.agent.config.NotifyConfig;
-import dev.holdfast.agent.config.SwarmTracking;
-import dev.holdfast.agent.config.SwarmTracking.Condition;
 import dev.holdfast.agent.config.TrackConfig;
-import dev.holdfast.agent.config.VrrpConfig;
+import dev.holdfast.agent.config.TrackConfig.SwarmTracking;
+import dev.holdfast.agent.config.TrackConfig.SwarmTracking.Condition;
 import dev.holdfast.swarm.EngineFault;
 import dev.holdfast.swarm.Manager;
 import dev.holdfast.swarm.SwarmNode;
@@ -155,7 +155,7 @@ class SwarmHealthTest {
         Followed(SwarmTracking tracking) {
             TrackConfig track =
                     new TrackConfig(List.of(), List.of(), List.of(), List.of(), List.of(), Optional.of(tracking));
-            trackers.apply(new VrrpConfig(
+            trackers.apply(ConfigFixtures.vrrp(
                     List.of(new InstanceConfig(Fixtures.spec("VI_1", 51, 100), track, NotifyConfig.NONE)), List.of()));
         }
 

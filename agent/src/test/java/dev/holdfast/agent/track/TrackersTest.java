@@ -9,12 +9,12 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
+import dev.holdfast.agent.config.ConfigFixtures;
 import dev.holdfast.agent.config.InstanceConfig;
 import dev.holdfast.agent.config.NotifyConfig;
-import dev.holdfast.agent.config.ScriptConfig;
-import dev.holdfast.agent.config.TrackConfig;
+import dev.holdfast.agent.config.TrackConfig.TrackerReference;
+import dev.holdfast.agent.config.TrackerConfig.ScriptConfig;
 import dev.holdfast.agent.config.TrackerKind;
-import dev.holdfast.agent.config.TrackerReference;
 import dev.holdfast.agent.config.VrrpConfig;
 import dev.holdfast.vrrp.engine.status.LinkState;
 import dev.holdfast.vrrp.policy.EffectivePriority;
@@ -76,7 +76,7 @@ class TrackersTest {
 
     @Test
     void aHostThatDoesNotKnowItsHealthYetIsNotSettled() {
-        ScriptConfig endless = new ScriptConfig(
+        ScriptConfig endless = ConfigFixtures.script(
                 "endless",
                 sh("sleep 600"),
                 Duration.ofSeconds(1),
@@ -95,9 +95,9 @@ class TrackersTest {
 
     @Test
     void aTrackerThatAReloadBringsChangesNothingBeforeItsResult() {
-        trackers.apply(new VrrpConfig(
+        trackers.apply(ConfigFixtures.vrrp(
                 List.of(new InstanceConfig(
-                        spec("VI_1", 51, 100), new TrackConfig(List.of(), List.of()), NotifyConfig.NONE)),
+                        spec("VI_1", 51, 100), ConfigFixtures.track(List.of(), List.of()), NotifyConfig.NONE)),
                 List.of()));
         awaitOutcome(new EffectivePriority(100, List.of()));
         trackers.apply(config(script("slow", "/bin/sleep", "600"), new TrackerReference("slow", 0, false)));
@@ -121,7 +121,7 @@ class TrackersTest {
     void riseAndFallAreCounted() throws Exception {
         Path runs = folder.resolve("runs");
         Path well = Files.createFile(folder.resolve("well"));
-        ScriptConfig counting = new ScriptConfig(
+        ScriptConfig counting = ConfigFixtures.script(
                 "s",
                 sh(
                         "if [ -e $1 ]; then echo up >>$2; else echo down >>$2; exit 1; fi",
@@ -144,7 +144,7 @@ class TrackersTest {
 
     @Test
     void aScriptOfAMissingUserIsDownWithTheReason() {
-        ScriptConfig foreign = new ScriptConfig(
+        ScriptConfig foreign = ConfigFixtures.script(
                 "s",
                 sh("exit 0"),
                 Duration.ofMillis(50),
@@ -179,13 +179,13 @@ class TrackersTest {
         interfaces.changed("eth1", LinkState.UP);
         InstanceConfig missing = new InstanceConfig(
                 spec("VI_1", 51, 100),
-                new TrackConfig(List.of(), List.of(new TrackerReference("nowhere0", 0, false))),
+                ConfigFixtures.track(List.of(), List.of(new TrackerReference("nowhere0", 0, false))),
                 NotifyConfig.NONE);
         InstanceConfig loopback = new InstanceConfig(
                 spec("VI_2", 52, 100),
-                new TrackConfig(List.of(), List.of(new TrackerReference("eth1", 0, false))),
+                ConfigFixtures.track(List.of(), List.of(new TrackerReference("eth1", 0, false))),
                 NotifyConfig.NONE);
-        trackers.apply(new VrrpConfig(List.of(missing, loopback), List.of()));
+        trackers.apply(ConfigFixtures.vrrp(List.of(missing, loopback), List.of()));
         awaitOutcome(new EffectivePriority(100, List.of("interface nowhere0")));
         await().until(() -> trackers.of("VI_2").getFirst().state() == RiseFall.State.UP);
         assertThat(outcomes).containsEntry("VI_2", new EffectivePriority(100, List.of()));
@@ -200,7 +200,7 @@ class TrackersTest {
     @Test
     void aReloadLeavesAnUnchangedTrackerItsStateAndItsProcess() {
         Path starts = folder.resolve("starts");
-        ScriptConfig once = new ScriptConfig(
+        ScriptConfig once = ConfigFixtures.script(
                 "s",
                 sh("echo run >>$1; exit 1", starts.toString()),
                 Duration.ofHours(1),
@@ -221,7 +221,7 @@ class TrackersTest {
     @ParameterizedTest
     @CsvSource({"UP, UP", "DOWN, DOWN", "UNKNOWN, UNKNOWN"})
     void aScriptCountsAsWhatTheConfigurationSaysBeforeItsFirstResult(ScriptConfig.Init init, RiseFall.State expected) {
-        ScriptConfig endless = new ScriptConfig(
+        ScriptConfig endless = ConfigFixtures.script(
                 "s",
                 sh("sleep 600"),
                 Duration.ofSeconds(1),
@@ -240,7 +240,7 @@ class TrackersTest {
     @Test
     void afterADownStartRiseResultsAreNeeded() {
         Path runs = folder.resolve("runs");
-        ScriptConfig well = new ScriptConfig(
+        ScriptConfig well = ConfigFixtures.script(
                 "s",
                 sh("echo run >>$1", runs.toString()),
                 Duration.ofMillis(20),
@@ -277,7 +277,7 @@ class TrackersTest {
         trackers.apply(config(fileCheck("s", well), new TrackerReference("s", -30, false)));
         awaitOutcome(new EffectivePriority(70, List.of()));
         outcomes.clear();
-        ScriptConfig endless = new ScriptConfig(
+        ScriptConfig endless = ConfigFixtures.script(
                 "s",
                 sh("sleep 600"),
                 Duration.ofSeconds(1),
@@ -298,7 +298,7 @@ class TrackersTest {
     void aScriptThatNobodyTracksDoesNotRun() {
         Path starts = folder.resolve("starts");
         Path other = folder.resolve("other");
-        trackers.apply(new VrrpConfig(
+        trackers.apply(ConfigFixtures.vrrp(
                 List.of(instance(spec("VI_1", 51, 100), new TrackerReference("tracked", 0, false))),
                 List.of(
                         script("tracked", "/bin/sh", "-c", "echo run >>" + other),
@@ -308,7 +308,7 @@ class TrackersTest {
     }
 
     private static VrrpConfig config(ScriptConfig script, TrackerReference tracked) {
-        return new VrrpConfig(List.of(instance(spec("VI_1", 51, 100), tracked)), List.of(script));
+        return ConfigFixtures.vrrp(List.of(instance(spec("VI_1", 51, 100), tracked)), List.of(script));
     }
 
     private static ScriptConfig fileCheck(String name, Path file) {

@@ -7,11 +7,11 @@ import java.util.stream.Collectors;
 public final class ConfigException extends Exception {
     private static final long serialVersionUID = 1L;
 
-    private final transient List<Fault> faults;
+    private final transient List<ConfigFault> faults;
     private final transient List<ConfigWarning> warnings;
 
     /** @param faults at least one, in the order of the file */
-    public ConfigException(List<Fault> faults) {
+    public ConfigException(List<ConfigFault> faults) {
         this(faults, List.of());
     }
 
@@ -21,14 +21,14 @@ public final class ConfigException extends Exception {
      * @param faults at least one, in the order of the file
      * @param warnings in the order of the file
      */
-    public ConfigException(List<Fault> faults, List<ConfigWarning> warnings) {
-        super(faults.stream().map(Fault::message).collect(Collectors.joining("\n")));
+    public ConfigException(List<ConfigFault> faults, List<ConfigWarning> warnings) {
+        super(faults.stream().map(ConfigFault::message).collect(Collectors.joining("\n")));
         this.faults = List.copyOf(faults);
         this.warnings = List.copyOf(warnings);
     }
 
     /** All faults, in the order of the file. */
-    public List<Fault> faults() {
+    public List<ConfigFault> faults() {
         return faults;
     }
 

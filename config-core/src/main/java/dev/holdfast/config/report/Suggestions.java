@@ -20,6 +20,11 @@ public final class Suggestions {
                 .min(Comparator.comparingInt(candidate -> distance(plain, plain(candidate))));
     }
 
+    /** The end of a message that names the {@link #closest} word; empty if there is none. */
+    public static String didYouMean(String word, Collection<String> known) {
+        return closest(word, known).map(meant -> "; did you mean " + meant + "?").orElse("");
+    }
+
     private static int allowed(String word, String candidate) {
         return Math.max(1, Math.max(word.length(), candidate.length()) / 3);
     }

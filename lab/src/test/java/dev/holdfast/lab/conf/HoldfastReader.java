@@ -1,15 +1,15 @@
 package dev.holdfast.lab.conf;
 
 import dev.holdfast.agent.config.ConfigSource;
-import dev.holdfast.agent.config.GroupConfig;
-import dev.holdfast.agent.config.Hook;
 import dev.holdfast.agent.config.InstanceConfig;
 import dev.holdfast.agent.config.NotifyConfig;
-import dev.holdfast.agent.config.ScriptConfig;
+import dev.holdfast.agent.config.NotifyConfig.Hook;
 import dev.holdfast.agent.config.TrackConfig;
+import dev.holdfast.agent.config.TrackConfig.TrackerReference;
+import dev.holdfast.agent.config.TrackerConfig.ScriptConfig;
 import dev.holdfast.agent.config.TrackerKind;
-import dev.holdfast.agent.config.TrackerReference;
 import dev.holdfast.agent.config.VrrpConfig;
+import dev.holdfast.agent.config.VrrpConfig.GroupConfig;
 import dev.holdfast.config.report.ConfigException;
 import dev.holdfast.vrrp.engine.spec.AddressOptions;
 import dev.holdfast.vrrp.engine.spec.AnnounceSpec;

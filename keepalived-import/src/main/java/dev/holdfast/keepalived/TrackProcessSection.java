@@ -1,6 +1,6 @@
 package dev.holdfast.keepalived;
 
-import dev.holdfast.config.report.FaultReason;
+import dev.holdfast.config.report.ConfigFault.FaultReason;
 import dev.holdfast.keepalived.HoconWriter.Item;
 import dev.holdfast.keepalived.Keywords.Block;
 import java.util.List;
@@ -9,7 +9,7 @@ import java.util.Optional;
 import java.util.stream.Collectors;
 
 /** One {@code vrrp_track_process}. */
-final class ProcessSection extends TrackerSection {
+final class TrackProcessSection extends TrackerSection {
     private static final List<String> KEYS = List.of(
             "process",
             "full-command",
@@ -22,7 +22,7 @@ final class ProcessSection extends TrackerSection {
             "weight",
             "reverse");
 
-    ProcessSection(Diagnostics diagnostics, ValueParser values, String name, Statement section) {
+    TrackProcessSection(Diagnostics diagnostics, ValueParser values, String name, Statement section) {
         super(diagnostics, values, Block.VRRP_TRACK_PROCESS, name, section, KEYS);
         readAll(section);
     }

@@ -2,24 +2,23 @@ package dev.holdfast.agent.doctor;
 
 import dev.holdfast.agent.status.Problem;
 import dev.holdfast.agent.status.ProblemKind;
-import dev.holdfast.vrrp.engine.advert.ObservedAdvert;
 import dev.holdfast.vrrp.engine.host.NetworkCard;
 import dev.holdfast.vrrp.engine.spec.InstanceSpec;
+import dev.holdfast.vrrp.engine.spec.Transport;
 import dev.holdfast.vrrp.engine.spec.VipAddress;
+import dev.holdfast.vrrp.fsm.RouterSettings;
 import dev.holdfast.vrrp.net.IpAddress;
 import java.util.ArrayList;
-import java.util.Collection;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
-import java.util.TreeSet;
+import java.util.function.Function;
 import java.util.stream.Collectors;
 
-/** Checks an instance against the interfaces and the received adverts. */
-final class InterfaceAndAdvertCheck {
-    private static final int LARGEST_ID = 255;
+/** Checks an instance's network interface: link, prefix, bridge or bond, and Wi-Fi. */
+final class InterfaceCheck {
 
-    private InterfaceAndAdvertCheck() {}
+    private InterfaceCheck() {}
 
     /**
      * What is wrong with the instance's interface.
@@ -91,60 +90,41 @@ final class InterfaceAndAdvertCheck {
                 setting.edit("write " + vip.address() + "/" + own.prefixLength())));
     }
 
-    /** Whether others use the instance's id for other addresses, or two hosts are MASTER of it. */
-    static List<Problem> wire(InstanceSpec spec, Collection<ObservedAdvert> heard, FixCommand setting) {
-        int id = spec.virtualRouterId();
-        Set<IpAddress> own = spec.addresses().stream().map(VipAddress::address).collect(Collectors.toUnmodifiableSet());
-        List<Problem> findings = new ArrayList<>();
-        Set<IpAddress> strangers = new TreeSet<>();
-        Set<IpAddress> theirs = new TreeSet<>();
-        Set<IpAddress> masters = new TreeSet<>();
-        for (ObservedAdvert advert : heard) {
-            if (advert.virtualRouterId() != id || advert.source().family() != spec.family()) {
-                continue;
-            }
-            // In a cloud a hook moves the address, and adverts may have none.
-            boolean same = own.isEmpty()
-                    || advert.addresses().isEmpty()
-                    || advert.addresses().stream().anyMatch(own::contains);
-            if (!same) {
-                strangers.add(advert.source());
-                theirs.addAll(advert.addresses());
-            } else if (advert.priority() > 0) {
-                masters.add(advert.source());
-            }
-        }
-        if (!strangers.isEmpty()) {
-            findings.add(new Problem(
-                    ProblemKind.VRID_IN_USE,
-                    spec.name(),
-                    spec.name() + ": " + joined(strangers) + " uses the virtual router id " + id + " on "
-                            + spec.interfaceName() + " for " + joined(theirs),
-                    setting.command(spec.name(), "virtual-router-id", free(heard, id)) + "   # on all hosts"));
-        }
-        if (masters.size() > 1) {
-            findings.add(new Problem(
-                    ProblemKind.TWO_MASTERS,
-                    spec.name(),
-                    spec.name() + ": " + joined(masters)
-                            + " both advertise virtual router id " + id + " on " + spec.interfaceName()
-                            + "; they don't hear each other",
-                    "holdfast doctor   # on each of them: look for a firewall, different passwords or a cut network"));
-        }
-        return findings;
+    /**
+     * Checks whether the instance's interface is a port of a bridge or bond.
+     *
+     * @param masterOf the bridge or bond that an interface is a port of
+     */
+    static List<Problem> port(InstanceSpec spec, Function<String, Optional<String>> masterOf, FixCommand setting) {
+        String name = spec.interfaceName();
+        return masterOf.apply(name).stream()
+                .map(master -> new Problem(
+                        ProblemKind.INTERFACE_IS_PORT,
+                        name,
+                        spec.name() + ": " + name + " is a port of " + master + ", which receives all its packets",
+                        setting.edit("write " + master + " as interface of " + spec.name())))
+                .toList();
     }
 
-    private static String joined(Set<IpAddress> addresses) {
-        return addresses.stream().map(IpAddress::toString).collect(Collectors.joining(", "));
-    }
-
-    /** The first unused id after the taken one. */
-    static int free(Collection<ObservedAdvert> heard, int taken) {
-        Set<Integer> used = heard.stream().map(ObservedAdvert::virtualRouterId).collect(Collectors.toSet());
-        int candidate = taken;
-        do {
-            candidate = candidate % LARGEST_ID + 1;
-        } while (used.contains(candidate) && candidate != taken);
-        return candidate;
+    /** Access points send multicast only once, and drop frames that have a second MAC address. */
+    static List<Problem> wireless(InstanceSpec spec, FixCommand setting) {
+        String start = spec.name() + ": " + spec.interfaceName() + " is Wi-Fi, ";
+        if (spec.virtualMac().isPresent()) {
+            return List.of(new Problem(
+                    ProblemKind.WIFI_SETTINGS,
+                    spec.interfaceName(),
+                    start + "where a virtual MAC does not work",
+                    setting.edit("remove the virtual MAC of " + spec.name())));
+        }
+        if (spec.transport() instanceof Transport.Multicast
+                && spec.downTimerAdverts() <= RouterSettings.USUAL_DOWN_TIMER_ADVERTS) {
+            return List.of(new Problem(
+                    ProblemKind.WIFI_SETTINGS,
+                    spec.interfaceName(),
+                    start
+                            + "which often loses multicast, so this host may take over without need; use unicast, or wait for more adverts",
+                    setting.command(spec.name(), "down-timer-adverts", 8)));
+        }
+        return List.of();
     }
 }

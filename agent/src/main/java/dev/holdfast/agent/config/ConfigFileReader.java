@@ -1,8 +1,8 @@
 package dev.holdfast.agent.config;
 
 import dev.holdfast.config.report.ConfigException;
-import dev.holdfast.config.report.Fault;
-import dev.holdfast.config.report.FaultReason;
+import dev.holdfast.config.report.ConfigFault;
+import dev.holdfast.config.report.ConfigFault.FaultReason;
 import dev.holdfast.config.report.Position;
 import java.io.IOException;
 import java.io.InputStream;
@@ -16,11 +16,11 @@ import java.nio.file.Path;
 import java.util.List;
 
 /** Reads the text of a configuration file. */
-final class ConfigText {
+final class ConfigFileReader {
     /** Far more than any configuration needs, and little enough to hold in memory. */
     private static final int MAX_BYTES = 1 << 20;
 
-    private ConfigText() {}
+    private ConfigFileReader() {}
 
     /** Reads the file as UTF-8, or as Latin-1 if that fails (old comments often are). Drops a byte order mark. */
     static String read(Path file) throws ConfigException {
@@ -66,6 +66,6 @@ final class ConfigText {
 
     private static ConfigException unreadable(Path file, String accepted) {
         return new ConfigException(
-                List.of(new Fault(FaultReason.UNREADABLE, Position.of(file.toString()), "", "", accepted)));
+                List.of(new ConfigFault(FaultReason.UNREADABLE, Position.of(file.toString()), "", "", accepted)));
     }
 }

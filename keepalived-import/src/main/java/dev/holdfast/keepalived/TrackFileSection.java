@@ -2,16 +2,15 @@ package dev.holdfast.keepalived;
 
 import dev.holdfast.keepalived.HoconWriter.Item;
 import dev.holdfast.keepalived.Keywords.Block;
-import dev.holdfast.keepalived.Statement.Word;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 
 /** One {@code track_file}, or {@code vrrp_track_file} as it was called before. */
-final class FileSection extends TrackerSection {
+final class TrackFileSection extends TrackerSection {
     private static final List<String> KEYS = List.of("file", "weight", "reverse", "init-value", "overwrite");
 
-    FileSection(Diagnostics diagnostics, ValueParser values, String name, Statement section) {
+    TrackFileSection(Diagnostics diagnostics, ValueParser values, String name, Statement section) {
         super(diagnostics, values, Block.TRACK_FILE, name, section, KEYS);
         readAll(section);
     }
@@ -42,14 +41,13 @@ final class FileSection extends TrackerSection {
     /** {@code init_file [VALUE] [overwrite]}; the value is 0 if none is given. */
     private void initial(Statement statement, Source source) {
         List<String> words =
-                new ArrayList<>(statement.arguments().stream().map(Word::text).toList());
+                new ArrayList<>(statement.words());
         if (words.remove("overwrite")) {
             setIfAbsent("overwrite", new Item("true", source));
         }
         set("init-value", Optional.of(new Item(words.isEmpty() ? "0" : ValueParser.number(words.getFirst()), source)));
         if (words.size() > 1) {
-            diagnostics.notCarried(
-                    source.position(), source.label(), "more than one value; those after the first are left out");
+            diagnostics.notCarried(source, "more than one value; those after the first are left out");
         }
     }
 }

@@ -1,8 +1,11 @@
 package dev.holdfast.agent.config;
 
+import com.typesafe.config.ConfigOrigin;
 import dev.holdfast.config.report.Position;
 import java.util.Map;
 import java.util.function.UnaryOperator;
+import java.util.regex.Pattern;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Where each key of a loaded configuration was written.
@@ -11,14 +14,12 @@ import java.util.function.UnaryOperator;
  * @param byKey the place of each written key, by its full name such as {@code holdfast.vrrp.instances.VI_1.interface}
  * @param called what a key is called in that file
  */
-public record Positions(String file, Map<String, Position> byKey, UnaryOperator<String> called) {
-    public Positions {
-        byKey = Map.copyOf(byKey);
-    }
+public record KeyPositions(String file, Map<String, Position> byKey, UnaryOperator<String> called) {
+    private static final Pattern LINES = Pattern.compile(": \\d+(-\\d+)?$");
+    private static final String OF_SEVERAL_FILES = "merge of ";
 
-    /** For a file that uses Holdfast's own key names. */
-    public Positions(String file, Map<String, Position> byKey) {
-        this(file, byKey, UnaryOperator.identity());
+    public KeyPositions {
+        byKey = Map.copyOf(byKey);
     }
 
     /** Returns the position of the key, or else of its closest parent in the file, or else of the whole file. */
@@ -38,5 +39,18 @@ public record Positions(String file, Map<String, Position> byKey, UnaryOperator<
                 return Position.of(file);
             }
         }
+    }
+
+    /**
+     * The file and line of an origin from the HOCON parser.
+     *
+     * @param main the name of the main file, used if the origin has no file or several
+     */
+    static Position ofOrigin(String main, @Nullable ConfigOrigin origin) {
+        if (origin == null || origin.lineNumber() < 1 || origin.description().startsWith(OF_SEVERAL_FILES)) {
+            return Position.of(main);
+        }
+        String file = LINES.matcher(origin.description()).replaceFirst("");
+        return new Position(file, origin.lineNumber());
     }
 }

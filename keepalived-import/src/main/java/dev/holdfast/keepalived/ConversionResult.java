@@ -1,7 +1,7 @@
 package dev.holdfast.keepalived;
 
+import dev.holdfast.config.report.ConfigFault;
 import dev.holdfast.config.report.ConfigWarning;
-import dev.holdfast.config.report.Fault;
 import dev.holdfast.config.report.Position;
 import java.util.List;
 import java.util.Map;
@@ -15,8 +15,8 @@ import java.util.Map;
  * @param warnings what was not carried over, and what was put right
  * @param sources where the keys of the HOCON come from
  */
-public record Conversion(
-        String file, String hocon, List<Fault> faults, List<ConfigWarning> warnings, Map<String, Source> sources) {
+public record ConversionResult(
+        String file, String hocon, List<ConfigFault> faults, List<ConfigWarning> warnings, Map<String, Source> sources) {
     private static final Map<String, String> KEYWORDS = Map.of(
             "interface", "interface",
             "virtual-router-id", "virtual_router_id",
@@ -27,7 +27,7 @@ public record Conversion(
             "command", "script",
             "instances", "vrrp_instance");
 
-    public Conversion {
+    public ConversionResult {
         faults = List.copyOf(faults);
         warnings = List.copyOf(warnings);
         sources = Map.copyOf(sources);
@@ -40,7 +40,7 @@ public record Conversion(
      * @param text its text
      * @param context what else the outcome depends on
      */
-    public static Conversion of(String file, String text, ImportContext context) {
+    public static ConversionResult of(String file, String text, ImportContext context) {
         return new Converter(file, context).convert(text);
     }
 

@@ -4,8 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.catchThrowableOfType;
 
 import dev.holdfast.config.report.ConfigException;
-import dev.holdfast.config.report.Fault;
-import dev.holdfast.config.report.FaultReason;
+import dev.holdfast.config.report.ConfigFault;
+import dev.holdfast.config.report.ConfigFault.FaultReason;
 import dev.holdfast.swarm.Secret;
 import dev.holdfast.swarm.managers.MaintenanceMode;
 import dev.holdfast.swarm.managers.ManagersConfig;
@@ -21,7 +21,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** The managers, and the key of a locked Swarm, which is no part of the configuration file and never shown. */
-class ManagersReaderTest {
+class SwarmReaderTest {
     private static final String KEY = "SWMKEY-1-7c37Cc8654o6p38HnroywCi19pllOnGtbdZEgtKxZu8";
 
     @TempDir
@@ -34,7 +34,7 @@ class ManagersReaderTest {
                 .managers();
     }
 
-    private static Fault refused(String text) {
+    private static ConfigFault refused(String text) {
         return catchThrowableOfType(ConfigException.class, () -> load(Map.of(), text))
                 .faults()
                 .getFirst();
@@ -79,7 +79,7 @@ class ManagersReaderTest {
     @ValueSource(strings = {"rw-r-----", "rw----r--", "rw--w----"})
     void aFileThatOthersMayReadIsRefused(String mode) throws Exception {
         Path file = keyFile(KEY, mode);
-        Fault fault = refused("unlock-key.file = \"" + file + "\"");
+        ConfigFault fault = refused("unlock-key.file = \"" + file + "\"");
         assertThat(fault.reason()).isEqualTo(FaultReason.UNREADABLE);
         assertThat(fault.accepted()).contains("chmod 600");
         assertThat(fault.message()).contains("unlock-key.file").doesNotContain(KEY);
@@ -89,7 +89,7 @@ class ManagersReaderTest {
     @ValueSource(strings = {"", "secret", "SWMTKN-1-7c37Cc8654o6p38HnroywCi19pllOnGtbdZEgtKxZu8", "SWMKEY-1-short"})
     void whatIsNoKeyIsRefusedWithoutBeingShown(String content) throws Exception {
         Path file = keyFile(content, "rw-------");
-        Fault fault = refused("unlock-key.file = \"" + file + "\"");
+        ConfigFault fault = refused("unlock-key.file = \"" + file + "\"");
         assertThat(fault.accepted()).contains("docker swarm unlock-key -q");
         assertThat(content.isEmpty() ? "" : fault.message()).doesNotContain(content.isEmpty() ? "\0" : content);
     }
@@ -102,7 +102,7 @@ class ManagersReaderTest {
 
     @Test
     void aKeyInTheFileItselfIsRefusedWithoutBeingShown() {
-        Fault fault = refused("unlock-key = \"" + KEY + "\"");
+        ConfigFault fault = refused("unlock-key = \"" + KEY + "\"");
         assertThat(fault.message()).contains("unlock-key").doesNotContain(KEY);
     }
 }

@@ -1,6 +1,8 @@
 package dev.holdfast.agent.cli;
 
+import dev.holdfast.agent.cli.Cli.ConfigSupplier;
 import dev.holdfast.agent.config.ConfigSource;
+import dev.holdfast.agent.config.KeepalivedImporter;
 import dev.holdfast.agent.config.LoadedConfig;
 import dev.holdfast.config.report.ConfigException;
 import java.nio.file.Path;
@@ -10,14 +12,14 @@ import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.ParseResult;
 
 /** The options that select a holdfast.conf or a keepalived.conf. */
-final class ConfigFiles {
+final class ConfigFileOptions {
     /** The default configuration file. */
     static final Path DEFAULT = Path.of("/etc/holdfast/holdfast.conf");
 
     private static final String KEEPALIVED = "--keepalived-conf";
     private static final String CONFIG_ID = "--config-id";
 
-    private ConfigFiles() {}
+    private ConfigFileOptions() {}
 
     static ArgGroupSpec options() {
         return ArgGroupSpec.builder()
@@ -29,16 +31,17 @@ final class ConfigFiles {
     }
 
     static OptionSpec configId() {
-        return OptionSpec.builder(CONFIG_ID)
-                .paramLabel("ID")
-                .type(String.class)
-                .description("the ID that @ID lines of a keepalived.conf must match (default: the host name)")
-                .build();
+        return CommonOptions.option(
+                CONFIG_ID, "ID", "the ID that @ID lines of a keepalived.conf must match (default: the host name)");
     }
 
-    /** The value of {@link #configId()}, empty if it is not given. */
+    /** The value of {@link #configId()}, or its default. */
     static String configId(ParseResult parsed) {
-        return parsed.matchedOptionValue(CONFIG_ID, "");
+        return orHostName(parsed.matchedOptionValue(CONFIG_ID, ""));
+    }
+
+    private static String orHostName(String configId) {
+        return configId.isEmpty() ? KeepalivedImporter.defaultConfigId() : configId;
     }
 
     /** The selected file. */
@@ -63,22 +66,18 @@ final class ConfigFiles {
     /** Reads the file again each time. */
     static ConfigSupplier source(ParseResult parsed) {
         Path file = file(parsed);
-        if (!parsed.hasMatchedOption(KEEPALIVED)) {
-            return () -> ConfigSource.load(file);
-        }
-        String configId = configId(parsed);
-        return configId.isEmpty()
-                ? () -> ConfigSource.loadKeepalived(file)
-                : () -> ConfigSource.loadKeepalived(file, configId);
+        // The supplier lives as long as the agent, so it must not hold the parsed command line.
+        String configId = parsed.matchedOptionValue(CONFIG_ID, "");
+        return parsed.hasMatchedOption(KEEPALIVED)
+                ? () -> ConfigSource.loadKeepalived(file, orHostName(configId))
+                : () -> ConfigSource.load(file);
     }
 
     /** Reads the file, and does not fail for things that are missing on this host. */
     static LoadedConfig judged(ParseResult parsed) throws ConfigException {
         Path file = file(parsed);
-        if (!parsed.hasMatchedOption(KEEPALIVED)) {
-            return ConfigSource.judge(file);
-        }
-        String configId = configId(parsed);
-        return configId.isEmpty() ? ConfigSource.judgeKeepalived(file) : ConfigSource.judgeKeepalived(file, configId);
+        return parsed.hasMatchedOption(KEEPALIVED)
+                ? ConfigSource.judgeKeepalived(file, configId(parsed))
+                : ConfigSource.judge(file);
     }
 }

@@ -1,0 +1,196 @@
+package dev.holdfast.agent.config;
+
+import dev.holdfast.config.report.ConfigFault;
+import dev.holdfast.config.report.ConfigFault.FaultReason;
+import dev.holdfast.config.text.Durations;
+import dev.holdfast.swarm.Endpoint;
+import dev.holdfast.swarm.HealConfig;
+import dev.holdfast.swarm.HealMode;
+import dev.holdfast.swarm.Secret;
+import dev.holdfast.swarm.SwarmConfig;
+import dev.holdfast.swarm.Witness;
+import dev.holdfast.swarm.managers.MaintenanceMode;
+import dev.holdfast.swarm.managers.ManagersConfig;
+import dev.holdfast.swarm.managers.RejoinMode;
+import dev.holdfast.vrrp.net.IpAddress;
+import java.net.InetAddress;
+import java.net.URI;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.regex.Pattern;
+import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
+
+/** Reads {@code swarm}: the Docker engine, healing, managers, services, bootstrap and the unlock key. */
+final class SwarmReader {
+    private static final String TARGET = "1, 3, 5 or 7";
+    private static final String KEY_FORM = "what docker swarm unlock-key -q prints: SWMKEY-1-...";
+    private static final Pattern KEY = Pattern.compile("SWMKEY-1-[A-Za-z0-9+/=]{20,200}");
+    private static final Duration DAY = Duration.ofDays(1);
+    private static final Duration HOUR = Duration.ofHours(1);
+
+    private final ConfigReport report;
+    private final SecretFileReader store;
+    private final Map<String, String> environment;
+
+    SwarmReader(ConfigReport report, SecretFileReader store, Map<String, String> environment) {
+        this.report = report;
+        this.store = store;
+        this.environment = environment;
+    }
+
+    /** @param heal the section {@code swarm.heal}, of which {@code rejoin} is read here */
+    ManagersConfig managers(HoconSection swarm, HoconSection heal) {
+        ManagersConfig defaults = ManagersConfig.defaults();
+        HoconSection managers = swarm.section("managers");
+        int target = managers.integer("target", 1, 7, defaults.target());
+        if (target % 2 == 0) {
+            report.fault(FaultReason.OUT_OF_RANGE, managers.path("target"), Integer.toString(target), TARGET);
+            target = defaults.target();
+        }
+        MaintenanceMode mode = managers.choice("mode", List.of(MaintenanceMode.values()), defaults.mode());
+        Duration deadAfter =
+                managers.duration("dead-after", ManagersConfig.LEAST_DEAD_AFTER, DAY, defaults.deadAfter());
+        managers.finish();
+        RejoinMode rejoin = heal.choice("rejoin", List.of(RejoinMode.values()), defaults.rejoin());
+        boolean bootstrap = swarm.bool("bootstrap", defaults.bootstrap());
+        HoconSection services = swarm.section("services");
+        boolean rebalance = services.bool("rebalance", defaults.rebalance());
+        services.finish();
+        return new ManagersConfig(target, mode, deadAfter, rejoin, unlockKey(swarm), bootstrap, rebalance);
+    }
+
+    private @Nullable Secret unlockKey(HoconSection swarm) {
+        HoconSection section = swarm.secretSection("unlock-key");
+        SecretFileReader.Location at = swarm.has("unlock-key") ? store.locate(section).orElse(null) : null;
+        if (at == null) {
+            return null;
+        }
+        Optional<String> text = store.text(at, Optional.empty());
+        if (text.isPresent() && !KEY.matcher(text.get()).matches()) {
+            report.fault(FaultReason.MALFORMED, at.key(), "", KEY_FORM);
+            return null;
+        }
+        return text.map(Secret::new).orElse(null);
+    }
+
+    /** Reads what {@link #managers} left, and finishes both sections. */
+    SwarmConfig swarm(HoconSection swarm, HoconSection healing, Set<IpAddress> virtualAddresses) {
+        Set<InetAddress> vips =
+                virtualAddresses.stream().map(IpAddress::toInetAddress).collect(Collectors.toSet());
+        boolean enabled = swarm.bool("enabled", true);
+        String hostForm = "unix:///PATH or tcp://HOST:PORT";
+        Optional<URI> configured = swarm.scalar("docker-host", hostForm, SwarmReader::dockerHost);
+        URI dockerHost = configured.orElseGet(() -> dockerHostOfEnvironment(swarm, hostForm));
+
+        String notVirtual = "an address of this host itself, never a virtual address";
+        Optional<InetAddress> advertise = swarm.scalar(
+                "advertise-address",
+                notVirtual,
+                text -> NameRules.hostAddress(text, notVirtual).toInetAddress());
+        advertise
+                .filter(vips::contains)
+                .ifPresent(address -> report.fault(
+                        FaultReason.CONFLICT, swarm.path("advertise-address"), address.getHostAddress(), notVirtual));
+        HealConfig heal = heal(healing, vips, dockerHost.equals(SwarmConfig.DEFAULT_DOCKER_HOST));
+        swarm.finish();
+        return new SwarmConfig(enabled, dockerHost, advertise.orElse(null), heal, vips);
+    }
+
+    private HealConfig heal(HoconSection heal, Set<InetAddress> vips, boolean usualEngine) {
+        HealConfig defaults = HealConfig.defaults();
+        HealMode policy = heal.choice("policy", List.of(HealMode.values()), defaults.mode());
+        Duration least = Duration.ofMillis(100);
+        Duration hold = heal.duration("hold", least, HOUR, defaults.hold());
+        String witnessForm = "a list, each item " + Witness.ACCEPTED + ", and none a virtual address";
+        List<HoconSection.Placed<Witness>> witnesses = heal.list("witnesses", witnessForm, text -> {
+            Witness witness = Witness.parse(text);
+            if (witness == null) {
+                throw new IllegalArgumentException(witnessForm);
+            }
+            // A MASTER answers for a virtual address itself, even when it is cut off from the network.
+            boolean virtual = switch (witness) {
+                case Witness.Gateway() -> false;
+                case Witness.Host(InetAddress address) -> vips.contains(address);
+                case Witness.Tcp(Endpoint endpoint) ->
+                    vips.stream().anyMatch(vip -> vip.getHostAddress().equals(endpoint.host()));
+            };
+            if (virtual) {
+                throw new HoconSection.OutOfRangeException(witnessForm);
+            }
+            return witness;
+        });
+        HoconSection backoff = heal.section("backoff");
+        Duration min = backoff.duration("min", least, HOUR, defaults.backoffMin());
+        Duration longest = min.compareTo(defaults.backoffMax()) > 0 ? min : defaults.backoffMax();
+        Duration max = backoff.duration("max", least, HOUR, longest);
+        if (max.compareTo(min) < 0) {
+            report.fault(
+                    FaultReason.CONFLICT,
+                    backoff.path("max"),
+                    Durations.format(max),
+                    "not less than min, which is " + Durations.format(min));
+            max = min;
+        }
+        backoff.finish();
+        int attempts = heal.integer("max-attempts", 1, 100, defaults.maxAttempts());
+        Duration cooldown = heal.duration("cooldown", Duration.ofSeconds(1), DAY, defaults.cooldown());
+        Duration grace = heal.duration("boot-grace", Duration.ZERO, HOUR, defaults.bootGrace());
+        Duration patience = heal.duration("patience", Duration.ZERO, DAY, defaults.patience());
+        // An engine on a non-default socket has a different systemd unit, or none.
+        List<String> usual = usualEngine ? HealConfig.RESTART_BY_SYSTEMD : List.of();
+        List<String> restart = heal.isEmptyList("restart-engine")
+                ? List.of()
+                : heal.command("restart-engine").map(Command::argv).orElse(usual);
+        heal.finish();
+        return new HealConfig(
+                policy,
+                hold,
+                HoconSection.Placed.values(witnesses),
+                min,
+                max,
+                attempts,
+                cooldown,
+                grace,
+                patience,
+                restart);
+    }
+
+    private URI dockerHostOfEnvironment(HoconSection swarm, String form) {
+        String host = Optional.ofNullable(environment.get("DOCKER_HOST"))
+                .filter(text -> !text.isBlank())
+                .orElse(SwarmConfig.DEFAULT_DOCKER_HOST.toString());
+        try {
+            return dockerHost(host);
+        } catch (IllegalArgumentException e) {
+            if (!swarm.has("docker-host")) {
+                report.fault(
+                        FaultReason.MALFORMED,
+                        swarm.path("docker-host") + " (from the environment's DOCKER_HOST)",
+                        host.contains("@") ? ConfigFault.HIDDEN : host,
+                        form);
+            }
+            return SwarmConfig.DEFAULT_DOCKER_HOST;
+        }
+    }
+
+    private static URI dockerHost(String text) {
+        URI uri = URI.create(text);
+        boolean unix = "unix".equals(uri.getScheme())
+                && uri.getHost() == null
+                && uri.getPath() != null
+                && uri.getPath().length() > 1;
+        boolean tcp = "tcp".equals(uri.getScheme())
+                && uri.getHost() != null
+                && uri.getPort() > 0
+                && uri.getPort() <= 65_535
+                && uri.getUserInfo() == null;
+        if (!unix && !tcp) {
+            throw new IllegalArgumentException(text);
+        }
+        return uri;
+    }
+}

@@ -1,0 +1,93 @@
+package dev.holdfast.agent.doctor;
+
+import dev.holdfast.agent.status.Problem;
+import dev.holdfast.agent.status.ProblemKind;
+import dev.holdfast.vrrp.engine.advert.ObservedAdvert;
+import dev.holdfast.vrrp.engine.spec.InstanceSpec;
+import dev.holdfast.vrrp.engine.spec.VipAddress;
+import dev.holdfast.vrrp.net.IpAddress;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.List;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.stream.Collectors;
+
+/** Checks an instance against other virtual routers: those that are heard, and a keepalived on this host. */
+final class OtherRoutersCheck {
+    private static final int LARGEST_ID = 255;
+
+    private OtherRoutersCheck() {}
+
+    /** Whether others use the instance's id for other addresses, or two hosts are MASTER of it. */
+    static List<Problem> wire(InstanceSpec spec, Collection<ObservedAdvert> heard, FixCommand setting) {
+        int id = spec.virtualRouterId();
+        Set<IpAddress> own = spec.addresses().stream().map(VipAddress::address).collect(Collectors.toUnmodifiableSet());
+        List<Problem> findings = new ArrayList<>();
+        Set<IpAddress> strangers = new TreeSet<>();
+        Set<IpAddress> theirs = new TreeSet<>();
+        Set<IpAddress> masters = new TreeSet<>();
+        for (ObservedAdvert advert : heard) {
+            if (advert.virtualRouterId() != id || advert.source().family() != spec.family()) {
+                continue;
+            }
+            // In a cloud a hook moves the address, and adverts may have none.
+            boolean same = own.isEmpty()
+                    || advert.addresses().isEmpty()
+                    || advert.addresses().stream().anyMatch(own::contains);
+            if (!same) {
+                strangers.add(advert.source());
+                theirs.addAll(advert.addresses());
+            } else if (advert.priority() > 0) {
+                masters.add(advert.source());
+            }
+        }
+        if (!strangers.isEmpty()) {
+            findings.add(new Problem(
+                    ProblemKind.VRID_IN_USE,
+                    spec.name(),
+                    spec.name() + ": " + joined(strangers) + " uses the virtual router id " + id + " on "
+                            + spec.interfaceName() + " for " + joined(theirs),
+                    setting.command(spec.name(), "virtual-router-id", free(heard, id)) + "   # on all hosts"));
+        }
+        if (masters.size() > 1) {
+            findings.add(new Problem(
+                    ProblemKind.TWO_MASTERS,
+                    spec.name(),
+                    spec.name() + ": " + joined(masters)
+                            + " both advertise virtual router id " + id + " on " + spec.interfaceName()
+                            + "; they don't hear each other",
+                    "holdfast doctor   # on each of them: look for a firewall, different passwords or a cut network"));
+        }
+        return findings;
+    }
+
+    private static String joined(Set<IpAddress> addresses) {
+        return addresses.stream().map(IpAddress::toString).collect(Collectors.joining(", "));
+    }
+
+    /** The first unused id after the taken one. */
+    private static int free(Collection<ObservedAdvert> heard, int taken) {
+        Set<Integer> used = heard.stream().map(ObservedAdvert::virtualRouterId).collect(Collectors.toSet());
+        int candidate = taken;
+        do {
+            candidate = candidate % LARGEST_ID + 1;
+        } while (used.contains(candidate) && candidate != taken);
+        return candidate;
+    }
+
+    /** Whether a keepalived that runs on this host has one of its virtual routers. */
+    static List<Problem> keepalived(InstanceSpec spec, List<InstanceSpec> ofKeepalived) {
+        return ofKeepalived.stream()
+                .filter(other -> other.interfaceName().equals(spec.interfaceName())
+                        && other.virtualRouterId() == spec.virtualRouterId()
+                        && other.family() == spec.family())
+                .map(other -> new Problem(
+                        ProblemKind.KEEPALIVED_BESIDE,
+                        spec.name(),
+                        spec.name() + ": a keepalived on this host runs the virtual router id " + spec.virtualRouterId()
+                                + " on " + spec.interfaceName() + " too, as " + other.name(),
+                        "systemctl disable --now keepalived"))
+                .toList();
+    }
+}

@@ -1,0 +1,230 @@
+package dev.holdfast.keepalived;
+
+import dev.holdfast.config.report.ConfigException;
+import dev.holdfast.config.report.ConfigFault.FaultReason;
+import dev.holdfast.config.report.ConfigWarning.WarningReason;
+import dev.holdfast.config.report.Position;
+import java.io.IOException;
+import java.nio.file.DirectoryIteratorException;
+import java.nio.file.DirectoryStream;
+import java.nio.file.FileSystems;
+import java.nio.file.Files;
+import java.nio.file.InvalidPathException;
+import java.nio.file.Path;
+import java.nio.file.PathMatcher;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.Deque;
+import java.util.List;
+import java.util.Optional;
+import java.util.function.BiConsumer;
+import java.util.regex.Pattern;
+import java.util.regex.PatternSyntaxException;
+
+/** Follows {@code include} lines, with the patterns of the shell: {@code *}, {@code ?}, {@code [a-z]} and {@code {a,b{1,2}}}. */
+final class IncludeFiles {
+    private static final Pattern WILDCARD = Pattern.compile("[*?\\[]");
+
+    private static final int MAX_DEPTH = 16;
+    private static final int MAX_FILES = 1_000;
+
+    private final String file;
+    private final ImportContext context;
+    private final Diagnostics diagnostics;
+    private final WorkLimit limit;
+    private final BiConsumer<String, String> reader;
+    private final Deque<Path> reading = new ArrayDeque<>();
+    private int files;
+
+    /**
+     * @param file the name of the main file
+     * @param reader takes the name and the text of each included file
+     */
+    IncludeFiles(String file, ImportContext context, Diagnostics diagnostics, WorkLimit limit, BiConsumer<String, String> reader) {
+        this.file = file;
+        this.context = context;
+        this.diagnostics = diagnostics;
+        this.limit = limit;
+        this.reader = reader;
+    }
+
+    /** Follows one {@code include} line of the file {@code name}. */
+    void include(String name, Position at, String strictness, String pattern) {
+        String keyword = "include" + strictness;
+        Optional<Path> folder = folder(name);
+        if (context.files().isEmpty() || folder.isEmpty()) {
+            diagnostics.notCarried(at, keyword, "what it includes is left out, because this text is not from a file");
+            return;
+        }
+        for (String alternative : alternatives(pattern, limit)) {
+            List<Path> found;
+            try {
+                found = files(folder.get(), alternative, limit);
+            } catch (InvalidPathException e) {
+                found = List.of();
+            }
+            if (found.isEmpty()) {
+                nothingFound(at, keyword, strictness, alternative, !alternative.equals(pattern));
+            }
+            for (Path path : found) {
+                if (isExecutable(path)) {
+                    diagnostics.warn(
+                            WarningReason.NOT_INCLUDED,
+                            at,
+                            keyword,
+                            path
+                                    + " is left out, as in keepalived, because it is executable; use chmod -x to include it");
+                } else {
+                    include(at, keyword, path, context.files().get());
+                }
+            }
+        }
+    }
+
+    private static boolean isExecutable(Path path) {
+        try {
+            return Files.getPosixFilePermissions(path).stream()
+                    .anyMatch(permission -> permission.name().endsWith("EXECUTE"));
+        } catch (IOException | UnsupportedOperationException e) {
+            return false;
+        }
+    }
+
+    /** Reports an include without a match. For {@code include} and {@code includer} it is not an error. */
+    private void nothingFound(Position at, String keyword, String strictness, String pattern, boolean oneOfBraces) {
+        boolean fault = switch (strictness) {
+            case "a" -> true;
+            case "m" -> !isPattern(pattern) && !oneOfBraces;
+            case "w" -> !oneOfBraces;
+            case "b" -> oneOfBraces;
+            default -> false;
+        };
+        if (fault) {
+            diagnostics.fault(FaultReason.UNREADABLE, at, keyword, pattern, "files that exist");
+        } else if (!isPattern(pattern) || pattern.startsWith("\"")) {
+            diagnostics.warn(
+                    WarningReason.NOT_INCLUDED,
+                    at,
+                    keyword,
+                    "there is no file " + pattern + "; nothing is included"
+                            + (pattern.startsWith("\"") ? "; keepalived reads the quotes as part of the name" : ""));
+        }
+    }
+
+    private void include(Position at, String keyword, Path path, ImportContext.FileText texts) {
+        Path real = path.toAbsolutePath().normalize();
+        if (reading.isEmpty()) {
+            reading.push(Path.of(file).toAbsolutePath().normalize());
+        }
+        if (reading.contains(real)) {
+            diagnostics.fault(
+                    FaultReason.MALFORMED, at, keyword, path.toString(), "a file that does not lead back to itself");
+            return;
+        }
+        if (reading.size() > MAX_DEPTH || ++files > MAX_FILES) {
+            diagnostics.fault(
+                    FaultReason.OUT_OF_RANGE,
+                    at,
+                    keyword,
+                    path.toString(),
+                    "at most " + MAX_DEPTH + " files inside each other and " + MAX_FILES + " in all");
+            return;
+        }
+        reading.push(real);
+        try {
+            reader.accept(path.toString(), texts.read(path));
+        } catch (ConfigException e) {
+            diagnostics.faults().addAll(e.faults());
+        } finally {
+            reading.pop();
+        }
+    }
+
+    static Optional<Path> folder(String name) {
+        try {
+            return Optional.of(Path.of(name).resolveSibling(""));
+        } catch (InvalidPathException e) {
+            return Optional.empty();
+        }
+    }
+
+    private static boolean isPattern(String text) {
+        return WILDCARD.matcher(text).find();
+    }
+
+    /** The alternatives of a pattern's braces, in their order; stops when the limit is reached. */
+    private static List<String> alternatives(String pattern, WorkLimit limit) {
+        List<String> complete = new ArrayList<>();
+        Deque<String> open = new ArrayDeque<>(List.of(pattern));
+        while (!open.isEmpty()) {
+            String text = open.pop();
+            int close = text.indexOf('}');
+            int begin = close < 0 ? -1 : text.lastIndexOf('{', close);
+            if (begin < 0) {
+                complete.add(text);
+                continue;
+            }
+            // The innermost braces first; what is outside is taken apart in the next rounds.
+            List<String> parts = List.of(text.substring(begin + 1, close).split(",", -1));
+            for (String part : parts.reversed()) {
+                if (!limit.spend(text.length())) {
+                    return List.of();
+                }
+                open.push(text.substring(0, begin) + part + text.substring(close + 1));
+            }
+        }
+        return complete.stream().distinct().toList();
+    }
+
+    /** The regular files that match, by name; a pattern without braces. Stops when the limit is reached. */
+    static List<Path> files(Path folder, String pattern, WorkLimit limit) {
+        List<Path> found = List.of(pattern.startsWith("/") ? Path.of("/") : folder);
+        for (String segment : pattern.split("/", -1)) {
+            if (segment.isEmpty()) {
+                continue;
+            }
+            List<Path> next = new ArrayList<>();
+            for (Path path : found) {
+                if (!limit.spend(WorkLimit.FILE)) {
+                    return List.of();
+                }
+                if (isPattern(segment)) {
+                    next.addAll(matching(path, segment, limit));
+                } else if (Files.exists(path.resolve(segment))) {
+                    next.add(path.resolve(segment));
+                }
+            }
+            found = next;
+        }
+        return found.stream().filter(Files::isRegularFile).toList();
+    }
+
+    private static List<Path> matching(Path folder, String segment, WorkLimit limit) {
+        List<Path> found = new ArrayList<>();
+        // An empty path stands for the working directory.
+        Path listed = folder.toString().isEmpty() ? Path.of(".") : folder;
+        // Open only folders: opening a FIFO can block forever.
+        if (!Files.isDirectory(listed)) {
+            return found;
+        }
+        try (DirectoryStream<Path> entries = Files.newDirectoryStream(listed)) {
+            PathMatcher matcher = FileSystems.getDefault()
+                    .getPathMatcher("glob:" + segment.replace("{", "\\{").replace("}", "\\}"));
+            for (Path entry : entries) {
+                if (!limit.spend(WorkLimit.FILE)) {
+                    return List.of();
+                }
+                Path name = entry.getFileName();
+                boolean hidden = name.toString().startsWith(".") && !segment.startsWith(".");
+                if (!hidden && matcher.matches(name)) {
+                    found.add(folder.resolve(name));
+                }
+            }
+        } catch (IOException | DirectoryIteratorException | PatternSyntaxException e) {
+            // As in a shell, an unreadable folder or an invalid pattern matches nothing.
+            return List.of();
+        }
+        found.sort(null);
+        return found;
+    }
+}
