@@ -84,10 +84,10 @@ class AgentDiscoveryTest {
                 "10.0.0.1",
                 List.of(manager),
                 List.of(
-                        new SwarmNode("m4", "d", "manager", "active", "ready", "0.0.0.0", 1, manager),
-                        new SwarmNode("w5", "e", "worker", "active", "ready", "10.0.0.5", 1, null),
-                        new SwarmNode("w6", "f", "worker", "active", "down", "", 1, null),
-                        new SwarmNode("m1", "a", "worker", "active", "ready", "10.0.0.1", 1, null)),
+                        new SwarmNode("m4", "d", "manager", "active", "ready", "0.0.0.0", 1, Set.of(), manager),
+                        new SwarmNode("w5", "e", "worker", "active", "ready", "10.0.0.5", 1, Set.of(), null),
+                        new SwarmNode("w6", "f", "worker", "active", "down", "", 1, Set.of(), null),
+                        new SwarmNode("m1", "a", "worker", "active", "ready", "10.0.0.1", 1, Set.of(), null)),
                 null,
                 1);
         AgentDiscovery others = new AgentDiscovery(

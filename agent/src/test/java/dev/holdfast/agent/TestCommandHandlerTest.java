@@ -18,6 +18,7 @@ import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
@@ -66,7 +67,7 @@ class TestCommandHandlerTest {
     @Test
     void aNodeWithoutAnAgentIsNamed() throws Exception {
         List<SwarmNode> nodes = Stream.of("a", "b", "c")
-                .map(id -> new SwarmNode(id, "host-" + id, "worker", "active", "ready", "10.0.0.1", 1, null))
+                .map(id -> new SwarmNode(id, "host-" + id, "worker", "active", "ready", "10.0.0.1", 1, Set.of(), null))
                 .toList();
         var seen = new SwarmSnapshot(SwarmState.HAS_LEADER, "", null, "a", "", List.of(), nodes, null, 0);
         ObjectNode all = (ObjectNode) new ObjectMapper().readTree("""

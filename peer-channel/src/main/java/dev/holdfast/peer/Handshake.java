@@ -17,7 +17,7 @@ import org.jspecify.annotations.Nullable;
  * Authenticates a TCP connection, as client or server. In TLS 1.3 the client finishes before the server has checked its
  * certificate, so the server confirms with an empty frame.
  */
-final class Handshake {
+record Handshake(TlsIdentity identity, PinnedAgentKeys keys, SocketDeadlines deadlines, PeerLimits limits) {
     private static final String PROTOCOL = "TLSv1.3";
     private static final int TLS_HANDSHAKE = 0x16;
     private static final int TLS_MAJOR = 3;
@@ -25,18 +25,6 @@ final class Handshake {
     private static final int MOST_OF_RECORD = 4096;
     private static final int GREETING = 0;
     private static final Duration FAREWELL = Duration.ofMillis(300);
-
-    private final TlsIdentity identity;
-    private final PinnedAgentKeys keys;
-    private final SocketDeadlines deadlines;
-    private final PeerLimits limits;
-
-    Handshake(TlsIdentity identity, PinnedAgentKeys keys, SocketDeadlines deadlines, PeerLimits limits) {
-        this.identity = identity;
-        this.keys = keys;
-        this.deadlines = deadlines;
-        this.limits = limits;
-    }
 
     /** Limits the handshake rate. */
     interface Gate {

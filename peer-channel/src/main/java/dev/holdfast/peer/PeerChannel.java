@@ -13,6 +13,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
 
 /**
  * This agent's end of the channel: it listens, keeps a connection to each peer and sends requests. Every method may be
@@ -22,9 +23,7 @@ public final class PeerChannel implements AutoCloseable {
     private final SocketDeadlines deadlines = new SocketDeadlines();
     private final ConnectionsByName names = new ConnectionsByName();
     private final Map<InetSocketAddress, PeerClient> clients = new HashMap<>();
-    private final PeerLimits limits;
     private final RefusalLog log;
-    private final PinnedAgentKeys keys;
     private final Handshake handshake;
     private final PeerServer server;
     private volatile Set<InetAddress> expected = Set.of();
@@ -47,14 +46,12 @@ public final class PeerChannel implements AutoCloseable {
             List<ClusterSecret> secrets,
             PinnedAgentKeys keys,
             PeerHandler handler,
-            PeerCounters counters,
+            RefusalLog.PeerCounters counters,
             PeerLimits limits)
             throws GeneralSecurityException {
-        this.limits = limits;
-        this.keys = keys;
         this.log = new RefusalLog(counters);
         this.handshake = new Handshake(new TlsIdentity(name, secrets, keys), keys, deadlines, limits);
-        this.server = new PeerServer(listen, handshake, keys, limits, handler, log, this::isExpected, this::arrived);
+        this.server = new PeerServer(listen, handshake, handler, log, this::isExpected, this::arrived);
     }
 
     /** Starts listening, and retries on failure; see {@link #fault()}. */
@@ -101,7 +98,7 @@ public final class PeerChannel implements AutoCloseable {
     }
 
     private PeerClient client(InetSocketAddress address) {
-        PeerClient client = new PeerClient(address, handshake, keys, limits, names, log, this::released);
+        PeerClient client = new PeerClient(address, handshake, names, log, this::released);
         client.start();
         return client;
     }
@@ -158,4 +155,41 @@ public final class PeerChannel implements AutoCloseable {
         clients.clear();
         deadlines.close();
     }
+
+    /** Answers requests. Called from several threads at once; may block, but for less than {@link PeerLimits#request()}. */
+    @FunctionalInterface
+    public interface PeerHandler {
+
+        /**
+         * {@return the answer, no longer than {@link PeerLimits#frameBytes()}} An exception closes the connection.
+         *
+         * @param from the name in the caller's certificate
+         */
+        String answer(String from, String request);
+    }
+
+    /** The result of a request to a peer. */
+    public sealed interface ChannelResponse {
+
+        record Answer(String body) implements ChannelResponse {}
+
+        /** The peer did not answer, or can't be asked. */
+        record None(PeerRefusal reason, String detail) implements ChannelResponse {}
+    }
+
+    /**
+     * An address at which a peer is expected.
+     *
+     * @param address where
+     * @param name who answered there last; null before anybody did
+     * @param connected whether that peer can be asked now, at this address or at another of its own
+     * @param refusal why not; null if connected, and before the first attempt
+     * @param detail the reason in more words, empty if none
+     */
+    public record PeerState(
+            InetSocketAddress address,
+            @Nullable String name,
+            boolean connected,
+            @Nullable PeerRefusal refusal,
+            String detail) {}
 }

@@ -1,5 +1,7 @@
 package dev.holdfast.peer;
 
+import dev.holdfast.peer.PeerChannel.ChannelResponse;
+import dev.holdfast.peer.PeerChannel.PeerState;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.time.Duration;
@@ -26,7 +28,6 @@ final class PeerClient implements AutoCloseable {
 
     private final InetSocketAddress address;
     private final Handshake handshake;
-    private final PinnedAgentKeys keys;
     private final PeerLimits limits;
     private final ConnectionsByName names;
     private final RefusalLog log;
@@ -46,15 +47,12 @@ final class PeerClient implements AutoCloseable {
     PeerClient(
             InetSocketAddress address,
             Handshake handshake,
-            PinnedAgentKeys keys,
-            PeerLimits limits,
             ConnectionsByName names,
             RefusalLog log,
             Consumer<PeerClient> onRelease) {
         this.address = address;
         this.handshake = handshake;
-        this.keys = keys;
-        this.limits = limits;
+        this.limits = handshake.limits();
         this.names = names;
         this.log = log;
         this.onRelease = onRelease;
@@ -123,11 +121,11 @@ final class PeerClient implements AutoCloseable {
                     pauseNanos = limits.idle().toNanos();
                 }
                 case FIRST -> {
-                    if (keys.isAnothers(peer)) {
+                    if (handshake.keys().isAnothers(peer)) {
                         names.release(this);
                         throw handshake.keyChanged(peer);
                     }
-                    keys.learn(peer);
+                    handshake.keys().learn(peer);
                     converse(link);
                 }
             }

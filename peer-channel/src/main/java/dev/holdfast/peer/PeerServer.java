@@ -26,9 +26,8 @@ final class PeerServer implements AutoCloseable {
 
     private final InetSocketAddress listen;
     private final Handshake handshake;
-    private final PinnedAgentKeys keys;
     private final PeerLimits limits;
-    private final PeerHandler handler;
+    private final PeerChannel.PeerHandler handler;
     private final RefusalLog log;
     private final Predicate<InetAddress> expected;
     private final Consumer<InetSocketAddress> arrivals;
@@ -46,16 +45,13 @@ final class PeerServer implements AutoCloseable {
     PeerServer(
             InetSocketAddress listen,
             Handshake handshake,
-            PinnedAgentKeys keys,
-            PeerLimits limits,
-            PeerHandler handler,
+            PeerChannel.PeerHandler handler,
             RefusalLog log,
             Predicate<InetAddress> expected,
             Consumer<InetSocketAddress> arrivals) {
         this.listen = listen;
         this.handshake = handshake;
-        this.keys = keys;
-        this.limits = limits;
+        this.limits = handshake.limits();
         this.handler = handler;
         this.log = log;
         this.expected = expected;
@@ -182,7 +178,7 @@ final class PeerServer implements AutoCloseable {
                 return;
             }
             // Another key may have been pinned for this name since the handshake.
-            if (keys.isAnothers(link.peer())) {
+            if (handshake.keys().isAnothers(link.peer())) {
                 throw handshake.keyChanged(link.peer());
             }
             open.acquire();

@@ -3,6 +3,8 @@ package dev.holdfast.peer;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import dev.holdfast.peer.PeerChannel.ChannelResponse;
+import dev.holdfast.peer.PeerChannel.PeerState;
 import java.io.DataOutputStream;
 import java.io.EOFException;
 import java.io.IOException;

@@ -3,6 +3,8 @@ package dev.holdfast.peer;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import dev.holdfast.peer.PeerChannel.ChannelResponse;
+import dev.holdfast.peer.PeerChannel.PeerState;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CountDownLatch;

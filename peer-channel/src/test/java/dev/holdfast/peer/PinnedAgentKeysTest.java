@@ -2,6 +2,8 @@ package dev.holdfast.peer;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.holdfast.peer.PeerChannel.ChannelResponse;
+import dev.holdfast.peer.PeerChannel.PeerState;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

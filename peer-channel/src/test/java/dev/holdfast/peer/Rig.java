@@ -1,5 +1,8 @@
 package dev.holdfast.peer;
 
+import dev.holdfast.peer.PeerChannel.ChannelResponse;
+import dev.holdfast.peer.PeerChannel.PeerHandler;
+import dev.holdfast.peer.RefusalLog.PeerCounters;
 import java.io.Closeable;
 import java.io.IOException;
 import java.net.InetAddress;
@@ -39,7 +42,7 @@ final class Rig implements AutoCloseable {
         }
 
         long refused(PeerRefusal refusal) {
-            return counters.of(refusal);
+            return counters.all().get(refusal);
         }
 
         void connect(Agent... others) {

@@ -41,7 +41,7 @@ final class CureRunner {
                 heal.mode(),
                 !heal.restartEngine().isEmpty(),
                 this::begunLately,
-                this::restartRisk,
+                id -> ports.services().restartRisk(id).text(),
                 ports.clock().nanos());
         Journal.logChange("services", before, plan);
         if (plan instanceof Plan.Act act && !act.dryRun() && configLasts.getAsBoolean()) {
@@ -60,10 +60,6 @@ final class CureRunner {
 
     Plan plan() {
         return plan;
-    }
-
-    private String restartRisk(String serviceId) {
-        return ports.services().restartRisk(serviceId).text();
     }
 
     private int begunLately(Action action) {

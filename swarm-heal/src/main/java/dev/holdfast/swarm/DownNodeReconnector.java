@@ -97,10 +97,6 @@ public final class DownNodeReconnector {
                 Reason.DOWN_BUT_CONNECTED,
                 node.hostname(),
                 policy.get() == HealMode.OBSERVE);
-        if (act.dryRun()) {
-            Journal.logChange("connections", Plan.allWell(), act);
-        } else {
-            journal.perform(act, () -> connections.resetFrom(address, port));
-        }
+        journal.performOrLog("connections", act, () -> connections.resetFrom(address, port));
     }
 }

@@ -2,6 +2,7 @@ package dev.holdfast.swarm;
 
 import java.util.ArrayList;
 import java.util.List;
+import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -57,6 +58,15 @@ public record ForceAttempts(List<Call> calls) {
         return calls.reversed().stream()
                 .takeWhile(call -> call.result() == null || call.result() == ForceResult.FAILURE)
                 .count();
+    }
+
+    /** {@return the pause after one more failure} Exponential with jitter, so that two hosts do not retry together. */
+    long backoff(HealConfig heal, RandomGenerator random) {
+        long failures = failuresInARow() + 1;
+        long min = heal.backoffMin().toNanos();
+        long max = heal.backoffMax().toNanos();
+        long bound = (long) Math.min((double) max, min * Math.pow(2, (double) failures));
+        return min + (bound > min ? random.nextLong(bound - min + 1) : 0);
     }
 
     /** {@return the latest call, or null} */

@@ -367,18 +367,11 @@ final class HealCycle {
         ForceResult result = seen == null || !seen.selfIsLeader()
                 ? ForceResult.FAILURE
                 : network ? ForceResult.SUCCESS : ForceResult.NETWORK_DEAD;
-        long pause = result == ForceResult.FAILURE ? backoff(mine.config().heal()) : 0;
+        long pause = result == ForceResult.FAILURE
+                ? recorder.attempts().backoff(mine.config().heal(), ports.random())
+                : 0;
         String detail = answer + "; afterwards: " + (seen == null ? "unknown" : seen.state() + ", " + seen.detail());
         recorder.forced(id, result, pause, detail);
-    }
-
-    /** Exponential back-off with jitter, so that two hosts do not retry together. */
-    private long backoff(HealConfig heal) {
-        long failures = recorder.attempts().failuresInARow() + 1;
-        long min = heal.backoffMin().toNanos();
-        long max = heal.backoffMax().toNanos();
-        long bound = (long) Math.min((double) max, min * Math.pow(2, (double) failures));
-        return min + (bound > min ? ports.random().nextLong(bound - min + 1) : 0);
     }
 
     // ---- for the status

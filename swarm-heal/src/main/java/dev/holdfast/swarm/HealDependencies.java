@@ -34,7 +34,7 @@ public record HealDependencies(
         HealClock clock,
         RandomGenerator random,
         Peers peers,
-        PublicStatusProbe statuses,
+        Peers.PublicStatusProbe statuses,
         HostUptime uptime,
         Function<List<String>, ApiReply<String>> commands) {
 
@@ -48,15 +48,15 @@ public record HealDependencies(
             SwarmGateway gateway,
             ServiceGateway services,
             Peers peers,
-            PublicStatusProbe statuses,
+            Peers.PublicStatusProbe statuses,
             BiPredicate<InetAddress, Duration> neighbours,
             Function<List<String>, ApiReply<String>> commands) {
         LocalAddresses addresses = LocalAddresses.ofThisHost();
-        WitnessProbe witnesses = new NetworkWitnessProbe(addresses, neighbours);
+        WitnessProbe witnesses = new WitnessProbe.NetworkWitnessProbe(addresses, neighbours);
         return new HealDependencies(
                 gateway,
                 services,
-                new TcpManagerProbe(
+                new ManagerProbe.TcpManagerProbe(
                         host -> witnesses.ask(new Witness.Host(host), null).outcome() == WitnessProbe.Outcome.ANSWERED),
                 witnesses,
                 addresses,

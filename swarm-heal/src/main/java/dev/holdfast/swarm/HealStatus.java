@@ -44,7 +44,7 @@ import org.jspecify.annotations.Nullable;
 public record HealStatus(
         @Nullable SwarmState state,
         String stateDetail,
-        @Nullable EngineFault fault,
+        ApiReply.@Nullable EngineFault fault,
         @Nullable Instant stateSince,
         @Nullable Instant observedAt,
         HealMode mode,

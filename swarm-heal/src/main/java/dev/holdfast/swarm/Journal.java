@@ -64,6 +64,15 @@ public final class Journal {
         return reply;
     }
 
+    /** Like {@link #perform}, but a dry run is only logged. */
+    void performOrLog(String topic, Plan.Act act, Supplier<ApiReply<String>> call) {
+        if (act.dryRun()) {
+            logChange(topic, Plan.allWell(), act);
+        } else {
+            perform(act, call);
+        }
+    }
+
     /** {@return the id of a call that is about to be made; null if it can't be recorded} */
     @Nullable
     String begin(Plan.Act act) {

@@ -1,11 +1,12 @@
 package dev.holdfast.swarm;
 
+import dev.holdfast.swarm.condition.Situation.PeerEvidence;
 import dev.holdfast.swarm.peer.AgentReport;
 import dev.holdfast.swarm.peer.PeerReply;
 import dev.holdfast.swarm.peer.PeerRequest;
 import dev.holdfast.swarm.peer.Peers;
 import dev.holdfast.swarm.peer.StateVersion;
-import dev.holdfast.swarm.promise.LocalSwarmView;
+import dev.holdfast.swarm.promise.PromiseState.LocalSwarmView;
 import dev.holdfast.swarm.promise.PromiseStore;
 import dev.holdfast.swarm.services.ReportedServices;
 import java.time.Duration;

@@ -1,6 +1,7 @@
 package dev.holdfast.swarm;
 
 import dev.holdfast.swarm.peer.AgentReport;
+import dev.holdfast.swarm.peer.Peers.PublicStatusProbe;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -75,11 +76,7 @@ public final class RaftReconnector {
                         Reason.CONNECTION_STALLED,
                         manager.hostname(),
                         observing);
-                if (observing) {
-                    Journal.logChange("connections", Plan.allWell(), act);
-                } else {
-                    journal.perform(act, () -> connections.reset(endpoint));
-                }
+                journal.performOrLog("connections", act, () -> connections.reset(endpoint));
             }
         }
     }

@@ -54,11 +54,7 @@ public final class StaleVxlanCleaner {
             if (clock.nanos() - since >= STALE_AFTER.toNanos() && handledUnder.put(index, mode) != mode) {
                 Plan.Act act =
                         new Plan.Act(Action.REMOVE_LINK, name, Reason.STALE_VXLAN, name, mode == HealMode.OBSERVE);
-                if (act.dryRun()) {
-                    Journal.logChange("links", Plan.allWell(), act);
-                } else {
-                    journal.perform(act, () -> links.remove(index));
-                }
+                journal.performOrLog("links", act, () -> links.remove(index));
             }
         });
     }

@@ -1,8 +1,9 @@
 package dev.holdfast.swarm;
 
-import dev.holdfast.swarm.services.PlacedService;
+import dev.holdfast.swarm.services.SwarmService;
 import java.net.InetAddress;
 import java.util.List;
+import java.util.Map;
 
 /**
  * The calls that change the members of a Swarm and their roles. Implementations may block for as long as the engine
@@ -57,8 +58,8 @@ public interface SwarmAdministration extends AutoCloseable {
     /** Why replacing the tasks of a service could do harm; empty if there is no known risk. */
     ApiReply<String> restartRisk(String serviceId);
 
-    /** Removes a node's entry. Without force the engine refuses for a node that is not down, and for a manager. */
-    ApiReply<String> removeNode(String nodeId, boolean force);
+    /** Removes a node's entry. The engine refuses for a node that is not down, and for a manager. */
+    ApiReply<String> removeNode(String nodeId);
 
     @Override
     void close();
@@ -87,4 +88,18 @@ public interface SwarmAdministration extends AutoCloseable {
      * @param manager as a manager
      */
     record JoinTokens(Secret worker, Secret manager) {}
+
+    /**
+     * A replicated service and where its tasks are.
+     *
+     * @param running how many tasks run, by node id
+     * @param ended raft's index of the latest change of a task that has ended, by node id
+     */
+    record PlacedService(SwarmService service, Map<String, Integer> running, Map<String, Long> ended) {
+
+        public PlacedService {
+            running = Map.copyOf(running);
+            ended = Map.copyOf(ended);
+        }
+    }
 }

@@ -1,5 +1,7 @@
 package dev.holdfast.swarm;
 
+import dev.holdfast.swarm.ApiReply.EngineFault;
+import dev.holdfast.swarm.EngineReplies.EngineInfo;
 import java.util.List;
 import java.util.Locale;
 import java.util.Objects;

@@ -486,7 +486,7 @@ public final class SwarmHealer implements AutoCloseable {
         Settings settled = settings;
         SwarmConfig now = settled.config();
         SwarmSnapshot seen = engine.snapshot();
-        ClusterFacts cluster = engine.cluster();
+        EngineReplies.ClusterFacts cluster = engine.cluster();
         Plan plan = recorder.plan();
         ForceAttempts attempts = recorder.attempts();
         ForceAttempts.Call last = attempts.last();

@@ -27,19 +27,6 @@ public record SwarmNode(
         Set<String> labels,
         @Nullable Manager manager) {
 
-    /** A node without labels. */
-    public SwarmNode(
-            String id,
-            String hostname,
-            String role,
-            String availability,
-            String state,
-            String address,
-            long version,
-            @Nullable Manager manager) {
-        this(id, hostname, role, availability, state, address, version, Set.of(), manager);
-    }
-
     /** {@return the same with another membership of raft} */
     public SwarmNode withManager(Manager other) {
         return new SwarmNode(id, hostname, role, availability, state, address, version, labels, other);

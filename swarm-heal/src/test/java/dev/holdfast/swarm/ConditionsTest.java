@@ -2,8 +2,13 @@ package dev.holdfast.swarm;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.holdfast.swarm.ApiReply.EngineFault;
+import dev.holdfast.swarm.EngineReplies.ClusterFacts;
+import dev.holdfast.swarm.EngineReplies.EngineInfo;
 import dev.holdfast.swarm.condition.Conditions;
 import dev.holdfast.swarm.condition.Situation;
+import dev.holdfast.swarm.condition.Situation.Evidence;
+import dev.holdfast.swarm.condition.Situation.PeerEvidence;
 import dev.holdfast.swarm.peer.AgentReport;
 import dev.holdfast.swarm.peer.StateVersion;
 import java.time.Duration;

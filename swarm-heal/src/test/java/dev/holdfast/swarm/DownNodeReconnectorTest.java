@@ -8,6 +8,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Set;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -79,7 +80,7 @@ class DownNodeReconnectorTest implements DownNodeReconnector.Connections {
         List<SwarmNode> nodes = List.of(
                 node(1, "ready", "manager", "leader"),
                 node(2, "down", "worker", "no"),
-                new SwarmNode("again", "n2", "worker", "active", "ready", "10.0.0.2", 1, null));
+                new SwarmNode("again", "n2", "worker", "active", "ready", "10.0.0.2", 1, Set.of(), null));
         for (int i = 0; i < 10; i++) {
             reconnector.run(new SwarmSnapshot(
                     SwarmState.HAS_LEADER, "", null, "n1", "", List.of(), nodes, null, clock.nanos()));
@@ -94,6 +95,6 @@ class DownNodeReconnectorTest implements DownNodeReconnector.Connections {
         Manager manager = raft.equals("no")
                 ? null
                 : new Manager(id, id, endpoint, raft.replace("leader", "reachable"), raft.equals("leader"));
-        return new SwarmNode(id, id, role, "active", state, endpoint.host(), 1, manager);
+        return new SwarmNode(id, id, role, "active", state, endpoint.host(), 1, Set.of(), manager);
     }
 }

@@ -1,5 +1,7 @@
 package dev.holdfast.swarm;
 
+import dev.holdfast.swarm.ApiReply.EngineFault;
+import dev.holdfast.swarm.EngineReplies.EngineInfo;
 import dev.holdfast.swarm.peer.AgentReport;
 import dev.holdfast.swarm.peer.NoPeers;
 import dev.holdfast.swarm.peer.PeerReply;
@@ -240,6 +242,7 @@ final class HealerOnHost implements Agent, SwarmGateway, Peers, HealListener, He
                     (view.ready() >> id & 1) == 1 ? "ready" : "down",
                     "10.0.0." + id,
                     view.index(),
+                    Set.of(),
                     managers.stream()
                             .filter(m -> m.id().equals(name))
                             .findFirst()

@@ -2,6 +2,7 @@ package dev.holdfast.swarm;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.holdfast.swarm.EngineReplies.EngineInfo;
 import java.net.InetAddress;
 import java.nio.file.Path;
 import java.util.List;

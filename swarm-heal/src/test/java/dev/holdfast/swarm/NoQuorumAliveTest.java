@@ -4,6 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.holdfast.swarm.condition.Conditions;
 import dev.holdfast.swarm.condition.Situation;
+import dev.holdfast.swarm.condition.Situation.Evidence;
+import dev.holdfast.swarm.condition.Situation.PeerEvidence;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;

@@ -9,6 +9,7 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Set;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -21,7 +22,7 @@ class PeersHealTest {
     /** A cluster whose nodes were last changed at this index of raft. */
     private static EngineReplies hasLeader(int count, int leader, long index) {
         List<SwarmNode> nodes = Swarms.managers(count, leader).stream()
-                .map(m -> new SwarmNode(m.id(), m.hostname(), "manager", "active", "ready", "", index, m))
+                .map(m -> new SwarmNode(m.id(), m.hostname(), "manager", "active", "ready", "", index, Set.of(), m))
                 .toList();
         return new EngineReplies(Swarms.hasLeader(count, leader).info(), new ApiReply.Ok<>(nodes));
     }

@@ -2,6 +2,7 @@ package dev.holdfast.swarm;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.holdfast.swarm.ApiReply.EngineFault;
 import dev.holdfast.swarm.services.FakeServices;
 import dev.holdfast.swarm.services.SwarmService;
 import dev.holdfast.swarm.services.SwarmTask;
@@ -82,13 +83,13 @@ class ServicesCuredTest {
         assertThat(done).isEmpty();
         assertThat(rig.healer.status().services())
                 .isNotNull()
-                .satisfies(health -> assertThat(health.isWhole()).isFalse());
+                .satisfies(health -> assertThat(health.faults()).isNotEmpty());
         rig.runSeconds(60);
         assertThat(done).containsExactly("refresh web");
         rig.runSeconds(30);
         assertThat(rig.healer.status().services())
                 .isNotNull()
-                .satisfies(health -> assertThat(health.isWhole()).isTrue());
+                .satisfies(health -> assertThat(health.faults()).isEmpty());
     }
 
     @Test

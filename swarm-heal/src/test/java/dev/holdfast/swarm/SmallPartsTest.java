@@ -4,6 +4,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatIOException;
 import static org.assertj.core.api.Assertions.assertThatIllegalArgumentException;
 
+import dev.holdfast.swarm.EngineReplies.ClusterFacts;
+import dev.holdfast.swarm.ManagerProbe.TcpManagerProbe;
+import dev.holdfast.swarm.WitnessProbe.NetworkWitnessProbe;
 import dev.holdfast.swarm.peer.StateVersion;
 import dev.holdfast.swarm.promise.PromiseStore;
 import java.io.IOException;

@@ -2,6 +2,9 @@ package dev.holdfast.swarm;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.holdfast.swarm.ApiReply.EngineFault;
+import dev.holdfast.swarm.EngineReplies.ClusterFacts;
+import dev.holdfast.swarm.EngineReplies.EngineInfo;
 import dev.holdfast.swarm.peer.AgentReport;
 import dev.holdfast.swarm.peer.NoPeers;
 import dev.holdfast.swarm.peer.StateVersion;

@@ -1,8 +1,13 @@
 package dev.holdfast.swarm;
 
+import dev.holdfast.swarm.ApiReply.EngineFault;
+import dev.holdfast.swarm.EngineReplies.ClusterFacts;
+import dev.holdfast.swarm.EngineReplies.EngineInfo;
+import dev.holdfast.swarm.condition.Situation.Evidence;
 import java.net.InetAddress;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Set;
 
 /** Test data: managers m1, m2, ... at 10.0.0.1, 10.0.0.2, ...; this node is m1. */
 final class Swarms {
@@ -38,7 +43,7 @@ final class Swarms {
     /** The same as nodes, which is how a leader lists them. */
     static List<SwarmNode> nodes(List<Manager> managers) {
         return managers.stream()
-                .map(m -> new SwarmNode(m.id(), m.hostname(), "manager", "active", "ready", "", 10, m))
+                .map(m -> new SwarmNode(m.id(), m.hostname(), "manager", "active", "ready", "", 10, Set.of(), m))
                 .toList();
     }
 
@@ -54,7 +59,7 @@ final class Swarms {
     static EngineReplies hasLeader(int count, int leader, long index) {
         EngineInfo info = new EngineInfo("active", true, "m1", "10.0.0.1", "", managers(count, 0), CLUSTER);
         List<SwarmNode> nodes = managers(count, leader).stream()
-                .map(m -> new SwarmNode(m.id(), m.hostname(), "manager", "active", "ready", "", index, m))
+                .map(m -> new SwarmNode(m.id(), m.hostname(), "manager", "active", "ready", "", index, Set.of(), m))
                 .toList();
         return new EngineReplies(new ApiReply.Ok<>(info), new ApiReply.Ok<>(nodes));
     }

@@ -2,13 +2,13 @@ package dev.holdfast.agent.peers;
 
 import dev.holdfast.agent.config.PeersConfig;
 import dev.holdfast.agent.status.PeersStatus;
-import dev.holdfast.peer.ChannelResponse;
 import dev.holdfast.peer.PeerChannel;
-import dev.holdfast.peer.PeerCounters;
+import dev.holdfast.peer.PeerChannel.ChannelResponse;
+import dev.holdfast.peer.PeerChannel.PeerState;
 import dev.holdfast.peer.PeerLimits;
 import dev.holdfast.peer.PeerRefusal;
-import dev.holdfast.peer.PeerState;
 import dev.holdfast.peer.PinnedAgentKeys;
+import dev.holdfast.peer.RefusalLog.PeerCounters;
 import dev.holdfast.swarm.Endpoint;
 import dev.holdfast.swarm.SwarmSnapshot;
 import dev.holdfast.swarm.peer.AgentReport;

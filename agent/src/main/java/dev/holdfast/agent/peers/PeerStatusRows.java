@@ -1,8 +1,8 @@
 package dev.holdfast.agent.peers;
 
 import dev.holdfast.agent.status.PeersStatus;
+import dev.holdfast.peer.PeerChannel.PeerState;
 import dev.holdfast.peer.PeerRefusal;
-import dev.holdfast.peer.PeerState;
 import dev.holdfast.swarm.peer.AgentReport;
 import dev.holdfast.swarm.peer.Peers.Heard;
 import java.net.InetSocketAddress;

@@ -2,7 +2,7 @@ package dev.holdfast.agent.track;
 
 import dev.holdfast.agent.config.SwarmTracking;
 import dev.holdfast.agent.config.SwarmTracking.Condition;
-import dev.holdfast.swarm.EngineFault;
+import dev.holdfast.swarm.ApiReply.EngineFault;
 import dev.holdfast.swarm.SwarmNode;
 import dev.holdfast.swarm.SwarmSnapshot;
 import dev.holdfast.swarm.SwarmState;

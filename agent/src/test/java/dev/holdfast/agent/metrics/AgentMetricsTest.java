@@ -18,7 +18,7 @@ import dev.holdfast.swarm.HealStatus;
 import dev.holdfast.swarm.Plan;
 import dev.holdfast.swarm.Reason;
 import dev.holdfast.swarm.SwarmState;
-import dev.holdfast.swarm.managers.MaintenanceMode;
+import dev.holdfast.swarm.managers.ManagersConfig.MaintenanceMode;
 import dev.holdfast.swarm.managers.ManagersStatus;
 import dev.holdfast.swarm.peer.StateVersion;
 import dev.holdfast.swarm.services.Check;

@@ -10,7 +10,7 @@ import dev.holdfast.agent.config.SwarmTracking;
 import dev.holdfast.agent.config.SwarmTracking.Condition;
 import dev.holdfast.agent.config.TrackConfig;
 import dev.holdfast.agent.config.VrrpConfig;
-import dev.holdfast.swarm.EngineFault;
+import dev.holdfast.swarm.ApiReply.EngineFault;
 import dev.holdfast.swarm.Manager;
 import dev.holdfast.swarm.SwarmNode;
 import dev.holdfast.swarm.SwarmSnapshot;
@@ -46,12 +46,12 @@ class SwarmHealthTest {
 
     private static SwarmNode me(String state, String availability, boolean leader) {
         return new SwarmNode(
-                "me", "a", "manager", availability, state, "10.0.0.1", 7, new Manager("me", "a", null, "", leader));
+                "me", "a", "manager", availability, state, "10.0.0.1", 7, Set.of(), new Manager("me", "a", null, "", leader));
     }
 
     private static SwarmNode other(boolean leader) {
         return new SwarmNode(
-                "other", "b", "manager", "active", "ready", "10.0.0.2", 7, new Manager("other", "b", null, "", leader));
+                "other", "b", "manager", "active", "ready", "10.0.0.2", 7, Set.of(), new Manager("other", "b", null, "", leader));
     }
 
     private static String verdict(Optional<ProbeResult> reading) {

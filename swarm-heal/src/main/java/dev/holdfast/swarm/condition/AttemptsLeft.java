@@ -8,15 +8,11 @@ import dev.holdfast.swarm.Reason;
 import org.jspecify.annotations.Nullable;
 
 /** A pause after a force that failed, and a long one after {@code max-attempts} forces, even successful ones. */
-final class AttemptsLeft implements OverridableCondition {
+final class AttemptsLeft {
 
-    @Override
-    public String sentence() {
-        return "No pause after earlier forces is running.";
-    }
+    private AttemptsLeft() {}
 
-    @Override
-    public @Nullable Plan objection(Situation now) {
+    static @Nullable Plan objection(Situation now) {
         ForceAttempts.Call last = now.attempts().last();
         if (last == null) {
             return null;

@@ -2,11 +2,13 @@ package dev.holdfast.swarm.condition;
 
 import dev.holdfast.swarm.Action;
 import dev.holdfast.swarm.AdvertiseAddress;
-import dev.holdfast.swarm.Evidence;
+import dev.holdfast.swarm.Diagnosis;
 import dev.holdfast.swarm.HealMode;
 import dev.holdfast.swarm.Plan;
 import dev.holdfast.swarm.Reason;
+import dev.holdfast.swarm.SwarmState;
 import dev.holdfast.swarm.WitnessProbe;
+import dev.holdfast.swarm.condition.Situation.Evidence;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Predicate;
@@ -22,28 +24,61 @@ public final class Conditions {
 
     /** In the order in which they are checked. */
     private static final List<Condition> ALL = List.of(
-            new SwarmWatched(),
-            new HostIsMaster(),
-            new NoManualRepairNeeded(),
-            new LeaderLost(),
-            new NobodySeesLeader(),
-            new AgentsCanPromise(),
-            new NotAutolocked(),
-            new AttemptsLeft(),
-            new HoldElapsed(),
-            new OthersHadTimeToBoot(),
-            new ManagersAsked(),
-            new NoQuorumAlive(),
-            new NoManagerHidden(),
-            new ManagersAreStable(),
-            new CopyIsCurrent(),
-            new NewestCopyHere(),
-            new OnlyOneMasterHeals(),
-            new WitnessesAnswer(),
-            new AddressToAdvertise(),
-            new WorthTheOutage());
+            required("The Swarm is watched.", Conditions::swarmWatched),
+            overridable("This host is MASTER.", Conditions::hostIsMaster),
+            required(
+                    "This host has the address, the certificate and the data that the Swarm knows of it.",
+                    Conditions::noManualRepairNeeded),
+            required("The engine says that the Swarm has no leader.", LeaderLost::objection),
+            required("No other agent sees a leader.", NobodySeesLeader::objection),
+            overridable(
+                    "Under policy quorum, most agents can be asked for their promise.",
+                    Conditions::agentsCanPromise),
+            required("The Swarm is not autolocked.", NotAutolocked::objection),
+            overridable("No pause after earlier forces is running.", AttemptsLeft::objection),
+            overridable("There has been no leader for the whole hold time.", HoldElapsed::objection),
+            overridable("The other managers have had time to boot.", BootGrace::othersHadTimeToBoot),
+            required("The other managers have just been asked.", Conditions::managersAsked),
+            required("Too few managers answer to elect a leader without a force.", NoQuorumAlive::objection),
+            overridable("No firewall can be hiding a quorum of managers.", NoManagerHidden::objection),
+            overridable("No other manager has just come back or gone.", BootGrace::managersAreStable),
+            overridable(
+                    "This host's copy of the Swarm is as new as the one that its agent has seen.",
+                    Conditions::copyIsCurrent),
+            overridable(
+                    "No other agent has a newer state of the Swarm, or a promise to heal it.",
+                    OnlyNewestCopyHeals::newestCopyHere),
+            overridable(
+                    "No other MASTER takes precedence in healing this Swarm.", OnlyNewestCopyHeals::onlyOneMasterHeals),
+            overridable(
+                    "Every witness on the Swarm's network answers, so it is not this host that is cut off.",
+                    WitnessesAnswer::objection),
+            required("This host has an address to advertise that does not move.", Conditions::addressToAdvertise),
+            overridable(
+                    "A service has stopped that only a leader can start again, or the other managers had enough time to return.",
+                    WorthTheOutage::objection));
+
+    /** Something that must hold before a new cluster is forced. */
+    private interface Rule {
+
+        /** {@return null if it holds, or else the plan in place of a force} */
+        @Nullable
+        Plan objection(Situation now);
+    }
+
+    /** @param sentence what must hold, for display */
+    private record Condition(String sentence, Rule rule, boolean overridable) {}
 
     private Conditions() {}
+
+    private static Condition required(String sentence, Rule rule) {
+        return new Condition(sentence, rule, false);
+    }
+
+    /** A delay or precaution that an operator's order overrides. Never a condition that prevents damage. */
+    private static Condition overridable(String sentence, Rule rule) {
+        return new Condition(sentence, rule, true);
+    }
 
     /**
      * A condition and its result.
@@ -67,19 +102,19 @@ public final class Conditions {
     public static Plan order(Situation now) {
         String overruled = overruled(now).stream().map(Plan::reasonLabel).collect(Collectors.joining(", "));
         String why = "an operator's order; " + evidence(now) + (overruled.isEmpty() ? "" : "; overruled: " + overruled);
-        return objections(now, condition -> !(condition instanceof OverridableCondition))
+        return objections(now, condition -> !condition.overridable())
                 .findFirst()
                 .orElseGet(() -> force(now, false, why));
     }
 
     private static Stream<Plan> objections(Situation now, Predicate<Condition> asked) {
-        return ALL.stream().filter(asked).flatMap(condition -> Stream.ofNullable(condition.objection(now)));
+        return ALL.stream().filter(asked).flatMap(condition -> Stream.ofNullable(condition.rule().objection(now)));
     }
 
     /** {@return what an order would override now; empty if a force is due anyway} */
     public static List<Plan> overruled(Situation now) {
         List<Plan> overruled = new ArrayList<>(
-                objections(now, OverridableCondition.class::isInstance).toList());
+                objections(now, Condition::overridable).toList());
         switch (now.config().mode()) {
             case OBSERVE -> overruled.add(new Plan.Refuse(Reason.POLICY_OBSERVE, ""));
             case QUORUM -> overruled.add(new Plan.Refuse(Reason.POLICY_QUORUM, ""));
@@ -91,7 +126,7 @@ public final class Conditions {
     /** {@return every condition with its result, in order} */
     public static List<Checked> all(Situation now) {
         return ALL.stream()
-                .map(condition -> new Checked(condition.sentence(), condition.objection(now)))
+                .map(condition -> new Checked(condition.sentence(), condition.rule().objection(now)))
                 .toList();
     }
 
@@ -115,5 +150,57 @@ public final class Conditions {
         }
         parts.add(now.outage().text());
         return String.join("; ", parts);
+    }
+
+    /** {@code swarm.enabled}. */
+    private static @Nullable Plan swarmWatched(Situation now) {
+        return now.enabled() ? null : new Plan.Nothing(Reason.DISABLED, "");
+    }
+
+    /** Only a host that holds a virtual address heals, or one that such a host has asked to. */
+    private static @Nullable Plan hostIsMaster(Situation now) {
+        return now.masterSinceNanos() != null ? null : new Plan.Nothing(Reason.NOT_MASTER, "");
+    }
+
+    /** A force makes some problems worse, above all a changed host address. See {@link Diagnosis}. */
+    private static @Nullable Plan noManualRepairNeeded(Situation now) {
+        Diagnosis diagnosis = now.diagnosis();
+        return diagnosis == null
+                        || diagnosis.reason() == Reason.COPY_OLD
+                        || now.snapshot() == null
+                        || now.snapshot().state() == SwarmState.HAS_LEADER
+                ? null
+                : new Plan.Refuse(diagnosis.reason(), diagnosis.detail());
+    }
+
+    /** Policy {@code quorum} needs other agents that can promise something. The promises themselves are asked for after all conditions. */
+    private static @Nullable Plan agentsCanPromise(Situation now) {
+        int agents = now.peers().configured();
+        return now.config().mode() != HealMode.QUORUM || agents >= 2
+                ? null
+                : new Plan.Refuse(agents == 0 ? Reason.PEER_CHANNEL_MISSING : Reason.PEERS_TOO_FEW, "");
+    }
+
+    /** The probe results must be fresh. */
+    private static @Nullable Plan managersAsked(Situation now) {
+        Evidence evidence = now.evidence();
+        return evidence == null || now.isStale(evidence.gatheredNanos())
+                ? new Plan.Refuse(Reason.STALE_EVIDENCE, "the other managers were not asked recently")
+                : null;
+    }
+
+    /** Forcing an old backup would lose later changes that another manager may still have. */
+    private static @Nullable Plan copyIsCurrent(Situation now) {
+        Diagnosis diagnosis = now.diagnosis();
+        return diagnosis != null && diagnosis.reason() == Reason.COPY_OLD
+                ? new Plan.Refuse(diagnosis.reason(), diagnosis.detail())
+                : null;
+    }
+
+    /** The engine stops the node before it checks the address. After a wrong one, only an engine restart helps. */
+    private static @Nullable Plan addressToAdvertise(Situation now) {
+        return now.advertise() instanceof AdvertiseAddress.Unusable(var reason, String detail)
+                ? new Plan.Refuse(reason, detail)
+                : null;
     }
 }

@@ -9,15 +9,11 @@ import org.jspecify.annotations.Nullable;
  * Waits for {@code hold}. The time starts when the leader was lost or this host became MASTER, whichever is later,
  * because a new MASTER means that the network changed. It counts only up to the latest poll.
  */
-final class HoldElapsed implements OverridableCondition {
+final class HoldElapsed {
 
-    @Override
-    public String sentence() {
-        return "There has been no leader for the whole hold time.";
-    }
+    private HoldElapsed() {}
 
-    @Override
-    public @Nullable Plan objection(Situation now) {
+    static @Nullable Plan objection(Situation now) {
         SwarmSnapshot seen = now.snapshot();
         if (seen == null) {
             return null;

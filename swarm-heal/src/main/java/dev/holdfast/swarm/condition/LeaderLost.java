@@ -1,21 +1,17 @@
 package dev.holdfast.swarm.condition;
 
-import dev.holdfast.swarm.EngineFault;
+import dev.holdfast.swarm.ApiReply.EngineFault;
 import dev.holdfast.swarm.Plan;
 import dev.holdfast.swarm.Reason;
 import dev.holdfast.swarm.SwarmSnapshot;
 import org.jspecify.annotations.Nullable;
 
 /** The engine itself says that there is no leader; every other answer, also none, forbids a force. */
-final class LeaderLost implements Condition {
+final class LeaderLost {
 
-    @Override
-    public String sentence() {
-        return "The engine says that the Swarm has no leader.";
-    }
+    private LeaderLost() {}
 
-    @Override
-    public @Nullable Plan objection(Situation now) {
+    static @Nullable Plan objection(Situation now) {
         SwarmSnapshot seen = now.snapshot();
         if (seen == null) {
             return new Plan.Wait(Reason.FIRST_LOOK, "", now.nowNanos());

@@ -1,6 +1,5 @@
 package dev.holdfast.swarm.condition;
 
-import dev.holdfast.swarm.Evidence;
 import dev.holdfast.swarm.HealPreview;
 import dev.holdfast.swarm.Manager;
 import dev.holdfast.swarm.Plan;
@@ -12,16 +11,12 @@ import org.jspecify.annotations.Nullable;
  * If a host answers but its raft port is blocked, a firewall (perhaps on this host) may hide a running manager. A
  * stopped engine would refuse the connection.
  */
-final class NoManagerHidden implements OverridableCondition {
+final class NoManagerHidden {
 
-    @Override
-    public String sentence() {
-        return "No firewall can be hiding a quorum of managers.";
-    }
+    private NoManagerHidden() {}
 
-    @Override
-    public @Nullable Plan objection(Situation now) {
-        Evidence evidence = now.evidence();
+    static @Nullable Plan objection(Situation now) {
+        Situation.Evidence evidence = now.evidence();
         if (evidence == null || evidence.hidden().isEmpty()) {
             return null;
         }

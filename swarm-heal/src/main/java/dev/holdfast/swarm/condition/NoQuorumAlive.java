@@ -38,15 +38,11 @@ import org.jspecify.annotations.Nullable;
  * the others are dead and not cut off, the same view is right: N = 2, Q = 2, A = 0 is the two-node swarm that lost its
  * leader's host.
  */
-final class NoQuorumAlive implements Condition {
+final class NoQuorumAlive {
 
-    @Override
-    public String sentence() {
-        return "Too few managers answer to elect a leader without a force.";
-    }
+    private NoQuorumAlive() {}
 
-    @Override
-    public @Nullable Plan objection(Situation now) {
+    static @Nullable Plan objection(Situation now) {
         if (now.evidence() == null) {
             return null;
         }

@@ -8,15 +8,11 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /** No agent may report a leader of this cluster, over the channel or over plain HTTP. */
-final class NobodySeesLeader implements Condition {
+final class NobodySeesLeader {
 
-    @Override
-    public String sentence() {
-        return "No other agent sees a leader.";
-    }
+    private NobodySeesLeader() {}
 
-    @Override
-    public @Nullable Plan objection(Situation now) {
+    static @Nullable Plan objection(Situation now) {
         String leaders = now.peers().reports().stream()
                 .filter(other -> other.state() == SwarmState.HAS_LEADER)
                 .map(AgentReport::agent)

@@ -1,20 +1,16 @@
 package dev.holdfast.swarm.condition;
 
-import dev.holdfast.swarm.ClusterFacts;
+import dev.holdfast.swarm.EngineReplies.ClusterFacts;
 import dev.holdfast.swarm.Plan;
 import dev.holdfast.swarm.Reason;
 import org.jspecify.annotations.Nullable;
 
 /** The engine answers a force of an autolocked Swarm with an error, and takes the node out of it. */
-final class NotAutolocked implements Condition {
+final class NotAutolocked {
 
-    @Override
-    public String sentence() {
-        return "The Swarm is not autolocked.";
-    }
+    private NotAutolocked() {}
 
-    @Override
-    public @Nullable Plan objection(Situation now) {
+    static @Nullable Plan objection(Situation now) {
         ClusterFacts cluster = now.cluster();
         return cluster != null && cluster.autolock() ? new Plan.Refuse(Reason.AUTOLOCK, "") : null;
     }

@@ -1,19 +1,24 @@
 package dev.holdfast.swarm.condition;
 
 import dev.holdfast.swarm.AdvertiseAddress;
-import dev.holdfast.swarm.ClusterFacts;
 import dev.holdfast.swarm.Diagnosis;
 import dev.holdfast.swarm.Endpoint;
-import dev.holdfast.swarm.Evidence;
+import dev.holdfast.swarm.EngineReplies.ClusterFacts;
 import dev.holdfast.swarm.ForceAttempts;
 import dev.holdfast.swarm.HealConfig;
 import dev.holdfast.swarm.HealPreview;
 import dev.holdfast.swarm.Manager;
+import dev.holdfast.swarm.ManagerProbe;
 import dev.holdfast.swarm.Membership;
 import dev.holdfast.swarm.Outage;
-import dev.holdfast.swarm.PeerEvidence;
 import dev.holdfast.swarm.SwarmSnapshot;
 import dev.holdfast.swarm.SwarmState;
+import dev.holdfast.swarm.WitnessProbe;
+import dev.holdfast.swarm.peer.AgentReport;
+import dev.holdfast.swarm.peer.StateVersion;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -83,5 +88,86 @@ public record Situation(
 
     boolean hasNoLeader() {
         return snapshot != null && snapshot.state() == SwarmState.NO_LEADER;
+    }
+
+    /**
+     * What the other agents say, as far as a force depends on it.
+     *
+     * @param configured how many agents are configured, this one included; 0 without a channel
+     * @param better another agent, whose copy should be forced; null if this node's should
+     * @param promisedTo another agent to which this one has promised not to force, recently; empty if none
+     * @param own how new this node's copy is
+     * @param reports the other agents of this cluster that were heard recently, over the channel or over plain HTTP
+     * @param nodes the nodes whose own agents were heard, by id: also workers, which know of no cluster
+     */
+    public record PeerEvidence(
+            int configured,
+            @Nullable Better better,
+            String promisedTo,
+            StateVersion own,
+            List<AgentReport> reports,
+            Set<String> nodes) {
+
+        /** No other agents. */
+        public static final PeerEvidence NONE = new PeerEvidence(0, null, "", StateVersion.NONE, List.of(), Set.of());
+
+        /**
+         * An agent with a newer copy.
+         *
+         * @param answer what it says when it is asked to heal, or why it can't be asked; may be empty
+         * @param agreedNanos when it agreed to, on the healer's clock; null if it did not
+         */
+        public record Better(
+                String agent, String answer, @Nullable Long agreedNanos) {}
+
+        public PeerEvidence {
+            reports = List.copyOf(reports);
+            nodes = Set.copyOf(nodes);
+        }
+    }
+
+    /**
+     * The results of probing managers and witnesses.
+     *
+     * @param gatheredNanos when the latest probes were started, on the healer's clock
+     * @param sightings each probed manager, with the time it last answered
+     * @param hidden managers whose port is silent while their host answers, see {@link ManagerProbe.Outcome#HIDDEN}
+     * @param witnesses the answer of every witness
+     */
+    public record Evidence(
+            long gatheredNanos,
+            Map<Endpoint, Sighting> sightings,
+            Set<Endpoint> hidden,
+            List<WitnessProbe.Answer> witnesses) {
+
+        /**
+         * The probes of one manager.
+         *
+         * @param everAnswered whether it answered at all since this node began to ask
+         * @param lastAnsweredNanos meaningless unless {@code everAnswered}
+         * @param backNanos since when it answers again, if it was silent before for longer than a lost packet explains;
+         *     else null
+         * @param reporter the agent that reported the last answer; empty if this host has reached it
+         */
+        public record Sighting(
+                boolean everAnswered,
+                long lastAnsweredNanos,
+                @Nullable Long backNanos,
+                String reporter) {
+
+            /** It never answered. */
+            public static final Sighting NEVER = new Sighting(false, 0, null, "");
+
+            /** {@return whether it answered within the last {@code windowNanos}} */
+            public boolean within(long nowNanos, long windowNanos) {
+                return everAnswered && nowNanos - lastAnsweredNanos < windowNanos;
+            }
+        }
+
+        public Evidence {
+            sightings = Map.copyOf(sightings);
+            hidden = Set.copyOf(hidden);
+            witnesses = List.copyOf(witnesses);
+        }
     }
 }

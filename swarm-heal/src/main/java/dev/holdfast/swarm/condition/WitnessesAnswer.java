@@ -1,6 +1,5 @@
 package dev.holdfast.swarm.condition;
 
-import dev.holdfast.swarm.Evidence;
 import dev.holdfast.swarm.HealMode;
 import dev.holdfast.swarm.Plan;
 import dev.holdfast.swarm.Reason;
@@ -9,16 +8,12 @@ import dev.holdfast.swarm.WitnessProbe;
 import org.jspecify.annotations.Nullable;
 
 /** Checks that this host is not cut off from the Swarm's network. */
-final class WitnessesAnswer implements OverridableCondition {
+final class WitnessesAnswer {
 
-    @Override
-    public String sentence() {
-        return "Every witness on the Swarm's network answers, so it is not this host that is cut off.";
-    }
+    private WitnessesAnswer() {}
 
-    @Override
-    public @Nullable Plan objection(Situation now) {
-        Evidence evidence = now.evidence();
+    static @Nullable Plan objection(Situation now) {
+        Situation.Evidence evidence = now.evidence();
         if (evidence == null || now.config().mode() == HealMode.EAGER) {
             return null;
         }

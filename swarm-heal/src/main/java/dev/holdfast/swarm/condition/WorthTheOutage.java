@@ -11,15 +11,11 @@ import org.jspecify.annotations.Nullable;
  * A force stops every service container of this host for half a minute. So wait up to {@code patience} while every
  * service still runs, or a host that left on purpose may return. If no service runs, a force interrupts nothing.
  */
-final class WorthTheOutage implements OverridableCondition {
+final class WorthTheOutage {
 
-    @Override
-    public String sentence() {
-        return "A service has stopped that only a leader can start again, or the other managers had enough time to return.";
-    }
+    private WorthTheOutage() {}
 
-    @Override
-    public @Nullable Plan objection(Situation now) {
+    static @Nullable Plan objection(Situation now) {
         Outage outage = now.outage();
         long until = outage.sinceNanos() + now.config().patience().toNanos();
         boolean comesBack = !outage.expectedBack().isEmpty();

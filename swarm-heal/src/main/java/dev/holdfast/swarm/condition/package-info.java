@@ -1,4 +1,4 @@
-/** The conditions for a force, one class each. {@link Conditions} defines their order. */
+/** The conditions for a force. {@link Conditions} lists them in their order, and has the simplest ones itself. */
 @NullMarked
 package dev.holdfast.swarm.condition;
 

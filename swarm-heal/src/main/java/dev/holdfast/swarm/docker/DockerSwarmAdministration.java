@@ -6,12 +6,11 @@ import static dev.holdfast.swarm.docker.DockerApi.text;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import dev.holdfast.swarm.ApiReply;
-import dev.holdfast.swarm.EngineFault;
 import dev.holdfast.swarm.Inventory;
 import dev.holdfast.swarm.Secret;
 import dev.holdfast.swarm.StateFolder;
 import dev.holdfast.swarm.SwarmAdministration;
-import dev.holdfast.swarm.services.PlacedService;
+import dev.holdfast.swarm.SwarmAdministration.PlacedService;
 import java.net.InetAddress;
 import java.net.URI;
 import java.time.Duration;
@@ -171,8 +170,8 @@ public final class DockerSwarmAdministration implements SwarmAdministration {
     }
 
     @Override
-    public ApiReply<String> removeNode(String nodeId, boolean force) {
-        return api.command("DELETE", "/nodes/" + nodeId + "?force=" + force, null);
+    public ApiReply<String> removeNode(String nodeId) {
+        return api.command("DELETE", "/nodes/" + nodeId + "?force=false", null);
     }
 
     /** An engine's message could quote what it was sent. */
@@ -180,7 +179,7 @@ public final class DockerSwarmAdministration implements SwarmAdministration {
         return switch (reply) {
             case ApiReply.Refused<String>(int status, String message) ->
                 new ApiReply.Refused<>(status, secret.hiddenIn(message));
-            case ApiReply.Failed<String>(EngineFault fault, String detail) ->
+            case ApiReply.Failed<String>(ApiReply.EngineFault fault, String detail) ->
                 new ApiReply.Failed<>(fault, secret.hiddenIn(detail));
             case ApiReply.Ok<String> _, ApiReply.NotAsked<String> _ -> reply;
         };

@@ -9,6 +9,8 @@ import dev.holdfast.swarm.Plan;
 import dev.holdfast.swarm.Reason;
 import dev.holdfast.swarm.StateFolder;
 import dev.holdfast.swarm.SwarmConfig;
+import dev.holdfast.swarm.managers.ManagersConfig.MaintenanceMode;
+import dev.holdfast.swarm.managers.ManagersStatus.MaintenanceTask;
 import dev.holdfast.swarm.peer.PeerReply;
 import dev.holdfast.swarm.peer.PeerRequest;
 import dev.holdfast.swarm.peer.PeerRequestHandler;
@@ -30,7 +32,7 @@ public final class Keepers implements Maintenance, PeerRequestHandler, AutoClose
     private final Map<MaintenanceTask, Keeper> keepers = new EnumMap<>(MaintenanceTask.class);
     private final EnumMap<MaintenanceTask, Plan> plans = new EnumMap<>(MaintenanceTask.class);
     private final EnumMap<MaintenanceTask, Keeper.Obstacle> obstacles = new EnumMap<>(MaintenanceTask.class);
-    private final JoinBroker answers;
+    private final JoinTokenIssuer answers;
     private final BootstrapKeeper bootstrap;
     private volatile ManagersConfig config;
     private volatile SwarmConfig swarm;
@@ -46,7 +48,7 @@ public final class Keepers implements Maintenance, PeerRequestHandler, AutoClose
         this.swarm = swarm;
         this.ports = ports;
         this.repairs = new RepairRunner(new Journal(folder, ports.clock()), ports.administration(), ports.clock());
-        this.answers = new JoinBroker(ports, folder, repairs);
+        this.answers = new JoinTokenIssuer(ports, folder, repairs);
         this.bootstrap = new BootstrapKeeper(ports, folder, repairs, this::advertise);
         keepers.put(MaintenanceTask.UNLOCK, new UnlockKeeper(folder, repairs));
         keepers.put(MaintenanceTask.REJOIN, new RejoinKeeper(ports, folder, repairs, this::advertiseAnew));

@@ -5,8 +5,8 @@ import dev.holdfast.swarm.Manager;
 import dev.holdfast.swarm.SwarmSnapshot;
 import dev.holdfast.swarm.SwarmState;
 import dev.holdfast.swarm.peer.AgentReport;
-import dev.holdfast.swarm.peer.NodeStatus;
 import dev.holdfast.swarm.peer.PeerReply;
+import dev.holdfast.swarm.peer.PeerReply.NodeStatus;
 import dev.holdfast.swarm.peer.PeerRequest;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -39,7 +39,7 @@ final class LeaderSearch {
      * {@return their answers, newest copy first; empty if nobody was asked} If one says that this node belongs to its
      * Swarm, only that answer is returned.
      */
-    List<RejoinPolicy.Survivor> find(Maintenance.Round round, OwnNode own) {
+    List<RejoinPolicy.Survivor> find(Maintenance.Round round, RejoinPolicy.OwnNode own) {
         SwarmSnapshot seen = round.snapshot();
         boolean mayBeOutside = switch (seen.state()) {
             case WORKER, BROKEN -> own.manager();
@@ -84,7 +84,7 @@ final class LeaderSearch {
                 .toList();
     }
 
-    private List<RejoinPolicy.Survivor> ask(List<AgentReport> leading, OwnNode own) {
+    private List<RejoinPolicy.Survivor> ask(List<AgentReport> leading, RejoinPolicy.OwnNode own) {
         List<RejoinPolicy.Survivor> all = new ArrayList<>();
         for (AgentReport report : leading) {
             PeerReply reply = ports.peers().ask(report.agent(), new PeerRequest.Standing(own.nodeId()), PATIENCE);

@@ -51,7 +51,7 @@ final class ManagerCountKeeper implements Keeper {
         Obstacle failed = repairs.perform(
                 act,
                 swarm -> act.action() == Action.REMOVE
-                        ? swarm.removeNode(act.subject(), false)
+                        ? swarm.removeNode(act.subject())
                         : swarm.setRole(act.subject(), promotes ? "manager" : "worker"));
         if (failed != null || !promotes) {
             passedOver.put(act.subject(), repairs.nanos() + PASSED_OVER.toNanos());

@@ -80,7 +80,7 @@ public final class ManagerCountPolicy {
 
     /** Decides what to do now. */
     public static Plan decide(Inputs in) {
-        if (in.config().mode() == MaintenanceMode.OFF) {
+        if (in.config().mode() == ManagersConfig.MaintenanceMode.OFF) {
             return new Plan.Nothing(Reason.DISABLED, "swarm.managers.mode is off");
         }
         Plan closed = mayChange(in);
@@ -224,7 +224,7 @@ public final class ManagerCountPolicy {
     }
 
     static Plan.Act act(Action action, SwarmNode node, Reason reason, String detail, Inputs in) {
-        boolean dryRun = in.config().mode() == MaintenanceMode.OBSERVE;
+        boolean dryRun = in.config().mode() == ManagersConfig.MaintenanceMode.OBSERVE;
         return new Plan.Act(action, node.id(), reason, name(node) + ": " + detail, dryRun);
     }
 

@@ -1,5 +1,6 @@
 package dev.holdfast.swarm.managers;
 
+import dev.holdfast.swarm.Labelled;
 import dev.holdfast.swarm.Secret;
 import java.time.Duration;
 import org.jspecify.annotations.Nullable;
@@ -39,5 +40,25 @@ public record ManagersConfig(
     /** {@return the defaults of the configuration file} */
     public static ManagersConfig defaults() {
         return new ManagersConfig(3, MaintenanceMode.OFF, Duration.ofMinutes(5), RejoinMode.AUTO, null, false, false);
+    }
+
+    /** {@code swarm.heal.rejoin}. */
+    public enum RejoinMode {
+        /** Only reports that this node should leave and join again. */
+        OFF,
+        /** Leaves and joins again, unless something would be lost. The default. */
+        AUTO,
+        /** Leaves and joins again even if something is lost. */
+        FORCE
+    }
+
+    /** {@code swarm.managers.mode}. */
+    public enum MaintenanceMode implements Labelled {
+        /** Never promotes and never demotes. The default. */
+        OFF,
+        /** Reports what {@link #ON} would do. */
+        OBSERVE,
+        /** Keeps the number of managers. */
+        ON
     }
 }

@@ -1,6 +1,8 @@
 package dev.holdfast.swarm.managers;
 
 import dev.holdfast.swarm.Action;
+import dev.holdfast.swarm.Labelled;
+import dev.holdfast.swarm.managers.ManagersConfig.MaintenanceMode;
 import java.time.Instant;
 import java.util.List;
 import java.util.Map;
@@ -45,5 +47,23 @@ public record ManagersStatus(MaintenanceMode mode, int wanted, List<Task> tasks,
         Count plus(boolean agreed) {
             return agreed ? new Count(succeeded + 1, failed) : new Count(succeeded, failed + 1);
         }
+    }
+
+    /** The maintenance tasks, in the order in which they run. */
+    public enum MaintenanceTask implements Labelled {
+        /** A locked Swarm is opened. */
+        UNLOCK,
+        /** A manager that dropped out leaves and joins again. */
+        REJOIN,
+        /** Fresh hosts become one Swarm. */
+        BOOTSTRAP,
+        /** The number of managers is kept. */
+        MANAGERS,
+        /** Old entries of rejoined nodes are removed. */
+        OLD_ENTRIES,
+        /** Tasks move back to a host that has returned. */
+        REBALANCE,
+        /** A task that must not run twice is frozen while this host is cut off. */
+        ONCE
     }
 }

@@ -16,8 +16,8 @@ import dev.holdfast.swarm.SwarmAdministration;
 import dev.holdfast.swarm.SwarmNode;
 import dev.holdfast.swarm.SwarmSnapshot;
 import dev.holdfast.swarm.SwarmState;
+import dev.holdfast.swarm.managers.RejoinPolicy.OwnNode;
 import dev.holdfast.swarm.peer.AgentReport;
-import dev.holdfast.swarm.peer.NodeStatus;
 import dev.holdfast.swarm.peer.PeerReply;
 import dev.holdfast.swarm.peer.PeerRequest;
 import java.io.IOException;
@@ -145,7 +145,7 @@ final class RejoinKeeper implements Keeper {
         if (seen.state() != SwarmState.INACTIVE) {
             boolean late = leaveEnd - round.nowNanos() <= 0;
             boolean stuck = !still && (seen.state() == SwarmState.BROKEN || seen.state() == SwarmState.STARTING);
-            if (stuck && late && config.rejoin() != RejoinMode.OFF) {
+            if (stuck && late && config.rejoin() != ManagersConfig.RejoinMode.OFF) {
                 // The engine keeps trying to join after it has answered, then gives up permanently.
                 return new Plan.Act(Action.LEAVE, "", Reason.REJOINING, "the engine has not joined", false);
             }
@@ -165,7 +165,7 @@ final class RejoinKeeper implements Keeper {
         }
         // A manual join gets the same time limit.
         leaveEnd = round.nowNanos() + LEAVING.toNanos();
-        if (config.rejoin() == RejoinMode.OFF) {
+        if (config.rejoin() == ManagersConfig.RejoinMode.OFF) {
             return new Plan.Refuse(Reason.REJOIN_OFF, "this node has left its swarm in order to rejoin it");
         }
         if (ports.peers().configured() == 0) {
@@ -177,9 +177,9 @@ final class RejoinKeeper implements Keeper {
 
     private Plan deciding(Maintenance.Round round, ManagersConfig config) throws IOException {
         RejoinPolicy.Survivor survivor = decisive(survivors.find(round, own), round, config);
-        NodeStatus standing = survivor == null ? null : survivor.standing();
+        PeerReply.NodeStatus standing = survivor == null ? null : survivor.standing();
         if (standing != null
-                && standing.kind() == NodeStatus.Kind.WORKER
+                && standing.kind() == PeerReply.NodeStatus.Kind.WORKER
                 && round.snapshot().state() == SwarmState.WORKER) {
             keep(own.asWorker());
         }

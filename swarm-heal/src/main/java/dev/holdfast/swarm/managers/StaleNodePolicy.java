@@ -28,7 +28,7 @@ final class StaleNodePolicy {
 
     /** {@return what to do about the first old entry; nothing if there is none, or this agent is not responsible} */
     static Plan decide(ManagerCountPolicy.Inputs in) {
-        if (in.config().rejoin() == RejoinMode.OFF || ManagerCountPolicy.mayChange(in) != null) {
+        if (in.config().rejoin() == ManagersConfig.RejoinMode.OFF || ManagerCountPolicy.mayChange(in) != null) {
             return Plan.allWell();
         }
         Plan kept = Plan.allWell();

@@ -5,7 +5,7 @@ import dev.holdfast.swarm.Maintenance;
 import dev.holdfast.swarm.Plan;
 import dev.holdfast.swarm.Reason;
 import dev.holdfast.swarm.SwarmAdministration;
-import dev.holdfast.swarm.services.PlacedService;
+import dev.holdfast.swarm.SwarmAdministration.PlacedService;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.List;

@@ -18,7 +18,7 @@ import org.slf4j.LoggerFactory;
  * Freezes containers through cgroups v1 or v2. This works even if the engine hangs. Unlike after {@code docker pause},
  * the engine does not thaw such a container before stopping it.
  */
-final class CgroupFreezer implements Freezer {
+final class CgroupFreezer implements OnceKeeper.Freezer {
     private static final Logger LOG = LoggerFactory.getLogger(CgroupFreezer.class);
 
     /** Deeper than any engine puts its containers. */

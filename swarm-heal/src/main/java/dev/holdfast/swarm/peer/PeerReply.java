@@ -83,4 +83,31 @@ public sealed interface PeerReply {
 
     /** There was no answer, or none that could be understood. Never sent. */
     record NoAnswer(String detail) implements PeerReply {}
+
+    /**
+     * A node's status according to a leader, for an agent whose own engine has none.
+     *
+     * @param kind what the leader's list says
+     * @param demoted whether the node was last seen there as a worker by role, which only a person or an agent can cause
+     */
+    record NodeStatus(Kind kind, boolean demoted) {
+
+        /** {@return whether the leader lists this node as a reachable manager or a worker, so that it must not leave} */
+        public boolean belongs() {
+            return kind == Kind.REACHABLE || kind == Kind.WORKER;
+        }
+
+        public enum Kind {
+            /** A manager that takes part in raft, and is reached. */
+            REACHABLE,
+            /** A member of raft that is not reached. */
+            UNREACHABLE,
+            /** A manager by role that is not a member of raft. */
+            LIMBO,
+            /** A worker by role. */
+            WORKER,
+            /** The leader has no such node. */
+            ABSENT
+        }
+    }
 }

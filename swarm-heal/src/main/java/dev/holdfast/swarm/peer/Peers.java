@@ -1,6 +1,7 @@
 package dev.holdfast.swarm.peer;
 
 import dev.holdfast.swarm.Endpoint;
+import dev.holdfast.swarm.Manager;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
@@ -89,4 +90,19 @@ public interface Peers {
      * @return {@link PeerReply.NoAnswer} if none came in time; throws nothing
      */
     PeerReply ask(String agent, PeerRequest request, Duration within);
+
+    /**
+     * Fetches the public status of other agents over plain HTTP, on every network. The answers are not authenticated and
+     * never start a force.
+     */
+    @FunctionalInterface
+    interface PublicStatusProbe {
+
+        /**
+         * {@return the reports of the agents that answered within about two seconds} Throws nothing.
+         *
+         * @param managers who is to be asked besides the agents that are known anyway
+         */
+        List<AgentReport> ask(List<Manager> managers);
+    }
 }

@@ -278,4 +278,14 @@ public record PromiseState(
      * @param cluster of that copy, empty if not known
      */
     public record Grant(long epoch, String identity, String holder, String node, String cluster) {}
+
+    /**
+     * What a promiser sees of the Swarm itself.
+     *
+     * @param state null if its engine was not polled recently
+     * @param nodeId the node it is or was last on, empty if none
+     * @param clusterId of its own copy, empty if not known
+     * @param stateVersion how new its own copy is
+     */
+    public record LocalSwarmView(@Nullable SwarmState state, String nodeId, String clusterId, StateVersion stateVersion) {}
 }

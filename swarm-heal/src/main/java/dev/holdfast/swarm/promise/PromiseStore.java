@@ -1,24 +1,32 @@
 package dev.holdfast.swarm.promise;
 
+import com.fasterxml.jackson.annotation.JsonUnwrapped;
+import com.fasterxml.jackson.core.JacksonException;
 import dev.holdfast.swarm.HealClock;
 import dev.holdfast.swarm.Reason;
 import dev.holdfast.swarm.StateFolder;
 import dev.holdfast.swarm.SwarmState;
 import dev.holdfast.swarm.peer.PeerReply;
 import dev.holdfast.swarm.peer.PeerRequest;
+import dev.holdfast.swarm.promise.PromiseState.LocalSwarmView;
 import java.io.IOException;
+import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.UUID;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Stores this agent's {@link PromiseState}. Every promise is saved before it is announced. Thread-safe. */
+/**
+ * Stores this agent's {@link PromiseState}. Every promise is saved before it is announced. If the file is damaged,
+ * earlier promises are unknown, so the agent neither promises nor forces with promises. Thread-safe.
+ */
 public final class PromiseStore {
 
     /** The file in the state folder. */
     public static final String FILE = "promises";
 
+    private static final int VERSION = 1;
     private static final Logger LOG = LoggerFactory.getLogger(PromiseStore.class);
 
     /**
@@ -54,7 +62,7 @@ public final class PromiseStore {
         this.givenNanos = clock.nanos();
         try {
             byte[] content = folder.read(FILE);
-            state = content == null ? PromiseState.fresh(UUID.randomUUID().toString()) : PromiseFormat.read(content);
+            state = content == null ? PromiseState.fresh(UUID.randomUUID().toString()) : decode(content);
         } catch (IOException e) {
             unreadable = e.getMessage() == null ? e.toString() : e.getMessage();
             LOG.error("Swarm: cannot read the promises, so nothing will be promised: {}", unreadable);
@@ -205,13 +213,40 @@ public final class PromiseStore {
             return true;
         }
         try {
-            folder.replace(FILE, PromiseFormat.write(changed));
+            folder.replace(FILE, encode(changed));
             state = changed;
             highestOf = before != null && before.highest() < changed.highest() ? from : highestOf;
             return true;
         } catch (IOException e) {
             LOG.warn("Swarm: cannot save the promises: {}", e.toString());
             return false;
+        }
+    }
+
+    /** The first line of the file. The second is its SHA-256. */
+    private record Line(int version, @JsonUnwrapped PromiseState state) {}
+
+    static byte[] encode(PromiseState state) {
+        String line = StateFolder.JSON.valueToTree(new Line(VERSION, state)).toString();
+        return StateFolder.withChecksum(line);
+    }
+
+    /** Reads what {@link #encode} made; fails with what is wrong. */
+    static PromiseState decode(byte[] content) throws IOException {
+        String[] lines = new String(content, StandardCharsets.UTF_8).split("\n", -1);
+        if (lines.length != 3
+                || !lines[2].isEmpty()
+                || !StateFolder.checksum(lines[0]).equals(lines[1])) {
+            throw new IOException("the checksum is wrong");
+        }
+        try {
+            Line line = StateFolder.JSON.readValue(lines[0], Line.class);
+            if (line.version() != VERSION) {
+                throw new IOException("it is of version " + line.version() + ", not " + VERSION);
+            }
+            return line.state();
+        } catch (JacksonException e) {
+            throw new IOException("invalid promise file: " + e.getOriginalMessage(), e);
         }
     }
 }

@@ -74,7 +74,7 @@ public final class Proposer {
      * @param members the managers that this copy may have, as far as the node knows
      * @return null if a majority has promised, or else why it has not
      */
-    public Plan.@Nullable Refuse ask(LocalSwarmView own, Membership members) {
+    public Plan.@Nullable Refuse ask(PromiseState.LocalSwarmView own, Membership members) {
         if (last != null && pauseUntil - clock.nanos() > 0) {
             return last;
         }
@@ -91,7 +91,7 @@ public final class Proposer {
         return last;
     }
 
-    private Plan.@Nullable Refuse vote(LocalSwarmView own, Membership members) {
+    private Plan.@Nullable Refuse vote(PromiseState.LocalSwarmView own, Membership members) {
         promised = null;
         int agents = peers.configured();
         if (agents < 2) {

@@ -40,11 +40,6 @@ public record ServiceHealth(
         this(services, faults, Set.of(), List.of(), null);
     }
 
-    /** {@return whether no check failed} */
-    public boolean isWhole() {
-        return faults.isEmpty();
-    }
-
     /** {@return the services with fewer running tasks than wanted, by name, with both numbers} */
     public List<String> missing() {
         return texts(Check.Kind.TASKS);

@@ -4,14 +4,14 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.sun.net.httpserver.HttpServer;
 import dev.holdfast.swarm.ApiReply;
+import dev.holdfast.swarm.ApiReply.EngineFault;
 import dev.holdfast.swarm.Endpoint;
-import dev.holdfast.swarm.EngineFault;
 import dev.holdfast.swarm.Inventory;
 import dev.holdfast.swarm.Secret;
 import dev.holdfast.swarm.StateFolder;
 import dev.holdfast.swarm.SwarmAdministration;
 import dev.holdfast.swarm.SwarmAdministration.JoinRequest;
-import dev.holdfast.swarm.services.PlacedService;
+import dev.holdfast.swarm.SwarmAdministration.PlacedService;
 import dev.holdfast.swarm.services.SwarmService;
 import java.io.IOException;
 import java.net.InetAddress;
@@ -145,7 +145,7 @@ class DockerSwarmAdministrationTest {
     void aNodeIsRemovedOrLeavesWithForceOnlyWhereToldSo() {
         answer("/nodes/n1", 200, "");
         answer("/swarm/leave", 200, "");
-        administration.removeNode("n1", false);
+        administration.removeNode("n1");
         administration.leave();
         assertThat(requests).containsExactly("DELETE /nodes/n1?force=false ", "POST /swarm/leave?force=true ");
     }
@@ -189,7 +189,7 @@ class DockerSwarmAdministrationTest {
         administration.leave();
         administration.init(here, 2377);
         administration.unlock(new Secret(KEY));
-        administration.removeNode("n1", true);
+        administration.removeNode("n1");
         administration.join(new JoinRequest(new Secret("T"), List.of(new Endpoint("10.0.0.2", 2377)), here, 2377));
         assertThat(requests)
                 .extracting(request -> request.split("[ ?]", 3)[1])

@@ -5,10 +5,10 @@ import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import dev.holdfast.swarm.Endpoint;
 import dev.holdfast.swarm.LocalAddresses;
-import dev.holdfast.swarm.NetworkWitnessProbe;
-import dev.holdfast.swarm.TcpManagerProbe;
+import dev.holdfast.swarm.ManagerProbe.TcpManagerProbe;
 import dev.holdfast.swarm.Witness;
 import dev.holdfast.swarm.WitnessProbe;
+import dev.holdfast.swarm.WitnessProbe.NetworkWitnessProbe;
 import java.net.InetAddress;
 import java.util.Objects;
 import org.junit.jupiter.api.Test;

@@ -2,6 +2,7 @@ package dev.holdfast.swarm.managers;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.holdfast.swarm.managers.BootstrapPolicy.BootstrapClaim;
 import dev.holdfast.swarm.peer.PeerReply;
 import dev.holdfast.swarm.peer.PeerRequest;
 import java.util.ArrayList;

@@ -4,8 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.holdfast.swarm.Action;
 import dev.holdfast.swarm.ApiReply;
-import dev.holdfast.swarm.ClusterFacts;
 import dev.holdfast.swarm.Endpoint;
+import dev.holdfast.swarm.EngineReplies.ClusterFacts;
 import dev.holdfast.swarm.FakeClock;
 import dev.holdfast.swarm.Journal;
 import dev.holdfast.swarm.Maintenance;
@@ -14,6 +14,9 @@ import dev.holdfast.swarm.StateFolder;
 import dev.holdfast.swarm.SwarmNode;
 import dev.holdfast.swarm.SwarmSnapshot;
 import dev.holdfast.swarm.SwarmState;
+import dev.holdfast.swarm.managers.ManagersConfig.MaintenanceMode;
+import dev.holdfast.swarm.managers.ManagersConfig.RejoinMode;
+import dev.holdfast.swarm.managers.ManagersStatus.MaintenanceTask;
 import dev.holdfast.swarm.peer.AgentReport;
 import dev.holdfast.swarm.peer.PeerReply;
 import dev.holdfast.swarm.peer.PeerRequest;
@@ -289,7 +292,7 @@ class BootstrapTest {
         Host first = hosts.get(1);
         var works = first.engine.answer;
         // The answer never came, and nothing was made.
-        first.engine.answer = _ -> new ApiReply.Failed<>(dev.holdfast.swarm.EngineFault.NO_ANSWER, "");
+        first.engine.answer = _ -> new ApiReply.Failed<>(dev.holdfast.swarm.ApiReply.EngineFault.NO_ANSWER, "");
         rounds(2);
         assertThat(first.engine.calls).hasSize(1);
         first.start();

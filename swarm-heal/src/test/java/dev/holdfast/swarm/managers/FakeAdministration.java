@@ -4,7 +4,7 @@ import dev.holdfast.swarm.ApiReply;
 import dev.holdfast.swarm.Inventory;
 import dev.holdfast.swarm.Secret;
 import dev.holdfast.swarm.SwarmAdministration;
-import dev.holdfast.swarm.services.PlacedService;
+import dev.holdfast.swarm.SwarmAdministration.PlacedService;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Function;
@@ -82,8 +82,8 @@ final class FakeAdministration implements SwarmAdministration {
     }
 
     @Override
-    public ApiReply<String> removeNode(String nodeId, boolean force) {
-        return called("remove " + nodeId + " " + force);
+    public ApiReply<String> removeNode(String nodeId) {
+        return called("remove " + nodeId);
     }
 
     @Override

@@ -1,7 +1,7 @@
 package dev.holdfast.swarm.managers;
 
-import dev.holdfast.swarm.ClusterFacts;
 import dev.holdfast.swarm.Endpoint;
+import dev.holdfast.swarm.EngineReplies.ClusterFacts;
 import dev.holdfast.swarm.HealClock;
 import dev.holdfast.swarm.HealConfig;
 import dev.holdfast.swarm.Maintenance;
@@ -9,13 +9,13 @@ import dev.holdfast.swarm.Manager;
 import dev.holdfast.swarm.Secret;
 import dev.holdfast.swarm.StateFolder;
 import dev.holdfast.swarm.SwarmAdministration;
+import dev.holdfast.swarm.SwarmAdministration.PlacedService;
 import dev.holdfast.swarm.SwarmConfig;
 import dev.holdfast.swarm.SwarmNode;
 import dev.holdfast.swarm.SwarmSnapshot;
 import dev.holdfast.swarm.SwarmState;
 import dev.holdfast.swarm.peer.Peers;
 import dev.holdfast.swarm.peer.StateVersion;
-import dev.holdfast.swarm.services.PlacedService;
 import dev.holdfast.swarm.services.SwarmService;
 import java.math.BigInteger;
 import java.net.InetAddress;
@@ -61,7 +61,7 @@ final class Looks {
         Manager raft = new Manager(
                 "n" + number, "host" + number, new Endpoint("10.0.0." + number, 2377), reachability, leader);
         String state = reachability.equals("reachable") ? "ready" : "down";
-        return new SwarmNode("n" + number, "host" + number, "manager", "active", state, "10.0.0." + number, 10, raft);
+        return new SwarmNode("n" + number, "host" + number, "manager", "active", state, "10.0.0." + number, 10, Set.of(), raft);
     }
 
     static SwarmNode manager(int number) {
@@ -74,12 +74,12 @@ final class Looks {
 
     /** A manager by role that raft does not have. */
     static SwarmNode outside(int number, String state) {
-        return new SwarmNode("n" + number, "host" + number, "manager", "active", state, "10.0.0." + number, 10, null);
+        return new SwarmNode("n" + number, "host" + number, "manager", "active", state, "10.0.0." + number, 10, Set.of(), null);
     }
 
     static SwarmNode worker(int number, String availability, String state) {
         return new SwarmNode(
-                "n" + number, "host" + number, "worker", availability, state, "10.0.0." + number, 10, null);
+                "n" + number, "host" + number, "worker", availability, state, "10.0.0." + number, 10, Set.of(), null);
     }
 
     static SwarmNode worker(int number) {

@@ -12,6 +12,8 @@ import dev.holdfast.swarm.Plan;
 import dev.holdfast.swarm.SwarmNode;
 import dev.holdfast.swarm.SwarmSnapshot;
 import dev.holdfast.swarm.SwarmState;
+import dev.holdfast.swarm.managers.ManagersConfig.MaintenanceMode;
+import dev.holdfast.swarm.managers.ManagersConfig.RejoinMode;
 import java.time.Duration;
 import java.util.List;
 import java.util.Set;

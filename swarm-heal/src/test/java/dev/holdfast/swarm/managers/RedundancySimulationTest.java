@@ -7,6 +7,8 @@ import dev.holdfast.swarm.Plan;
 import dev.holdfast.swarm.SwarmNode;
 import dev.holdfast.swarm.SwarmSnapshot;
 import dev.holdfast.swarm.SwarmState;
+import dev.holdfast.swarm.managers.ManagersConfig.MaintenanceMode;
+import dev.holdfast.swarm.managers.ManagersConfig.RejoinMode;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashSet;
@@ -75,6 +77,7 @@ class RedundancySimulationTest {
                                 state,
                                 manager.address(),
                                 10,
+                                Set.of(),
                                 manager.manager());
             }
             return managersByRole.contains(number)

@@ -11,6 +11,7 @@ import dev.holdfast.swarm.StateFolder;
 import dev.holdfast.swarm.SwarmNode;
 import dev.holdfast.swarm.SwarmSnapshot;
 import dev.holdfast.swarm.SwarmState;
+import dev.holdfast.swarm.managers.ManagersStatus.MaintenanceTask;
 import dev.holdfast.swarm.peer.AgentReport;
 import dev.holdfast.swarm.peer.PeerReply;
 import dev.holdfast.swarm.peer.PeerRequest;
@@ -345,6 +346,7 @@ class RejoinTest {
                 "ready",
                 "10.0.0.1",
                 12,
+                Set.of(),
                 new dev.holdfast.swarm.Manager("n9", "host1", new Endpoint("10.0.0.1", 2377), "reachable", false));
         rounds(Duration.ofSeconds(30), SwarmState.WORKER, old, fresh, Looks.manager(2, "reachable", true));
         assertThat(leaders.calls).isEmpty();
@@ -352,7 +354,7 @@ class RejoinTest {
         assertThat(leaders.calls).containsExactly("n1 worker");
         SwarmNode demoted = Looks.worker(1, "active", "down");
         rounds(Duration.ofSeconds(2), SwarmState.WORKER, demoted, fresh, Looks.manager(2, "reachable", true));
-        assertThat(leaders.calls).containsExactly("n1 worker", "remove n1 false");
+        assertThat(leaders.calls).containsExactly("n1 worker", "remove n1");
     }
 
     /** Somebody reinstalled the host of a database and joined it by hand. */
@@ -369,18 +371,18 @@ class RejoinTest {
         SwarmNode labelled =
                 new SwarmNode("n9", "host1", "worker", "active", "ready", "10.0.0.1", 13, old.labels(), null);
         rounds(Duration.ofSeconds(2), SwarmState.WORKER, old, labelled, self);
-        assertThat(leaders.calls).containsExactly("remove n1 false");
+        assertThat(leaders.calls).containsExactly("remove n1");
     }
 
     /** As a join that fails leaves it. */
     @Test
     void anEntryOfANodeThatNeverCameGoesAfterTenMinutes() {
         SwarmNode self = Looks.manager(2, "reachable", true);
-        SwarmNode ghost = new SwarmNode("n9", "", "manager", "active", "unknown", "", 12, null);
+        SwarmNode ghost = new SwarmNode("n9", "", "manager", "active", "unknown", "", 12, Set.of(), null);
         rounds(Duration.ofMinutes(10), SwarmState.WORKER, ghost, self);
         assertThat(leaders.calls).isEmpty();
         rounds(Duration.ofSeconds(4), SwarmState.WORKER, ghost, self);
-        assertThat(leaders.calls).startsWith("remove n9 false");
+        assertThat(leaders.calls).startsWith("remove n9");
     }
 
     @ParameterizedTest
@@ -392,10 +394,10 @@ class RejoinTest {
 
     static Stream<SwarmNode> thatCame() {
         return Stream.of(
-                new SwarmNode("n9", "host9", "manager", "active", "unknown", "", 12, null),
-                new SwarmNode("n9", "", "manager", "active", "unknown", "10.0.0.9", 12, null),
-                new SwarmNode("n9", "", "worker", "active", "down", "", 12, null),
-                new SwarmNode("n9", "", "manager", "active", "ready", "", 12, null));
+                new SwarmNode("n9", "host9", "manager", "active", "unknown", "", 12, Set.of(), null),
+                new SwarmNode("n9", "", "manager", "active", "unknown", "10.0.0.9", 12, Set.of(), null),
+                new SwarmNode("n9", "", "worker", "active", "down", "", 12, Set.of(), null),
+                new SwarmNode("n9", "", "manager", "active", "ready", "", 12, Set.of(), null));
     }
 
     @Test

@@ -3,8 +3,8 @@ package dev.holdfast.swarm.managers;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.holdfast.swarm.Plan;
+import dev.holdfast.swarm.SwarmAdministration.PlacedService;
 import dev.holdfast.swarm.SwarmNode;
-import dev.holdfast.swarm.services.PlacedService;
 import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Test;

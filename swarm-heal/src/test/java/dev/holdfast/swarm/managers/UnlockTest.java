@@ -10,6 +10,8 @@ import dev.holdfast.swarm.Reason;
 import dev.holdfast.swarm.Secret;
 import dev.holdfast.swarm.StateFolder;
 import dev.holdfast.swarm.SwarmState;
+import dev.holdfast.swarm.managers.ManagersConfig.MaintenanceMode;
+import dev.holdfast.swarm.managers.ManagersConfig.RejoinMode;
 import dev.holdfast.swarm.peer.NoPeers;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;

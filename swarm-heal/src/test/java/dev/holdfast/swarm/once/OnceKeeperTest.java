@@ -6,6 +6,7 @@ import dev.holdfast.swarm.Endpoint;
 import dev.holdfast.swarm.MemoryFiles;
 import dev.holdfast.swarm.StateFolder;
 import dev.holdfast.swarm.SwarmState;
+import dev.holdfast.swarm.once.OnceKeeper.Freezer;
 import dev.holdfast.swarm.peer.AgentReport;
 import dev.holdfast.swarm.peer.PeerReply;
 import dev.holdfast.swarm.peer.PeerRequest;

@@ -3,6 +3,7 @@ package dev.holdfast.swarm.once;
 import dev.holdfast.swarm.Endpoint;
 import dev.holdfast.swarm.MemoryFiles;
 import dev.holdfast.swarm.StateFolder;
+import dev.holdfast.swarm.once.OnceKeeper.Freezer;
 import dev.holdfast.swarm.peer.NoPeers;
 import dev.holdfast.swarm.peer.TaskAssignments;
 import dev.holdfast.swarm.services.TaskContainer;

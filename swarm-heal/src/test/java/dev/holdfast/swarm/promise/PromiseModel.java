@@ -6,6 +6,7 @@ import dev.holdfast.swarm.SwarmState;
 import dev.holdfast.swarm.peer.PeerReply;
 import dev.holdfast.swarm.peer.PeerRequest;
 import dev.holdfast.swarm.peer.StateVersion;
+import dev.holdfast.swarm.promise.PromiseState.LocalSwarmView;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Arrays;

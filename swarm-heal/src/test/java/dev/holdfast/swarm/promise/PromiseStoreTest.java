@@ -10,6 +10,7 @@ import dev.holdfast.swarm.SwarmState;
 import dev.holdfast.swarm.peer.PeerReply;
 import dev.holdfast.swarm.peer.PeerRequest;
 import dev.holdfast.swarm.peer.StateVersion;
+import dev.holdfast.swarm.promise.PromiseState.LocalSwarmView;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
@@ -55,9 +56,9 @@ class PromiseStoreTest {
 
     @Test
     void whatWasWrittenIsReadBack() throws IOException {
-        assertThat(PromiseFormat.read(PromiseFormat.write(full()))).isEqualTo(full());
+        assertThat(PromiseStore.decode(PromiseStore.encode(full()))).isEqualTo(full());
         PromiseState fresh = PromiseState.fresh("x");
-        assertThat(PromiseFormat.read(PromiseFormat.write(fresh))).isEqualTo(fresh);
+        assertThat(PromiseStore.decode(PromiseStore.encode(fresh))).isEqualTo(fresh);
     }
 
     /** A promise on a disk must not be lost by an upgrade. */
@@ -69,19 +70,19 @@ class PromiseStoreTest {
             {"epoch":9,"identity":"b","holder":"Zürich","node":"m","cluster":""}],"forces":{"c":3,"d":1}}
             99d7fb3a72eaa5fa930c09aecc21703786538da91b704e4ae2b8a105b0cddea5
             """;
-        assertThat(PromiseFormat.read(file.getBytes(StandardCharsets.UTF_8))).isEqualTo(full());
-        assertThat(PromiseFormat.write(full())).asString(StandardCharsets.UTF_8).isEqualTo(file);
+        assertThat(PromiseStore.decode(file.getBytes(StandardCharsets.UTF_8))).isEqualTo(full());
+        assertThat(PromiseStore.encode(full())).asString(StandardCharsets.UTF_8).isEqualTo(file);
     }
 
     @Test
     void whatIsCutOffOrChangedAnywhereIsNoBook() {
-        byte[] whole = PromiseFormat.write(full());
+        byte[] whole = PromiseStore.encode(full());
         for (int i = 0; i < whole.length; i++) {
             byte[] cut = Arrays.copyOf(whole, i);
-            assertThatIOException().as("cut at %d", i).isThrownBy(() -> PromiseFormat.read(cut));
+            assertThatIOException().as("cut at %d", i).isThrownBy(() -> PromiseStore.decode(cut));
             byte[] changed = whole.clone();
             changed[i] ^= 1;
-            assertThatIOException().as("changed at %d", i).isThrownBy(() -> PromiseFormat.read(changed));
+            assertThatIOException().as("changed at %d", i).isThrownBy(() -> PromiseStore.decode(changed));
         }
     }
 
@@ -161,7 +162,7 @@ class PromiseStoreTest {
     private static final class FullDisk extends MemoryStore {
         @Override
         public byte[] read(String name) {
-            return PromiseFormat.write(PromiseState.fresh("me"));
+            return PromiseStore.encode(PromiseState.fresh("me"));
         }
 
         @Override

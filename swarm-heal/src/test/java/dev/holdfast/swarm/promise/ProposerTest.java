@@ -14,6 +14,7 @@ import dev.holdfast.swarm.peer.PeerReply;
 import dev.holdfast.swarm.peer.PeerRequest;
 import dev.holdfast.swarm.peer.Peers;
 import dev.holdfast.swarm.peer.StateVersion;
+import dev.holdfast.swarm.promise.PromiseState.LocalSwarmView;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;

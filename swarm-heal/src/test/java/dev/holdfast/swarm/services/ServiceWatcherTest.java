@@ -3,9 +3,9 @@ package dev.holdfast.swarm.services;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.holdfast.swarm.ApiReply;
-import dev.holdfast.swarm.ClusterFacts;
+import dev.holdfast.swarm.ApiReply.EngineFault;
 import dev.holdfast.swarm.Endpoint;
-import dev.holdfast.swarm.EngineFault;
+import dev.holdfast.swarm.EngineReplies.ClusterFacts;
 import dev.holdfast.swarm.FakeClock;
 import dev.holdfast.swarm.HealMode;
 import dev.holdfast.swarm.Manager;
@@ -75,7 +75,7 @@ class ServiceWatcherTest {
         for (int i = 1; i <= 3; i++) {
             String id = "n" + i;
             nodes.add(new SwarmNode(
-                    id, id, "worker", id.equals(node) ? availability : "active", "ready", "10.0.0." + i, 1, null));
+                    id, id, "worker", id.equals(node) ? availability : "active", "ready", "10.0.0." + i, 1, Set.of(), null));
         }
         return new SwarmSnapshot(
                 state, "", null, "n1", "10.0.0.1", List.of(), nodes, new ClusterFacts("c", false, 0, null), 0);

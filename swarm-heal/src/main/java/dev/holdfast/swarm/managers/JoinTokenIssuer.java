@@ -12,8 +12,9 @@ import dev.holdfast.swarm.SwarmAdministration;
 import dev.holdfast.swarm.SwarmNode;
 import dev.holdfast.swarm.SwarmSnapshot;
 import dev.holdfast.swarm.SwarmState;
-import dev.holdfast.swarm.peer.NodeStatus;
+import dev.holdfast.swarm.managers.ManagersConfig.RejoinMode;
 import dev.holdfast.swarm.peer.PeerReply;
+import dev.holdfast.swarm.peer.PeerReply.NodeStatus;
 import dev.holdfast.swarm.peer.PeerRequest;
 import dev.holdfast.swarm.peer.Peers;
 import java.time.Duration;
@@ -25,7 +26,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /** Answers other agents' requests for a node's status, the Swarm's inventory and join tokens. */
-final class JoinBroker {
+final class JoinTokenIssuer {
 
     /** Time for a fresh host to become a manager after it gets the token. */
     private static final Duration JOINING = Duration.ofSeconds(60);
@@ -42,7 +43,7 @@ final class JoinBroker {
     /** A fresh host that was given the token for managers. */
     private record LetIn(String agent, long atNanos) {}
 
-    JoinBroker(KeeperDependencies ports, StateFolder folder, RepairRunner repairs) {
+    JoinTokenIssuer(KeeperDependencies ports, StateFolder folder, RepairRunner repairs) {
         this.ports = ports;
         this.roles = new RoleMemory(folder);
         this.repairs = repairs;

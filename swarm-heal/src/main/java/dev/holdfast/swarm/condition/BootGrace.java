@@ -1,20 +1,30 @@
 package dev.holdfast.swarm.condition;
 
-import dev.holdfast.swarm.Evidence;
 import dev.holdfast.swarm.Plan;
 import dev.holdfast.swarm.Reason;
+import dev.holdfast.swarm.condition.Situation.Evidence;
 import org.jspecify.annotations.Nullable;
 
-/** Waits if managers appear or disappear while this node has no leader: another host may have healed. */
-final class ManagersAreStable implements OverridableCondition {
+/** {@code boot-grace}: the time that the other managers get after a start of this host, and after one of them came or went. */
+final class BootGrace {
 
-    @Override
-    public String sentence() {
-        return "No other manager has just come back or gone.";
+    private BootGrace() {}
+
+    /** If this host or its engine has just started, the others may be starting too. */
+    static @Nullable Plan othersHadTimeToBoot(Situation now) {
+        Long until = now.graceUntilNanos();
+        return until == null ? null : graceUntil(until, Reason.BOOT_GRACE, now);
     }
 
-    @Override
-    public @Nullable Plan objection(Situation now) {
+    private static @Nullable Plan graceUntil(long until, Reason reason, Situation now) {
+        long left = until - now.nowNanos();
+        return left > 0
+                ? new Plan.Wait(reason, "%d s left".formatted((left + 999_999_999L) / 1_000_000_000L), until)
+                : null;
+    }
+
+    /** Waits if managers appear or disappear while this node has no leader: another host may have healed. */
+    static @Nullable Plan managersAreStable(Situation now) {
         Evidence evidence = now.evidence();
         if (evidence == null) {
             return null;
@@ -66,7 +76,7 @@ final class ManagersAreStable implements OverridableCondition {
     /** @param reporter the agent that reported the event, empty if this host has seen it */
     private static @Nullable Plan graceAfter(long eventNanos, String reporter, Reason reason, Situation now) {
         long until = eventNanos + now.config().bootGrace().toNanos();
-        Plan wait = OthersHadTimeToBoot.graceUntil(until, reason, now);
+        Plan wait = graceUntil(until, reason, now);
         return wait == null || reporter.isEmpty()
                 ? wait
                 : new Plan.Wait(reason, wait.detail() + ", as " + reporter + " says", until);
