@@ -4,7 +4,7 @@ import dev.holdfast.agent.config.ConfigLoader;
 import dev.holdfast.agent.init.InitRefusedException.InitRefusal;
 import dev.holdfast.swarm.ApiReply;
 import dev.holdfast.swarm.DefaultGateway;
-import dev.holdfast.swarm.EngineInfo;
+import dev.holdfast.swarm.EngineReplies.EngineInfo;
 import dev.holdfast.swarm.EngineReplies;
 import dev.holdfast.swarm.SwarmNode;
 import dev.holdfast.swarm.docker.DockerSwarmGateway;

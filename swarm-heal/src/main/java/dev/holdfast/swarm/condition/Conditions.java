@@ -2,7 +2,6 @@ package dev.holdfast.swarm.condition;
 
 import dev.holdfast.swarm.Action;
 import dev.holdfast.swarm.AdvertiseAddress;
-import dev.holdfast.swarm.Evidence;
 import dev.holdfast.swarm.HealMode;
 import dev.holdfast.swarm.Plan;
 import dev.holdfast.swarm.Reason;
@@ -107,7 +106,7 @@ public final class Conditions {
     private static String evidence(Situation now) {
         List<String> parts = new ArrayList<>();
         parts.add(NoQuorumAlive.numbers(now));
-        Evidence asked = now.evidence();
+        Situation.Evidence asked = now.evidence();
         if (now.config().mode() == HealMode.EAGER) {
             parts.add("no witness asked (policy eager)");
         } else if (asked != null) {

@@ -1,6 +1,5 @@
 package dev.holdfast.swarm.condition;
 
-import dev.holdfast.swarm.Evidence;
 import dev.holdfast.swarm.Plan;
 import dev.holdfast.swarm.Reason;
 import org.jspecify.annotations.Nullable;
@@ -15,7 +14,7 @@ final class ManagersAreStable implements OverridableCondition {
 
     @Override
     public @Nullable Plan objection(Situation now) {
-        Evidence evidence = now.evidence();
+        Situation.Evidence evidence = now.evidence();
         if (evidence == null) {
             return null;
         }
@@ -27,10 +26,10 @@ final class ManagersAreStable implements OverridableCondition {
      * A manager that comes back while this node has no leader may belong to the cluster again by a force elsewhere. Then this node
      * rejoins by itself, and a force would make a second cluster. One that has answered all the time has no leader either.
      */
-    private static @Nullable Plan returned(Situation now, Evidence evidence) {
+    private static @Nullable Plan returned(Situation now, Situation.Evidence evidence) {
         Long last = null;
         String reporter = "";
-        for (Evidence.Sighting sighting : evidence.sightings().values()) {
+        for (Situation.Evidence.Sighting sighting : evidence.sightings().values()) {
             Long back = sighting.backNanos();
             if (back != null
                     && sighting.within(now.nowNanos(), now.config().hold().toNanos())
@@ -47,12 +46,12 @@ final class ManagersAreStable implements OverridableCondition {
      * forced: the old managers then close their ports for most of a minute and rejoin, and so will this node. Managers
      * that never answered do not count.
      */
-    private static @Nullable Plan gone(Situation now, Evidence evidence) {
+    private static @Nullable Plan gone(Situation now, Situation.Evidence evidence) {
         long hold = now.config().hold().toNanos();
         Long last = null;
         String reporter = "";
         boolean somebodyAnswers = false;
-        for (Evidence.Sighting sighting : evidence.sightings().values()) {
+        for (Situation.Evidence.Sighting sighting : evidence.sightings().values()) {
             if (sighting.within(now.nowNanos(), hold)) {
                 somebodyAnswers = true;
             } else if (sighting.everAnswered() && (last == null || sighting.lastAnsweredNanos() - last > 0)) {

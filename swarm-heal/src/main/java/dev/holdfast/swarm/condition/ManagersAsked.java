@@ -1,6 +1,5 @@
 package dev.holdfast.swarm.condition;
 
-import dev.holdfast.swarm.Evidence;
 import dev.holdfast.swarm.Plan;
 import dev.holdfast.swarm.Reason;
 import org.jspecify.annotations.Nullable;
@@ -15,7 +14,7 @@ final class ManagersAsked implements Condition {
 
     @Override
     public @Nullable Plan objection(Situation now) {
-        Evidence evidence = now.evidence();
+        Situation.Evidence evidence = now.evidence();
         return evidence == null || now.isStale(evidence.gatheredNanos())
                 ? new Plan.Refuse(Reason.STALE_EVIDENCE, "the other managers were not asked recently")
                 : null;

@@ -1,6 +1,5 @@
 package dev.holdfast.swarm.condition;
 
-import dev.holdfast.swarm.PeerEvidence;
 import dev.holdfast.swarm.Plan;
 import dev.holdfast.swarm.Reason;
 import dev.holdfast.swarm.SwarmHealer;
@@ -16,8 +15,8 @@ final class NewestCopyHere implements OverridableCondition {
 
     @Override
     public @Nullable Plan objection(Situation now) {
-        PeerEvidence peers = now.peers();
-        PeerEvidence.Better better = peers.better();
+        Situation.PeerEvidence peers = now.peers();
+        Situation.PeerEvidence.Better better = peers.better();
         if (better != null) {
             return better.agreedNanos() == null
                     ? new Plan.Refuse(Reason.BETTER_CANDIDATE, better.agent() + ": " + better.answer())

@@ -1,6 +1,5 @@
 package dev.holdfast.swarm.condition;
 
-import dev.holdfast.swarm.Evidence;
 import dev.holdfast.swarm.HealPreview;
 import dev.holdfast.swarm.Manager;
 import dev.holdfast.swarm.Plan;
@@ -21,7 +20,7 @@ final class NoManagerHidden implements OverridableCondition {
 
     @Override
     public @Nullable Plan objection(Situation now) {
-        Evidence evidence = now.evidence();
+        Situation.Evidence evidence = now.evidence();
         if (evidence == null || evidence.hidden().isEmpty()) {
             return null;
         }

@@ -1,6 +1,5 @@
 package dev.holdfast.swarm.condition;
 
-import dev.holdfast.swarm.Evidence;
 import dev.holdfast.swarm.HealMode;
 import dev.holdfast.swarm.Plan;
 import dev.holdfast.swarm.Reason;
@@ -18,7 +17,7 @@ final class WitnessesAnswer implements OverridableCondition {
 
     @Override
     public @Nullable Plan objection(Situation now) {
-        Evidence evidence = now.evidence();
+        Situation.Evidence evidence = now.evidence();
         if (evidence == null || now.config().mode() == HealMode.EAGER) {
             return null;
         }
