@@ -1,15 +1,15 @@
 package dev.holdfast.agent;
 
 import dev.holdfast.vrrp.engine.spec.EngineSpec;
-import dev.holdfast.vrrp.engine.spec.GroupSpec;
+import dev.holdfast.vrrp.engine.spec.EngineSpec.GroupSpec;
 import dev.holdfast.vrrp.engine.spec.InstanceSpec;
 import dev.holdfast.vrrp.engine.spec.RouterId;
-import dev.holdfast.vrrp.engine.status.ClockDifference;
 import dev.holdfast.vrrp.engine.status.EngineListener;
 import dev.holdfast.vrrp.engine.status.EngineStatus;
-import dev.holdfast.vrrp.engine.status.GroupStatus;
+import dev.holdfast.vrrp.engine.status.EngineStatus.GroupStatus;
 import dev.holdfast.vrrp.engine.status.HandOverResult;
 import dev.holdfast.vrrp.engine.status.InstanceStatus;
+import dev.holdfast.vrrp.engine.status.InstanceStatus.ClockDifference;
 import dev.holdfast.vrrp.engine.status.VipConflict;
 import dev.holdfast.vrrp.fsm.TransitionReason;
 import dev.holdfast.vrrp.fsm.VrrpState;

@@ -7,7 +7,7 @@ import dev.holdfast.vrrp.engine.neighbours.ArpSocket;
 import dev.holdfast.vrrp.engine.raw.RawSocket;
 import dev.holdfast.vrrp.net.IpAddress;
 import dev.holdfast.vrrp.net.IpFamily;
-import dev.holdfast.vrrp.wire.AdvertisementCodec;
+import dev.holdfast.vrrp.wire.Advertisement;
 import dev.holdfast.vrrp.wire.Ipv4Header;
 import java.io.IOException;
 import java.lang.foreign.Arena;
@@ -159,7 +159,7 @@ final class Attacker implements AutoCloseable {
             int ifindex = NetworkInterface.getByName(host.interfaceName()).getIndex();
             try (Arena arena = Arena.ofConfined();
                     RawSocket socket = RawSocket.open(new Libc(arena), IpFamily.IPV4, ifindex)) {
-                long group = AdvertisementCodec.GROUP_IPV4.low();
+                long group = Advertisement.GROUP_IPV4.low();
                 byte[] advert = {0x31, (byte) virtualRouterId, (byte) 254, 1, 0, 10, 1, 1, 10, 77, 0, 100};
                 MemorySegment datagram = arena.allocate(Ipv4Header.MIN_LENGTH + advert.length);
                 Ipv4Header.write(

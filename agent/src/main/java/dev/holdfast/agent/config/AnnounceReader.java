@@ -1,6 +1,6 @@
 package dev.holdfast.agent.config;
 
-import dev.holdfast.vrrp.engine.neighbours.TokenBucket;
+import dev.holdfast.vrrp.engine.neighbours.AnnounceRateLimiter;
 import dev.holdfast.vrrp.engine.spec.AnnounceSpec;
 import java.time.Duration;
 
@@ -19,7 +19,7 @@ final class AnnounceReader {
         Duration delay = delay(section, "delay", usual.delay());
         AnnounceSpec announcements = read(section, usual, repeat, delay, repeat, delay);
         int perSecond = section.integer(
-                "per-second", TokenBucket.MIN_PER_SECOND, TokenBucket.MAX_PER_SECOND, TokenBucket.DEFAULT_PER_SECOND);
+                "per-second", AnnounceRateLimiter.MIN_PER_SECOND, AnnounceRateLimiter.MAX_PER_SECOND, AnnounceRateLimiter.DEFAULT_PER_SECOND);
         section.finish();
         return new General(announcements, perSecond);
     }

@@ -1,8 +1,8 @@
 package dev.holdfast.agent.config;
 
 import dev.holdfast.config.report.FaultReason;
-import dev.holdfast.vrrp.engine.spec.ReceiveChecks;
-import dev.holdfast.vrrp.engine.spec.RivalPolicy;
+import dev.holdfast.vrrp.engine.spec.InstanceSpec.ReceiveChecks;
+import dev.holdfast.vrrp.engine.spec.InstanceSpec.RivalPolicy;
 import dev.holdfast.vrrp.engine.spec.VipAddress;
 import dev.holdfast.vrrp.fsm.RouterSettings;
 import dev.holdfast.vrrp.fsm.VrrpState;

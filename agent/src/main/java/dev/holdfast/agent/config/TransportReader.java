@@ -6,7 +6,7 @@ import dev.holdfast.config.report.WarningReason;
 import dev.holdfast.vrrp.engine.spec.Transport;
 import dev.holdfast.vrrp.net.IpAddress;
 import dev.holdfast.vrrp.net.IpFamily;
-import dev.holdfast.vrrp.wire.AdvertisementCodec;
+import dev.holdfast.vrrp.wire.Advertisement;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
@@ -71,7 +71,7 @@ final class TransportReader {
         Optional<IpAddress> source = source(keys, family, virtual);
         List<Placed<Transport.Peer>> peers =
                 keys.list("peers", PEER_FORM, text -> new Transport.Peer(hostAddress(text)), this::peerWithLimits);
-        int hopLimit = keys.integer("ttl", 1, MAX_HOP_LIMIT, AdvertisementCodec.HOP_LIMIT);
+        int hopLimit = keys.integer("ttl", 1, MAX_HOP_LIMIT, Advertisement.HOP_LIMIT);
         boolean peersOnly = keys.bool("peers-only", true);
         boolean oldChecksum = keys.bool("old-checksum", false);
         keys.finish();

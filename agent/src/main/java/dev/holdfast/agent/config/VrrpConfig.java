@@ -1,8 +1,8 @@
 package dev.holdfast.agent.config;
 
-import dev.holdfast.vrrp.engine.neighbours.TokenBucket;
+import dev.holdfast.vrrp.engine.neighbours.AnnounceRateLimiter;
 import dev.holdfast.vrrp.engine.spec.EngineSpec;
-import dev.holdfast.vrrp.engine.spec.GroupSpec;
+import dev.holdfast.vrrp.engine.spec.EngineSpec.GroupSpec;
 import dev.holdfast.vrrp.engine.spec.InstanceSpec;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -55,7 +55,7 @@ public record VrrpConfig(
                 Duration.ZERO,
                 Optional.empty(),
                 true,
-                TokenBucket.DEFAULT_PER_SECOND,
+                AnnounceRateLimiter.DEFAULT_PER_SECOND,
                 Set.of());
     }
 

@@ -21,7 +21,7 @@ import dev.holdfast.swarm.managers.ManagersStatus;
 import dev.holdfast.swarm.once.OnceKeeper;
 import dev.holdfast.swarm.services.ServiceHealth;
 import dev.holdfast.vrrp.engine.spec.InstanceSpec;
-import dev.holdfast.vrrp.engine.status.GroupStatus;
+import dev.holdfast.vrrp.engine.status.EngineStatus.GroupStatus;
 import dev.holdfast.vrrp.engine.status.InstanceStatus;
 import dev.holdfast.vrrp.fsm.VrrpState;
 import dev.holdfast.vrrp.policy.RiseFall;

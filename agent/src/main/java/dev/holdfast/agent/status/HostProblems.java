@@ -10,7 +10,7 @@ import dev.holdfast.swarm.services.Check;
 import dev.holdfast.swarm.services.ServiceHealth;
 import dev.holdfast.vrrp.engine.spec.VipAddress;
 import dev.holdfast.vrrp.engine.status.InstanceStatus;
-import dev.holdfast.vrrp.engine.status.RefusedSender;
+import dev.holdfast.vrrp.engine.status.InstanceStatus.RefusedSender;
 import dev.holdfast.vrrp.fsm.VrrpState;
 import dev.holdfast.vrrp.wire.RejectReason;
 import java.util.ArrayList;

@@ -15,7 +15,7 @@ import dev.holdfast.swarm.Reason;
 import dev.holdfast.swarm.services.ServiceHealth;
 import dev.holdfast.vrrp.engine.spec.InstanceSpec;
 import dev.holdfast.vrrp.engine.spec.Transport;
-import dev.holdfast.vrrp.engine.status.GroupStatus;
+import dev.holdfast.vrrp.engine.status.EngineStatus.GroupStatus;
 import dev.holdfast.vrrp.engine.status.InstanceStatus;
 import dev.holdfast.vrrp.engine.status.VipConflict;
 import dev.holdfast.vrrp.wire.RejectReason;

@@ -1,7 +1,7 @@
 package dev.holdfast.agent.track;
 
 import dev.holdfast.agent.config.TrackerReference;
-import dev.holdfast.vrrp.policy.TrackerState;
+import dev.holdfast.vrrp.policy.EffectivePriority.TrackerState;
 
 /** What the number in a file means for an instance, by keepalived.conf(5), "Track files". */
 final class FileWeight {

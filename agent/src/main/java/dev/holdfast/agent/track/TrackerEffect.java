@@ -2,8 +2,8 @@ package dev.holdfast.agent.track;
 
 import dev.holdfast.agent.config.TrackerKind;
 import dev.holdfast.agent.config.TrackerReference;
+import dev.holdfast.vrrp.policy.EffectivePriority.TrackerState;
 import dev.holdfast.vrrp.policy.RiseFall;
-import dev.holdfast.vrrp.policy.TrackerState;
 
 /**
  * The current effect of one tracker on one instance.

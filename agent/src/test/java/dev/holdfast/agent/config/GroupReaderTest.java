@@ -7,7 +7,7 @@ import dev.holdfast.config.report.ConfigException;
 import dev.holdfast.config.report.ConfigWarning;
 import dev.holdfast.config.report.FaultReason;
 import dev.holdfast.config.report.WarningReason;
-import dev.holdfast.vrrp.engine.spec.GroupSpec;
+import dev.holdfast.vrrp.engine.spec.EngineSpec.GroupSpec;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;

@@ -24,7 +24,7 @@ import dev.holdfast.swarm.peer.StateVersion;
 import dev.holdfast.swarm.services.Check;
 import dev.holdfast.swarm.services.ServiceHealth;
 import dev.holdfast.vrrp.engine.status.EngineStatus;
-import dev.holdfast.vrrp.engine.status.GroupStatus;
+import dev.holdfast.vrrp.engine.status.EngineStatus.GroupStatus;
 import dev.holdfast.vrrp.engine.status.InstanceStatus;
 import dev.holdfast.vrrp.engine.status.VipConflict;
 import dev.holdfast.vrrp.fsm.TransitionReason;

@@ -40,7 +40,6 @@ public record RouterSettings(
         boolean higherPrioritySendAdvert,
         long phaseNanos,
         int downTimerAdverts) {
-
     /** {@link #downTimerAdverts} of RFC 9568. */
     public static final int USUAL_DOWN_TIMER_ADVERTS = 3;
 
@@ -75,44 +74,6 @@ public record RouterSettings(
         if (initialState != VrrpState.BACKUP && initialState != VrrpState.MASTER) {
             throw new IllegalArgumentException("initial state must be BACKUP or MASTER, not " + initialState);
         }
-    }
-
-    /** Uses the three missed adverts of RFC 9568. */
-    public RouterSettings(
-            VrrpVersion version,
-            IpAddress source,
-            int priority,
-            long advertIntervalNanos,
-            boolean preempt,
-            long preemptDelayNanos,
-            VrrpState initialState,
-            boolean lowerPriorityNoAdvert,
-            boolean higherPrioritySendAdvert,
-            long phaseNanos) {
-        this(
-                version,
-                source,
-                priority,
-                advertIntervalNanos,
-                preempt,
-                preemptDelayNanos,
-                initialState,
-                lowerPriorityNoAdvert,
-                higherPrioritySendAdvert,
-                phaseNanos,
-                USUAL_DOWN_TIMER_ADVERTS);
-    }
-
-    /** Uses the defaults: answers every other MASTER, also one that wins, and has phase 0. */
-    public RouterSettings(
-            VrrpVersion version,
-            IpAddress source,
-            int priority,
-            long advertIntervalNanos,
-            boolean preempt,
-            long preemptDelayNanos,
-            VrrpState initialState) {
-        this(version, source, priority, advertIntervalNanos, preempt, preemptDelayNanos, initialState, false, true, 0);
     }
 
     /**

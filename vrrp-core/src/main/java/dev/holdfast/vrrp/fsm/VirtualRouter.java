@@ -475,25 +475,6 @@ public final class VirtualRouter {
         }
     }
 
-    /** The same as calling the method that the event names. */
-    public void apply(long now, VrrpEvent event) {
-        switch (event) {
-            case VrrpEvent.Start() -> start(now);
-            case VrrpEvent.AdvertReceived(int priority, IpAddress source, long intervalNanos) ->
-                advertReceived(now, priority, source.family(), source.high(), source.low(), intervalNanos);
-            case VrrpEvent.TimerExpired() -> timerExpired(now);
-            case VrrpEvent.PriorityChanged(int priority) -> priorityChanged(now, priority);
-            case VrrpEvent.FaultRaised(TransitionReason reason) -> faultRaised(now, reason);
-            case VrrpEvent.FaultCleared() -> faultCleared(now);
-            case VrrpEvent.Reconfigured(RouterSettings changed) -> reconfigure(now, changed);
-            case VrrpEvent.Stop() -> stop(now);
-            case VrrpEvent.Leave() -> leave(now);
-            case VrrpEvent.HandOver() -> handOver(now);
-            case VrrpEvent.SuccessorAnnounced() -> successorAnnounced(now);
-            case VrrpEvent.StandForElection() -> standForElection(now);
-        }
-    }
-
     private boolean isFaulty() {
         return fault != null || groupFault;
     }

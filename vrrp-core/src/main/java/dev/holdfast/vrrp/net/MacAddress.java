@@ -34,10 +34,15 @@ public final class MacAddress {
         return (in.getShort(offset) & 0xFFFFL) << 32 | (in.getInt(offset + 2) & 0xFFFF_FFFFL);
     }
 
-    /** Formats it in lower case, with colons. */
-    public static String toText(long mac) {
+    /** The 6 bytes in network order. */
+    public static byte[] toBytes(long mac) {
         ByteBuffer bytes = ByteBuffer.allocate(LENGTH);
         put(bytes, mac);
-        return COLONS.formatHex(bytes.array());
+        return bytes.array();
+    }
+
+    /** Formats it in lower case, with colons. */
+    public static String toText(long mac) {
+        return COLONS.formatHex(toBytes(mac));
     }
 }

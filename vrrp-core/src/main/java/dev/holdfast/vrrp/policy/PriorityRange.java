@@ -11,7 +11,6 @@ import java.util.function.IntPredicate;
  * @param weights of its trackers, each -254..254
  */
 public record PriorityRange(int base, List<Integer> weights) {
-
     /** {@return the priority while all trackers are healthy} */
     public int highest() {
         return with(weight -> weight > 0);

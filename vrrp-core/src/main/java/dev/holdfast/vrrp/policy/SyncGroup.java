@@ -100,16 +100,6 @@ public final class SyncGroup {
         rememberMasters();
     }
 
-    /** An operator gives the role to another host: all members hand over. A {@link #settle} follows. */
-    public void handOver(long now) {
-        members.forEach(member -> member.handOver(now));
-    }
-
-    /** Dissolves the group; the members go on alone. */
-    public void dissolve(long now) {
-        members.forEach(member -> member.leaveGroup(now));
-    }
-
     private boolean allCanBeMaster() {
         for (int i = 0; i < wasMaster.length; i++) {
             VirtualRouter member = members.get(i);

@@ -21,6 +21,17 @@ public record Advertisement(
         long intervalNanos,
         List<IpAddress> addresses,
         Authentication authentication) {
+    /** The IP protocol number of VRRP. */
+    public static final int IP_PROTOCOL = 112;
+
+    /** The IPv4 TTL and IPv6 hop limit of every advertisement: a forwarded packet has less (RFC 5082). */
+    public static final int HOP_LIMIT = 255;
+
+    /** 224.0.0.18, the group of all VRRP routers over IPv4. */
+    public static final IpAddress GROUP_IPV4 = IpAddress.parse("224.0.0.18");
+
+    /** ff02::12, the group of all VRRP routers over IPv6. */
+    public static final IpAddress GROUP_IPV6 = IpAddress.parse("ff02::12");
 
     /** The most addresses that the count field can hold. */
     public static final int MAX_ADDRESSES = 255;

@@ -9,7 +9,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Checks and reads one advertisement after another in place, without allocating. The formats are described in {@link
- * AdvertisementCodec}.
+ * AdvertisementWriter}.
  *
  * <p>The getters describe the last {@link #read} that returned null. Addresses and authentication are looked up in the
  * buffer itself, so they are valid only until the buffer is filled again. Not thread-safe.
@@ -36,7 +36,7 @@ public final class AdvertisementReader {
      * @return 0..255, or -1 if the message is too short to be an advertisement
      */
     public static int peekVirtualRouterId(ByteBuffer message) {
-        return message.remaining() < AdvertisementCodec.HEADER_LENGTH ? -1 : message.get(message.position() + 1) & 0xFF;
+        return message.remaining() < AdvertisementWriter.HEADER_LENGTH ? -1 : message.get(message.position() + 1) & 0xFF;
     }
 
     /**
@@ -76,7 +76,7 @@ public final class AdvertisementReader {
             long dstLow,
             boolean trailerAllowed) {
         int length = message.remaining();
-        if (length < AdvertisementCodec.HEADER_LENGTH) {
+        if (length < AdvertisementWriter.HEADER_LENGTH) {
             return RejectReason.TRUNCATED;
         }
         int at = message.position();
@@ -89,13 +89,13 @@ public final class AdvertisementReader {
         if (said == null) {
             return RejectReason.VERSION;
         }
-        if ((first & 0xF) != AdvertisementCodec.TYPE_ADVERTISEMENT) {
+        if ((first & 0xF) != AdvertisementWriter.TYPE_ADVERTISEMENT) {
             return RejectReason.TYPE;
         }
-        int count = message.get(at + AdvertisementCodec.COUNT_OFFSET) & 0xFF;
-        int expected = AdvertisementCodec.HEADER_LENGTH
+        int count = message.get(at + AdvertisementWriter.COUNT_OFFSET) & 0xFF;
+        int expected = AdvertisementWriter.HEADER_LENGTH
                 + count * family.addressBytes()
-                + AdvertisementCodec.trailerLength(said);
+                + AdvertisementWriter.trailerLength(said);
         boolean signed = trailerAllowed && length == expected + HmacTrailer.LENGTH;
         // RFC 9568 section 5.2.5: version 3 without an address must be ignored.
         if ((length != expected && !signed) || (said == VrrpVersion.V3 && count == 0)) {
@@ -106,8 +106,8 @@ public final class AdvertisementReader {
         if (!checksumHolds(message, at, summed, said, family, srcHigh, srcLow, dstHigh, dstLow)) {
             return RejectReason.CHECKSUM;
         }
-        int lowInterval = message.get(at + AdvertisementCodec.INTERVAL_OFFSET) & 0xFF;
-        int fourth = message.get(at + AdvertisementCodec.AUTH_TYPE_OFFSET) & 0xFF;
+        int lowInterval = message.get(at + AdvertisementWriter.INTERVAL_OFFSET) & 0xFF;
+        int fourth = message.get(at + AdvertisementWriter.AUTH_TYPE_OFFSET) & 0xFF;
         int interval = said == VrrpVersion.V2 ? lowInterval : (fourth & 0xF) << 8 | lowInterval;
         if (interval == 0) {
             return RejectReason.ZERO_INTERVAL;
@@ -117,7 +117,7 @@ public final class AdvertisementReader {
         this.version = said;
         this.family = family;
         this.virtualRouterId = vrid;
-        this.priority = message.get(at + AdvertisementCodec.PRIORITY_OFFSET) & 0xFF;
+        this.priority = message.get(at + AdvertisementWriter.PRIORITY_OFFSET) & 0xFF;
         this.intervalNanos = interval * said.intervalUnitNanos();
         this.addressCount = count;
         this.authenticationType = said == VrrpVersion.V2 ? fourth : 0;
@@ -158,8 +158,8 @@ public final class AdvertisementReader {
                                         family,
                                         srcHigh,
                                         srcLow,
-                                        AdvertisementCodec.GROUP_IPV4.high(),
-                                        AdvertisementCodec.GROUP_IPV4.low(),
+                                        Advertisement.GROUP_IPV4.high(),
+                                        Advertisement.GROUP_IPV4.low(),
                                         length));
         };
     }
@@ -168,7 +168,7 @@ public final class AdvertisementReader {
             long sum, IpFamily family, long srcHigh, long srcLow, long dstHigh, long dstLow, int length) {
         return InternetChecksum.fold(sum
                         + InternetChecksum.pseudoHeader(
-                                family, srcHigh, srcLow, dstHigh, dstLow, AdvertisementCodec.IP_PROTOCOL, length))
+                                family, srcHigh, srcLow, dstHigh, dstLow, Advertisement.IP_PROTOCOL, length))
                 == 0xFFFF;
     }
 
@@ -284,7 +284,7 @@ public final class AdvertisementReader {
         if (authenticationType != expected.type()) {
             return RejectReason.AUTH_TYPE;
         }
-        int dataAt = start + AdvertisementCodec.HEADER_LENGTH + addressCount * family.addressBytes();
+        int dataAt = start + AdvertisementWriter.HEADER_LENGTH + addressCount * family.addressBytes();
         return switch (expected) {
             case Authentication.None _ -> null;
             case Authentication.Pass pass -> pass.matches(message, dataAt) ? null : RejectReason.AUTH_DATA;
@@ -297,7 +297,7 @@ public final class AdvertisementReader {
         for (int i = 0; i < addressCount; i++) {
             addresses.add(address(i));
         }
-        int dataAt = start + AdvertisementCodec.HEADER_LENGTH + addressCount * family.addressBytes();
+        int dataAt = start + AdvertisementWriter.HEADER_LENGTH + addressCount * family.addressBytes();
         Authentication authentication = authenticationType == Authentication.Pass.TYPE
                 ? Authentication.Pass.read(message, dataAt)
                 : new Authentication.None();
@@ -316,7 +316,7 @@ public final class AdvertisementReader {
         if (index < 0 || index >= addressCount) {
             throw new IndexOutOfBoundsException("address " + index + " of " + addressCount);
         }
-        return start + AdvertisementCodec.HEADER_LENGTH + index * family.addressBytes();
+        return start + AdvertisementWriter.HEADER_LENGTH + index * family.addressBytes();
     }
 
     private long bigEndian(int offset, int bytes) {

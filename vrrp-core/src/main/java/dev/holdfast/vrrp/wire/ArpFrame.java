@@ -85,12 +85,7 @@ public final class ArpFrame {
      * @param senderIp the sender's address; 0.0.0.0 in a probe
      * @param targetIp the address it is about
      */
-    public record Message(int opcode, long senderMac, IpAddress senderIp, IpAddress targetIp) {
-        /** The sender's hardware address as people write it, {@code 02:00:0a:4d:00:0d}. */
-        public String senderMacText() {
-            return MacAddress.toText(senderMac);
-        }
-    }
+    public record Message(int opcode, long senderMac, IpAddress senderIp, IpAddress targetIp) {}
 
     /**
      * Reads a frame from the buffer's position on; padding behind it is ignored and the buffer is left as it was.

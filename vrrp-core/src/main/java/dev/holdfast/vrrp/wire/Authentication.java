@@ -6,7 +6,6 @@ import java.util.Arrays;
 
 /** The authentication of VRRPv2 advertisements (RFC 2338 section 5.3.6). Version 3 has none. */
 public sealed interface Authentication {
-
     /** The number in the Auth Type field. */
     int type();
 

@@ -2,6 +2,7 @@ package dev.holdfast.vrrp.wire;
 
 import dev.holdfast.vrrp.net.IpAddress;
 import dev.holdfast.vrrp.net.IpFamily;
+import dev.holdfast.vrrp.wire.HmacSettings.HmacMode;
 import java.nio.ByteBuffer;
 import java.security.InvalidKeyException;
 import java.security.NoSuchAlgorithmException;
@@ -29,7 +30,7 @@ public final class HmacAuthentication {
 
     private static final String ALGORITHM = "HmacSHA256";
     private static final int LONGEST_MESSAGE =
-            AdvertisementCodec.HEADER_LENGTH + Advertisement.MAX_ADDRESSES * 16 + Authentication.Pass.LENGTH;
+            AdvertisementWriter.HEADER_LENGTH + Advertisement.MAX_ADDRESSES * 16 + Authentication.Pass.LENGTH;
 
     private final HmacSettings settings;
     private final IpFamily family;
@@ -328,7 +329,7 @@ public final class HmacAuthentication {
         }
         int covered = length + HmacTrailer.HMAC_OFFSET;
         message.get(start, input, HmacTrailer.PSEUDO_HEADER_LENGTH, covered);
-        inputBuffer.putShort(HmacTrailer.PSEUDO_HEADER_LENGTH + AdvertisementCodec.CHECKSUM_OFFSET, (short) 0);
+        inputBuffer.putShort(HmacTrailer.PSEUDO_HEADER_LENGTH + AdvertisementWriter.CHECKSUM_OFFSET, (short) 0);
         int zeros = HmacTrailer.PSEUDO_HEADER_LENGTH + covered;
         inputBuffer.putLong(zeros, 0).putLong(zeros + Long.BYTES, 0);
         mac.update(input, 0, zeros + HmacTrailer.HMAC_LENGTH);

@@ -56,7 +56,7 @@ public final class Ipv4Header {
         if (first >>> 4 != 4
                 || headerLength < MIN_LENGTH
                 || totalLength < headerLength
-                || (datagram.get(at + 9) & 0xFF) != AdvertisementCodec.IP_PROTOCOL) {
+                || (datagram.get(at + 9) & 0xFF) != Advertisement.IP_PROTOCOL) {
             return RejectReason.IP_HEADER;
         }
         if (totalLength > available) {
@@ -95,7 +95,7 @@ public final class Ipv4Header {
                 .putShort((short) 1)
                 .putShort((short) DONT_FRAGMENT)
                 .put((byte) ttl)
-                .put((byte) AdvertisementCodec.IP_PROTOCOL)
+                .put((byte) Advertisement.IP_PROTOCOL)
                 .putShort((short) 0)
                 .putInt((int) source)
                 .putInt((int) destination);

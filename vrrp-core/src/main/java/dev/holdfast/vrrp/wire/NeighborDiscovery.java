@@ -4,23 +4,25 @@ import dev.holdfast.vrrp.net.IpAddress;
 import dev.holdfast.vrrp.net.IpFamily;
 import dev.holdfast.vrrp.net.MacAddress;
 import java.nio.ByteBuffer;
+import java.util.Optional;
 
 /**
- * Whole Ethernet frames of neighbour discovery with one link-layer address option (RFC 4861 sections 4.3 and 4.4).
+ * Whole Ethernet frames of neighbour discovery with one link-layer address option (RFC 4861 sections 4.3 and 4.4). An
+ * unsolicited Neighbor Advertisement is to IPv6 what gratuitous ARP is to IPv4.
  * <pre>
  *   Ethernet (14) | IPv6 header (40)
  *   type (1) | code 0 (1) | checksum (2) | flags, reserved (4) | target address (16)
  *   option (1) | length 1 (1) | MAC (6)
  * </pre>
  */
-final class NeighborDiscovery {
-    static final int SOLICITATION = 135;
-    static final int ADVERTISEMENT = 136;
-    static final int SOURCE_LINK_ADDRESS = 1;
-    static final int TARGET_LINK_ADDRESS = 2;
+public final class NeighborDiscovery {
+    private static final int SOLICITATION = 135;
+    private static final int ADVERTISEMENT = 136;
+    private static final int SOURCE_LINK_ADDRESS = 1;
+    private static final int TARGET_LINK_ADDRESS = 2;
 
     /** The length of a frame, in bytes. */
-    static final int LENGTH = 86;
+    public static final int LENGTH = 86;
 
     private static final int ETHER_TYPE = 0x86DD;
     private static final int ICMPV6 = 58;
@@ -30,12 +32,85 @@ final class NeighborDiscovery {
     /** An IPv6 group's Ethernet address is 33:33 and the group's last 32 bits (RFC 2464 section 7). */
     private static final long GROUP_MAC = 0x3333_0000_0000L;
 
+    private static final IpAddress ALL_NODES = IpAddress.parse("ff02::1");
+    private static final int FLAG_ROUTER = 0x8000_0000;
+    private static final int FLAG_OVERRIDE = 0x2000_0000;
+    private static final int TARGET_AT = 8;
+    private static final int OPTIONS_AT = 24;
+    private static final int OPTION_UNIT = 8;
+
     private NeighborDiscovery() {}
 
-    /** The content of a message. */
-    record Content(int type, int flags, IpAddress target, int option) {}
+    /**
+     * A whole Ethernet frame that tells all nodes on the link that the address is at this MAC, overriding what they have
+     * cached (RFC 9568 section 6.4.2).
+     *
+     * @param mac 6 bytes
+     * @param vip an IPv6 address, which is the packet's source too
+     * @param router whether this host forwards IPv6: neighbours drop it as their router when the flag is not set
+     */
+    public static byte[] unsolicitedAdvertisement(byte[] mac, IpAddress vip, boolean router) {
+        if (vip.family() != IpFamily.IPV6) {
+            throw new IllegalArgumentException("neighbor advertisements are for IPv6, not for " + vip);
+        }
+        int flags = FLAG_OVERRIDE | (router ? FLAG_ROUTER : 0);
+        return frame(mac, vip, ALL_NODES, ADVERTISEMENT, flags, vip);
+    }
 
-    static byte[] frame(byte[] mac, IpAddress source, IpAddress group, Content content) {
+    /**
+     * Reads an advertisement without the headers around it, solicited or not, from the buffer's position on; the buffer is left as it
+     * was.
+     *
+     * @return empty if it is none, or one that names no Ethernet address
+     */
+    public static Optional<AddressClaim> parseAdvertisement(ByteBuffer icmp) {
+        ByteBuffer in = icmp.slice();
+        if (in.limit() < OPTIONS_AT || (in.get(0) & 0xFF) != ADVERTISEMENT || in.get(1) != 0) {
+            return Optional.empty();
+        }
+        int at = OPTIONS_AT;
+        while (in.limit() - at >= OPTION_UNIT) {
+            int length = (in.get(at + 1) & 0xFF) * OPTION_UNIT;
+            if (length == 0 || length > in.limit() - at) {
+                return Optional.empty();
+            }
+            if (in.get(at) == TARGET_LINK_ADDRESS && length == OPTION_UNIT) {
+                IpAddress target =
+                        new IpAddress(IpFamily.IPV6, in.getLong(TARGET_AT), in.getLong(TARGET_AT + Long.BYTES));
+                return Optional.of(new AddressClaim(target, MacAddress.read(in, at + 2)));
+            }
+            at += length;
+        }
+        return Optional.empty();
+    }
+
+    /** Neighbor Solicitations (RFC 4861 section 4.3). */
+    public static final class Solicitation {
+        /** The solicited-node group's address but for the last 24 bits, which are the target's (RFC 4291 section 2.7.1). */
+        private static final IpAddress SOLICITED_NODE = IpAddress.parse("ff02::1:ff00:0");
+
+        private static final long LAST_BITS = 0xFF_FFFF;
+
+        private Solicitation() {}
+
+        /**
+         * Asks who holds an address. The holder answers only the sender, so no other cache changes. A solicitation from the
+         * unspecified address would be answered to all nodes.
+         *
+         * @param mac 6 bytes
+         * @param source a link-local address of this host
+         * @param target the IPv6 address asked for
+         */
+        public static byte[] request(byte[] mac, IpAddress source, IpAddress target) {
+            if (source.family() != IpFamily.IPV6 || target.family() != IpFamily.IPV6) {
+                throw new IllegalArgumentException("neighbor solicitations are for IPv6, not for " + target);
+            }
+            IpAddress group = new IpAddress(IpFamily.IPV6, SOLICITED_NODE.high(), SOLICITED_NODE.low() | (target.low() & LAST_BITS));
+            return frame(mac, source, group, SOLICITATION, 0, target);
+        }
+    }
+
+    private static byte[] frame(byte[] mac, IpAddress source, IpAddress group, int type, int flags, IpAddress target) {
         long sender = MacAddress.toLong(mac);
         ByteBuffer out = ByteBuffer.allocate(LENGTH);
         MacAddress.put(out, GROUP_MAC | (group.low() & 0xFFFF_FFFFL));
@@ -43,14 +118,14 @@ final class NeighborDiscovery {
         out.putShort((short) ETHER_TYPE);
 
         out.putInt(6 << 28).putShort((short) ICMP_LENGTH);
-        out.put((byte) ICMPV6).put((byte) AdvertisementCodec.HOP_LIMIT);
+        out.put((byte) ICMPV6).put((byte) Advertisement.HOP_LIMIT);
         source.writeTo(out);
         group.writeTo(out);
 
-        out.put((byte) content.type()).put((byte) 0).putShort((short) 0);
-        out.putInt(content.flags());
-        content.target().writeTo(out);
-        out.put((byte) content.option()).put((byte) 1);
+        out.put((byte) type).put((byte) 0).putShort((short) 0);
+        out.putInt(flags);
+        target.writeTo(out);
+        out.put((byte) (type == SOLICITATION ? SOURCE_LINK_ADDRESS : TARGET_LINK_ADDRESS)).put((byte) 1);
         MacAddress.put(out, sender);
 
         long sum = InternetChecksum.sum(out, ICMP_AT, ICMP_LENGTH)

@@ -6,8 +6,8 @@ import com.sun.management.ThreadMXBean;
 import dev.holdfast.vrrp.net.IpAddress;
 import dev.holdfast.vrrp.net.IpFamily;
 import dev.holdfast.vrrp.wire.Advertisement;
-import dev.holdfast.vrrp.wire.AdvertisementCodec;
 import dev.holdfast.vrrp.wire.AdvertisementReader;
+import dev.holdfast.vrrp.wire.AdvertisementWriter;
 import dev.holdfast.vrrp.wire.Authentication;
 import dev.holdfast.vrrp.wire.Ipv4Header;
 import dev.holdfast.vrrp.wire.RejectReason;
@@ -62,7 +62,7 @@ class AllocationTest {
     }
 
     private void run(ByteBuffer v2, ByteBuffer v3, ByteBuffer wrong, int rounds) {
-        IpAddress group = AdvertisementCodec.GROUP_IPV6;
+        IpAddress group = Advertisement.GROUP_IPV6;
         for (int i = 0; i < rounds; i++) {
             now += INTERVAL;
             v2.clear();
@@ -85,11 +85,11 @@ class AllocationTest {
     }
 
     private ByteBuffer v3OverIpv6() {
-        IpAddress group = AdvertisementCodec.GROUP_IPV6;
+        IpAddress group = Advertisement.GROUP_IPV6;
         Advertisement advertisement = new Advertisement(
                 VrrpVersion.V3, 1, 100, INTERVAL, List.of(IpAddress.parse("fd00::1")), new Authentication.None());
-        ByteBuffer out = ByteBuffer.allocateDirect(AdvertisementCodec.length(advertisement));
-        AdvertisementCodec.encode(advertisement, group, group, out);
+        ByteBuffer out = ByteBuffer.allocateDirect(AdvertisementWriter.length(advertisement));
+        AdvertisementWriter.encode(advertisement, group, group, out);
         return out.flip();
     }
 
@@ -98,7 +98,7 @@ class AllocationTest {
     }
 
     private RouterSettings settings(int priority) {
-        return new RouterSettings(VrrpVersion.V3, source, priority, INTERVAL, true, 0, VrrpState.BACKUP);
+        return TestSettings.of(VrrpVersion.V3, source, priority, INTERVAL, true, 0, VrrpState.BACKUP);
     }
 
     private void count(VrrpAction action) {

@@ -59,7 +59,7 @@ class ConformanceTest {
             long at = event.has("ms") ? nanos(event.get("ms")) : router.deadlineNanos();
             assertThat(at).as("times only grow: %s", line).isBetween(now, Long.MAX_VALUE - 1);
             now = at;
-            router.apply(now, event(event));
+            event(event).applyTo(router, now);
             recordState(router);
         }
 
@@ -102,7 +102,7 @@ class ConformanceTest {
     }
 
     private static RouterSettings settings(JsonNode router) {
-        return new RouterSettings(
+        return TestSettings.of(
                 router.required("version").asInt() == 2 ? VrrpVersion.V2 : VrrpVersion.V3,
                 IpAddress.parse(router.required("source").asText()),
                 router.required("priority").asInt(),

@@ -36,7 +36,7 @@ class HandOverTest {
     private final VirtualRouter router = new VirtualRouter(settings(200), actions::add);
 
     private static RouterSettings settings(int priority) {
-        return new RouterSettings(VrrpVersion.V3, OWN, priority, SECOND, true, 0, VrrpState.BACKUP);
+        return TestSettings.of(VrrpVersion.V3, OWN, priority, SECOND, true, 0, VrrpState.BACKUP);
     }
 
     /** MASTER at T0, and at once told to hand over or to leave. */

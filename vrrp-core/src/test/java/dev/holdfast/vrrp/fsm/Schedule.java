@@ -96,7 +96,7 @@ record Schedule(
             // s.
             boolean hasNoOtherAddress = owner && !owned && !signed && random.nextBoolean();
             owned |= owner;
-            hosts.add(new RouterSettings(
+            hosts.add(TestSettings.of(
                     version,
                     hasNoOtherAddress ? VIP : address(i, 0),
                     owner ? 255 : 1 + random.nextInt(spread),

@@ -8,13 +8,13 @@ import dev.holdfast.vrrp.fsm.VrrpAction.StateChanged;
 import dev.holdfast.vrrp.net.IpAddress;
 import dev.holdfast.vrrp.net.IpFamily;
 import dev.holdfast.vrrp.wire.Advertisement;
-import dev.holdfast.vrrp.wire.AdvertisementCodec;
 import dev.holdfast.vrrp.wire.AdvertisementReader;
+import dev.holdfast.vrrp.wire.AdvertisementWriter;
 import dev.holdfast.vrrp.wire.Authentication;
 import dev.holdfast.vrrp.wire.HmacAuthentication;
 import dev.holdfast.vrrp.wire.HmacKey;
-import dev.holdfast.vrrp.wire.HmacMode;
 import dev.holdfast.vrrp.wire.HmacSettings;
+import dev.holdfast.vrrp.wire.HmacSettings.HmacMode;
 import dev.holdfast.vrrp.wire.RejectReason;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
@@ -455,7 +455,7 @@ final class Simulation {
                 settings.advertIntervalNanos(),
                 addresses,
                 new Authentication.None());
-        AdvertisementCodec.encode(advertisement, source, AdvertisementCodec.GROUP_IPV4, message);
+        AdvertisementWriter.encode(advertisement, source, Advertisement.GROUP_IPV4, message);
         return message.flip();
     }
 
@@ -709,7 +709,7 @@ final class Simulation {
         }
 
         private void reconfigure(IpAddress source, long advertInterval, boolean preempt) {
-            settings = new RouterSettings(
+            settings = TestSettings.of(
                     settings.version(),
                     source,
                     settings.priority(),
@@ -734,7 +734,7 @@ final class Simulation {
                 return;
             }
             RejectReason refusal = reader.read(
-                    message, IpFamily.IPV4, 0, source.low(), 0, AdvertisementCodec.GROUP_IPV4.low(), hmac != null);
+                    message, IpFamily.IPV4, 0, source.low(), 0, Advertisement.GROUP_IPV4.low(), hmac != null);
             check(refusal == null, "refused: ", refusal);
             if (reader.namesNoneOf(VIPS) || !isBelieved(source)) {
                 return;
@@ -808,7 +808,7 @@ final class Simulation {
             if (trace != null) {
                 note(this + " <- " + event);
             }
-            router.apply(localTime(), event);
+            event.applyTo(router, localTime());
             check(state == router.state(), "a change of state was not told");
             check(holdsAddresses == router.holdsAddresses(), this, " holds addresses: ", holdsAddresses);
             check(

@@ -72,13 +72,13 @@ class VirtualRouterTableTest {
 
     /** In step from the moment that it is MASTER. */
     private static final RouterSettings SETTINGS =
-            new RouterSettings(VrrpVersion.V3, OWN, 100, SECOND, true, 0, BACKUP, false, true, T0 + MASTER_DOWN_TIME);
+            TestSettings.of(VrrpVersion.V3, OWN, 100, SECOND, true, 0, BACKUP, false, true, T0 + MASTER_DOWN_TIME);
 
     private static final RouterSettings SLOWER =
-            new RouterSettings(VrrpVersion.V3, OWN, 100, 2 * SECOND, true, 0, BACKUP);
+            TestSettings.of(VrrpVersion.V3, OWN, 100, 2 * SECOND, true, 0, BACKUP);
     private static final RouterSettings STRONGER =
-            new RouterSettings(VrrpVersion.V3, OWN, 200, SECOND, true, 0, BACKUP);
-    private static final RouterSettings OWNER = new RouterSettings(VrrpVersion.V3, OWN, 255, SECOND, true, 0, BACKUP);
+            TestSettings.of(VrrpVersion.V3, OWN, 200, SECOND, true, 0, BACKUP);
+    private static final RouterSettings OWNER = TestSettings.of(VrrpVersion.V3, OWN, 255, SECOND, true, 0, BACKUP);
 
     /**
      * One row.
@@ -319,7 +319,7 @@ class VirtualRouterTableTest {
         actions.clear();
         long now = entered + row.after();
 
-        router.apply(now, row.event());
+        row.event().applyTo(router, now);
 
         assertThat(router.state()).isEqualTo(row.to());
         assertThat(actions).isEqualTo(row.actions());

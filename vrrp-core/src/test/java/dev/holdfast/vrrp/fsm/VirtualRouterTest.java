@@ -125,7 +125,7 @@ class VirtualRouterTest {
     @Test
     void withoutPreemptionALivingMasterKeepsTheRole() {
         VirtualRouter router =
-                started(new RouterSettings(VrrpVersion.V3, OWN, 150, SECOND, false, 0, VrrpState.BACKUP));
+                started(TestSettings.of(VrrpVersion.V3, OWN, 150, SECOND, false, 0, VrrpState.BACKUP));
         for (int i = 1; i <= 20; i++) {
             advert(router, T0 + i * SECOND, 100, SECOND);
             router.timerExpired(T0 + i * SECOND + SECOND / 2);
@@ -138,7 +138,7 @@ class VirtualRouterTest {
     @Test
     void withoutPreemptionASilentMasterIsReplaced() {
         VirtualRouter router =
-                started(new RouterSettings(VrrpVersion.V3, OWN, 150, SECOND, false, 0, VrrpState.BACKUP));
+                started(TestSettings.of(VrrpVersion.V3, OWN, 150, SECOND, false, 0, VrrpState.BACKUP));
         advert(router, T0, 100, SECOND);
 
         router.timerExpired(T0 + 4 * SECOND);
@@ -148,7 +148,7 @@ class VirtualRouterTest {
 
     @Test
     void withoutPreemptionTwoMastersStillBecomeOne() {
-        RouterSettings settings = new RouterSettings(VrrpVersion.V3, OWN, 100, SECOND, false, 0, VrrpState.BACKUP);
+        RouterSettings settings = TestSettings.of(VrrpVersion.V3, OWN, 100, SECOND, false, 0, VrrpState.BACKUP);
         VirtualRouter router = started(settings);
         router.timerExpired(T0 + 4 * SECOND);
 
@@ -161,7 +161,7 @@ class VirtualRouterTest {
     void thePreferredHolderPreemptsWhateverPreemptSays() {
         // keepalived clears nopreempt and preempt_delay of an instance with initial state MASTER.
         VirtualRouter router =
-                started(new RouterSettings(VrrpVersion.V3, OWN, 150, SECOND, false, 60 * SECOND, VrrpState.MASTER));
+                started(TestSettings.of(VrrpVersion.V3, OWN, 150, SECOND, false, 60 * SECOND, VrrpState.MASTER));
         advert(router, T0 + 3 * SECOND, 100, SECOND);
 
         router.timerExpired(T0 + 4 * SECOND);
@@ -171,7 +171,7 @@ class VirtualRouterTest {
 
     @Test
     void initialStateMasterListensFirst() {
-        VirtualRouter router = started(new RouterSettings(VrrpVersion.V2, OWN, 100, SECOND, true, 0, VrrpState.MASTER));
+        VirtualRouter router = started(TestSettings.of(VrrpVersion.V2, OWN, 100, SECOND, true, 0, VrrpState.MASTER));
 
         // keepalived 2.2.7, state MASTER, priority 100: first advert 3.6094 s after the start.
         assertThat(router.state()).isEqualTo(VrrpState.BACKUP);
@@ -181,7 +181,7 @@ class VirtualRouterTest {
     @Test
     void theDelayHoldsPreemptionBackAndThenTheTimerRunsOut() {
         VirtualRouter router =
-                started(new RouterSettings(VrrpVersion.V3, OWN, 150, SECOND, true, 5 * SECOND, VrrpState.BACKUP));
+                started(TestSettings.of(VrrpVersion.V3, OWN, 150, SECOND, true, 5 * SECOND, VrrpState.BACKUP));
         long now = T0;
         while (router.state() == VrrpState.BACKUP) {
             now += SECOND;
@@ -197,7 +197,7 @@ class VirtualRouterTest {
     @Test
     void aSilentMasterIsReplacedDuringTheDelay() {
         VirtualRouter router =
-                started(new RouterSettings(VrrpVersion.V3, OWN, 150, SECOND, true, 1000 * SECOND, VrrpState.BACKUP));
+                started(TestSettings.of(VrrpVersion.V3, OWN, 150, SECOND, true, 1000 * SECOND, VrrpState.BACKUP));
         advert(router, T0 + SECOND, 100, SECOND);
 
         router.timerExpired(T0 + 5 * SECOND);
@@ -208,7 +208,7 @@ class VirtualRouterTest {
     @Test
     void aHigherPriorityInBetweenStartsTheDelayAnew() {
         VirtualRouter router =
-                started(new RouterSettings(VrrpVersion.V3, OWN, 150, SECOND, true, 5 * SECOND, VrrpState.BACKUP));
+                started(TestSettings.of(VrrpVersion.V3, OWN, 150, SECOND, true, 5 * SECOND, VrrpState.BACKUP));
         advert(router, T0, 100, SECOND);
         advert(router, T0 + 4 * SECOND, 200, SECOND);
         advert(router, T0 + 5 * SECOND, 100, SECOND);
@@ -220,7 +220,7 @@ class VirtualRouterTest {
     @Test
     void theOwnerIsMasterAtOnceAndAfterEachFault() {
         VirtualRouter router =
-                started(new RouterSettings(VrrpVersion.V2, OWN, 255, SECOND, false, 9 * SECOND, VrrpState.BACKUP));
+                started(TestSettings.of(VrrpVersion.V2, OWN, 255, SECOND, false, 9 * SECOND, VrrpState.BACKUP));
         assertThat(actions)
                 .containsExactly(
                         new StateChanged(VrrpState.INIT, VrrpState.MASTER, TransitionReason.ADDRESS_OWNER),
@@ -236,13 +236,13 @@ class VirtualRouterTest {
 
     @Test
     void anOwnerThatYieldedToAnotherOwnerStaysBackupWhenReconfigured() {
-        RouterSettings owner = new RouterSettings(VrrpVersion.V3, OWN, 255, SECOND, true, 0, VrrpState.BACKUP);
+        RouterSettings owner = TestSettings.of(VrrpVersion.V3, OWN, 255, SECOND, true, 0, VrrpState.BACKUP);
         VirtualRouter router = started(owner);
         advert(router, T0 + 1, 255, SECOND);
         assertThat(lastChange().reason()).isEqualTo(TransitionReason.HIGHER_ADDRESS);
 
         router.reconfigure(
-                T0 + 2, new RouterSettings(VrrpVersion.V3, OWN, 255, SECOND, true, SECOND, VrrpState.BACKUP));
+                T0 + 2, TestSettings.of(VrrpVersion.V3, OWN, 255, SECOND, true, SECOND, VrrpState.BACKUP));
 
         assertThat(router.state()).isEqualTo(VrrpState.BACKUP);
     }
@@ -261,7 +261,7 @@ class VirtualRouterTest {
 
     @Test
     void version2WaitsByItsOwnInterval() {
-        VirtualRouter router = started(new RouterSettings(VrrpVersion.V2, OWN, 100, SECOND, true, 0, VrrpState.BACKUP));
+        VirtualRouter router = started(TestSettings.of(VrrpVersion.V2, OWN, 100, SECOND, true, 0, VrrpState.BACKUP));
 
         advert(router, T0, 200, 4 * SECOND);
 
@@ -339,7 +339,7 @@ class VirtualRouterTest {
     @Test
     void aMasterThatSleptObeysItsSuccessorWithoutAWord() {
         VirtualRouter router =
-                started(new RouterSettings(VrrpVersion.V3, OWN, 100, SECOND, false, 0, VrrpState.BACKUP));
+                started(TestSettings.of(VrrpVersion.V3, OWN, 100, SECOND, false, 0, VrrpState.BACKUP));
         router.timerExpired(T0 + 4 * SECOND);
         actions.clear();
 
@@ -402,7 +402,7 @@ class VirtualRouterTest {
         "true,  true,   99, 'Announce'"
     })
     void aMasterAnswersOtherMastersAsItIsTold(boolean noAdvert, boolean sendAdvert, int priority, String expected) {
-        VirtualRouter router = started(new RouterSettings(
+        VirtualRouter router = started(TestSettings.of(
                 VrrpVersion.V3, OWN, 100, SECOND, true, 0, VrrpState.BACKUP, noAdvert, sendAdvert, 0));
         router.timerExpired(router.deadlineNanos());
         actions.clear();
@@ -448,7 +448,7 @@ class VirtualRouterTest {
         VirtualRouter router = started(v3(100));
         router.priorityChanged(T0, 80);
 
-        router.reconfigure(T0 + 1, new RouterSettings(VrrpVersion.V3, OWN, 100, SECOND, false, 0, VrrpState.BACKUP));
+        router.reconfigure(T0 + 1, TestSettings.of(VrrpVersion.V3, OWN, 100, SECOND, false, 0, VrrpState.BACKUP));
         assertThat(router.effectivePriority()).isEqualTo(80);
 
         router.reconfigure(T0 + 2, v3(120));
@@ -461,17 +461,17 @@ class VirtualRouterTest {
         advert(router, T0, 200, 2 * SECOND);
 
         router.reconfigure(
-                T0 + 1, new RouterSettings(VrrpVersion.V3, OWN, 100, SECOND / 10, true, 0, VrrpState.BACKUP));
+                T0 + 1, TestSettings.of(VrrpVersion.V3, OWN, 100, SECOND / 10, true, 0, VrrpState.BACKUP));
 
         assertThat(router.deadlineNanos() - (T0 + 1)).isEqualTo(2 * 3_609_375_000L);
     }
 
     @Test
     void at10MillisecondsAPriorityHigherByOneIsFirst() {
-        RouterSettings ten = new RouterSettings(VrrpVersion.V3, OWN, 100, 10 * MILLI, true, 0, VrrpState.BACKUP);
+        RouterSettings ten = TestSettings.of(VrrpVersion.V3, OWN, 100, 10 * MILLI, true, 0, VrrpState.BACKUP);
         VirtualRouter lower = started(ten);
         VirtualRouter higher =
-                started(new RouterSettings(VrrpVersion.V3, OTHER, 101, 10 * MILLI, true, 0, VrrpState.BACKUP));
+                started(TestSettings.of(VrrpVersion.V3, OTHER, 101, 10 * MILLI, true, 0, VrrpState.BACKUP));
 
         assertThat(lower.deadlineNanos() - higher.deadlineNanos()).isBetween(39_062L, 39_063L);
     }
@@ -480,7 +480,7 @@ class VirtualRouterTest {
     @ValueSource(longs = {0, 1, 125_000_000, 999_999_999, 7_125_000_000L, -1, Long.MIN_VALUE, Long.MAX_VALUE})
     void aMasterComesIntoStepWithItsPhase(long phase) {
         VirtualRouter router = started(
-                new RouterSettings(VrrpVersion.V3, OWN, 100, SECOND, true, 0, VrrpState.BACKUP, false, false, phase));
+                TestSettings.of(VrrpVersion.V3, OWN, 100, SECOND, true, 0, VrrpState.BACKUP, false, false, phase));
         router.timerExpired(router.deadlineNanos());
         actions.clear();
 
@@ -510,7 +510,7 @@ class VirtualRouterTest {
     @Test
     void addressesAreComparedAsUnsignedNumbers() {
         VirtualRouter low = started(
-                new RouterSettings(VrrpVersion.V3, IpAddress.parse("fe80::1"), 255, SECOND, true, 0, VrrpState.BACKUP));
+                TestSettings.of(VrrpVersion.V3, IpAddress.parse("fe80::1"), 255, SECOND, true, 0, VrrpState.BACKUP));
         IpAddress highest = IpAddress.parse("fe80::ffff:ffff:ffff:ffff");
 
         low.advertReceived(T0 + 1, 255, IpFamily.IPV6, highest.high(), highest.low(), SECOND);
@@ -531,7 +531,7 @@ class VirtualRouterTest {
     void settingsOutsideTheirRangeAreRefused(
             VrrpVersion version, int priority, long interval, long delay, VrrpState initial, String accepted) {
         assertThatIllegalArgumentException()
-                .isThrownBy(() -> new RouterSettings(version, OWN, priority, interval, true, delay, initial))
+                .isThrownBy(() -> TestSettings.of(version, OWN, priority, interval, true, delay, initial))
                 .withMessageContaining(accepted);
     }
 
@@ -540,7 +540,7 @@ class VirtualRouterTest {
         IpAddress ipv6 = IpAddress.parse("fe80::1");
 
         assertThatIllegalArgumentException()
-                .isThrownBy(() -> new RouterSettings(VrrpVersion.V2, ipv6, 100, SECOND, true, 0, VrrpState.BACKUP));
+                .isThrownBy(() -> TestSettings.of(VrrpVersion.V2, ipv6, 100, SECOND, true, 0, VrrpState.BACKUP));
     }
 
     @Test
@@ -559,7 +559,7 @@ class VirtualRouterTest {
     }
 
     private static RouterSettings v3(int priority) {
-        return new RouterSettings(VrrpVersion.V3, OWN, priority, SECOND, true, 0, VrrpState.BACKUP);
+        return TestSettings.of(VrrpVersion.V3, OWN, priority, SECOND, true, 0, VrrpState.BACKUP);
     }
 
     private static void advert(VirtualRouter router, long now, int priority, long interval) {

@@ -3,6 +3,7 @@ package dev.holdfast.vrrp.policy;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.holdfast.vrrp.fsm.RouterSettings;
+import dev.holdfast.vrrp.fsm.TestSettings;
 import dev.holdfast.vrrp.fsm.TransitionReason;
 import dev.holdfast.vrrp.fsm.VirtualRouter;
 import dev.holdfast.vrrp.fsm.VrrpAction;
@@ -137,7 +138,7 @@ class SyncGroupSimulationTest {
                 this.index = index;
                 for (int i = 0; i < LINKS; i++) {
                     int link = i;
-                    RouterSettings settings = new RouterSettings(
+                    RouterSettings settings = TestSettings.of(
                             VrrpVersion.V3,
                             new IpAddress(IpFamily.IPV4, 0, address(index, link)),
                             priority,

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatIllegalArgumentException;
 
 import dev.holdfast.vrrp.fsm.RouterSettings;
+import dev.holdfast.vrrp.fsm.TestSettings;
 import dev.holdfast.vrrp.fsm.TransitionReason;
 import dev.holdfast.vrrp.fsm.VirtualRouter;
 import dev.holdfast.vrrp.fsm.VrrpAction;
@@ -163,7 +164,7 @@ class SyncGroupTest {
     @Test
     void aDissolvedGroupsMembersGoOnAlone() {
         bringTo("RRB");
-        group.dissolve(now);
+        members.forEach(member -> member.leaveGroup(now));
 
         now += MASTER_DOWN;
         members.get(0).timerExpired(now);
@@ -174,7 +175,7 @@ class SyncGroupTest {
     @Test
     void aDissolvedGroupsFaultIsGone() {
         bringTo("FFF");
-        group.dissolve(now);
+        members.forEach(member -> member.leaveGroup(now));
 
         assertThat(states()).isEqualTo("FBB");
     }
@@ -255,7 +256,7 @@ class SyncGroupTest {
     }
 
     private static RouterSettings settings(int priority) {
-        return new RouterSettings(
+        return TestSettings.of(
                 VrrpVersion.V3, IpAddress.parse("10.0.0.5"), priority, SECOND, true, 0, VrrpState.BACKUP);
     }
 }

@@ -6,6 +6,7 @@ import com.code_intelligence.jazzer.api.FuzzedDataProvider;
 import com.code_intelligence.jazzer.junit.FuzzTest;
 import dev.holdfast.vrrp.net.IpAddress;
 import dev.holdfast.vrrp.net.IpFamily;
+import dev.holdfast.vrrp.wire.HmacSettings.HmacMode;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
 import java.util.ArrayList;
@@ -158,8 +159,8 @@ class AdvertisementFuzzTest {
         assertThat(said.virtualRouterId()).isEqualTo(reader.virtualRouterId());
         assertThat(reader.hasExactly(said.addresses())).isTrue();
 
-        byte[] again = new byte[AdvertisementCodec.length(said)];
-        AdvertisementCodec.encode(said, source, destination, ByteBuffer.wrap(again));
+        byte[] again = new byte[AdvertisementWriter.length(said)];
+        AdvertisementWriter.encode(said, source, destination, ByteBuffer.wrap(again));
         byte[] expected = Arrays.copyOf(message, reader.trailerAt());
         boolean plain = !forget(expected, reader);
         assertThat(withoutChecksum(again)).isEqualTo(withoutChecksum(expected));
@@ -180,9 +181,9 @@ class AdvertisementFuzzTest {
     private static boolean forget(byte[] message, AdvertisementReader reader) {
         byte[] original = message.clone();
         if (reader.version() == VrrpVersion.V3) {
-            message[AdvertisementCodec.AUTH_TYPE_OFFSET] &= 0x0F;
+            message[AdvertisementWriter.AUTH_TYPE_OFFSET] &= 0x0F;
         } else if (reader.authenticationType() != Authentication.Pass.TYPE) {
-            message[AdvertisementCodec.AUTH_TYPE_OFFSET] = 0;
+            message[AdvertisementWriter.AUTH_TYPE_OFFSET] = 0;
             Arrays.fill(message, message.length - Authentication.Pass.LENGTH, message.length, (byte) 0);
         }
         return !Arrays.equals(original, message);
@@ -214,7 +215,7 @@ class AdvertisementFuzzTest {
 
     /** Signs the last 28 bytes of what looks like a message, whether it is one or not. */
     private static boolean sign(byte[] message, IpAddress source) {
-        if (message.length < AdvertisementCodec.HEADER_LENGTH + HmacTrailer.LENGTH
+        if (message.length < AdvertisementWriter.HEADER_LENGTH + HmacTrailer.LENGTH
                 || message.length > 8 + 255 * 16 + 8 + HmacTrailer.LENGTH) {
             return false;
         }
@@ -229,18 +230,18 @@ class AdvertisementFuzzTest {
 
     /** Gives the message the checksum that its sender would. */
     private static void repair(byte[] message, IpAddress source, IpAddress destination, boolean trailerAllowed) {
-        if (message.length < AdvertisementCodec.HEADER_LENGTH) {
+        if (message.length < AdvertisementWriter.HEADER_LENGTH) {
             return;
         }
         VrrpVersion version = message[0] >>> 4 == 2 ? VrrpVersion.V2 : VrrpVersion.V3;
-        int expected = AdvertisementCodec.HEADER_LENGTH
-                + (message[AdvertisementCodec.COUNT_OFFSET] & 0xFF)
+        int expected = AdvertisementWriter.HEADER_LENGTH
+                + (message[AdvertisementWriter.COUNT_OFFSET] & 0xFF)
                         * source.family().addressBytes()
-                + AdvertisementCodec.trailerLength(version);
+                + AdvertisementWriter.trailerLength(version);
         boolean trailer = trailerAllowed && message.length == expected + HmacTrailer.LENGTH;
         int length = trailer && source.family() == IpFamily.IPV4 ? expected : message.length;
         ByteBuffer buffer = ByteBuffer.wrap(message);
-        buffer.putShort(AdvertisementCodec.CHECKSUM_OFFSET, (short) 0);
+        buffer.putShort(AdvertisementWriter.CHECKSUM_OFFSET, (short) 0);
         long sum = InternetChecksum.sum(buffer, 0, length);
         if (version == VrrpVersion.V3) {
             sum += InternetChecksum.pseudoHeader(
@@ -249,19 +250,19 @@ class AdvertisementFuzzTest {
                     source.low(),
                     destination.high(),
                     destination.low(),
-                    AdvertisementCodec.IP_PROTOCOL,
+                    Advertisement.IP_PROTOCOL,
                     length);
         }
-        buffer.putShort(AdvertisementCodec.CHECKSUM_OFFSET, (short) ~InternetChecksum.fold(sum));
+        buffer.putShort(AdvertisementWriter.CHECKSUM_OFFSET, (short) ~InternetChecksum.fold(sum));
     }
 
     private static int checksum(byte[] message) {
-        return ByteBuffer.wrap(message).getShort(AdvertisementCodec.CHECKSUM_OFFSET) & 0xFFFF;
+        return ByteBuffer.wrap(message).getShort(AdvertisementWriter.CHECKSUM_OFFSET) & 0xFFFF;
     }
 
     private static byte[] withoutChecksum(byte[] message) {
         byte[] copy = message.clone();
-        ByteBuffer.wrap(copy).putShort(AdvertisementCodec.CHECKSUM_OFFSET, (short) 0);
+        ByteBuffer.wrap(copy).putShort(AdvertisementWriter.CHECKSUM_OFFSET, (short) 0);
         return copy;
     }
 
@@ -291,9 +292,9 @@ class AdvertisementFuzzTest {
         Advertisement said = new Advertisement(
                 version, virtualRouterId, priority, units * version.intervalUnitNanos(), addresses, authentication);
 
-        ByteBuffer out = ByteBuffer.allocate(AdvertisementCodec.length(said) + 3);
-        int length = AdvertisementCodec.encode(said, source, destination, out);
-        assertThat(length).isEqualTo(out.position()).isEqualTo(AdvertisementCodec.length(said));
+        ByteBuffer out = ByteBuffer.allocate(AdvertisementWriter.length(said) + 3);
+        int length = AdvertisementWriter.encode(said, source, destination, out);
+        assertThat(length).isEqualTo(out.position()).isEqualTo(AdvertisementWriter.length(said));
         AdvertisementReader reader = new AdvertisementReader();
         assertThat(read(reader, out.flip(), source, destination, data.consumeBoolean()))
                 .isNull();

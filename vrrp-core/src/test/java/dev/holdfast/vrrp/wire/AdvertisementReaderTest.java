@@ -52,7 +52,7 @@ class AdvertisementReaderTest {
     @ParameterizedTest
     @FieldSource("CAPTURES")
     void readsInTheMiddleOfADirectLittleEndianBufferAndLeavesItAsItWas(Capture capture) {
-        byte[] bytes = AdvertisementCodecTest.bytes(capture.message());
+        byte[] bytes = AdvertisementWriterTest.bytes(capture.message());
         ByteBuffer buffer = ByteBuffer.allocateDirect(300).order(ByteOrder.LITTLE_ENDIAN);
         buffer.position(77).put(bytes).flip().position(77);
 
@@ -100,7 +100,7 @@ class AdvertisementReaderTest {
     @ParameterizedTest
     @FieldSource("REFUSED")
     void refusesWithANamedReason(RejectReason reason, Capture capture, UnaryOperator<byte[]> change) {
-        byte[] message = change.apply(AdvertisementCodecTest.bytes(capture.message()));
+        byte[] message = change.apply(AdvertisementWriterTest.bytes(capture.message()));
 
         assertThat(read(capture, ByteBuffer.wrap(message))).isEqualTo(reason);
     }
@@ -139,7 +139,7 @@ class AdvertisementReaderTest {
 
     @Test
     void version3OverIpv4IsAcceptedWithoutThePseudoHeaderToo() {
-        byte[] message = AdvertisementCodecTest.bytes(V3.message());
+        byte[] message = AdvertisementWriterTest.bytes(V3.message());
         ByteBuffer buffer = ByteBuffer.wrap(message).putShort(6, (short) 0);
         buffer.putShort(6, (short) ~InternetChecksum.fold(InternetChecksum.sum(buffer, 0, message.length)));
 
@@ -148,7 +148,7 @@ class AdvertisementReaderTest {
 
     @Test
     void version3OverIpv6NeedsThePseudoHeader() {
-        byte[] message = AdvertisementCodecTest.bytes(V3_IPV6.message());
+        byte[] message = AdvertisementWriterTest.bytes(V3_IPV6.message());
         ByteBuffer buffer = ByteBuffer.wrap(message).putShort(6, (short) 0);
         buffer.putShort(6, (short) ~InternetChecksum.fold(InternetChecksum.sum(buffer, 0, message.length)));
 
@@ -191,7 +191,7 @@ class AdvertisementReaderTest {
 
     @Test
     void anObsoleteAuthenticationTypeIsReadAndNeverAccepted() {
-        byte[] message = checksummed(V2, set(4, 2)).apply(AdvertisementCodecTest.bytes(V2.message()));
+        byte[] message = checksummed(V2, set(4, 2)).apply(AdvertisementWriterTest.bytes(V2.message()));
 
         assertThat(read(V2, ByteBuffer.wrap(message))).isNull();
 
@@ -239,8 +239,8 @@ class AdvertisementReaderTest {
                     : advertisement.addresses().getFirst().family();
             IpAddress source = randomAddress(random, family);
             IpAddress destination = randomAddress(random, family);
-            ByteBuffer buffer = ByteBuffer.allocate(AdvertisementCodec.length(advertisement));
-            AdvertisementCodec.encode(advertisement, source, destination, buffer);
+            ByteBuffer buffer = ByteBuffer.allocate(AdvertisementWriter.length(advertisement));
+            AdvertisementWriter.encode(advertisement, source, destination, buffer);
 
             assertThat(reader.read(
                             buffer.flip(), family, source.high(), source.low(), destination.high(), destination.low()))
@@ -272,7 +272,7 @@ class AdvertisementReaderTest {
     @ParameterizedTest
     @FieldSource("CAPTURES")
     void refusesEveryTruncation(Capture capture) {
-        byte[] message = AdvertisementCodecTest.bytes(capture.message());
+        byte[] message = AdvertisementWriterTest.bytes(capture.message());
         for (int length = 0; length < message.length; length++) {
             assertThat(read(capture, ByteBuffer.wrap(message, 0, length)))
                     .as("%d bytes", length)
@@ -284,7 +284,7 @@ class AdvertisementReaderTest {
     @FieldSource("CAPTURES")
     void refusesEveryFlippedBit(Capture capture) {
         for (int bit = 0; bit < capture.message().remaining() * 8; bit++) {
-            byte[] message = AdvertisementCodecTest.bytes(capture.message());
+            byte[] message = AdvertisementWriterTest.bytes(capture.message());
             message[bit / 8] ^= (byte) (1 << bit % 8);
 
             assertThat(read(capture, ByteBuffer.wrap(message)))
@@ -327,7 +327,7 @@ class AdvertisementReaderTest {
                         source.low(),
                         destination.high(),
                         destination.low(),
-                        AdvertisementCodec.IP_PROTOCOL,
+                        Advertisement.IP_PROTOCOL,
                         changed.length);
             }
             buffer.putShort(6, (short) ~InternetChecksum.fold(sum));

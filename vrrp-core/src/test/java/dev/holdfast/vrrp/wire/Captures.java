@@ -29,7 +29,7 @@ final class Captures {
         }
 
         IpAddress destination() {
-            return family() == IpFamily.IPV4 ? AdvertisementCodec.GROUP_IPV4 : AdvertisementCodec.GROUP_IPV6;
+            return family() == IpFamily.IPV4 ? Advertisement.GROUP_IPV4 : Advertisement.GROUP_IPV6;
         }
 
         /** The packet with its IP header. */

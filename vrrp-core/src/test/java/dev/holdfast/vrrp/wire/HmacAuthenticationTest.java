@@ -7,6 +7,7 @@ import static org.junit.jupiter.params.provider.Arguments.arguments;
 import com.sun.management.ThreadMXBean;
 import dev.holdfast.vrrp.net.IpAddress;
 import dev.holdfast.vrrp.net.IpFamily;
+import dev.holdfast.vrrp.wire.HmacSettings.HmacMode;
 import java.lang.management.ManagementFactory;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
@@ -586,7 +587,7 @@ class HmacAuthenticationTest {
 
     /** What the kernel does on sending: the checksum over all of it. */
     private static void mendChecksum(ByteBuffer packet, IpAddress source) {
-        packet.putShort(AdvertisementCodec.CHECKSUM_OFFSET, (short) 0);
+        packet.putShort(AdvertisementWriter.CHECKSUM_OFFSET, (short) 0);
         long sum = InternetChecksum.sum(packet, 0, packet.limit())
                 + InternetChecksum.pseudoHeader(
                         IpFamily.IPV6,
@@ -594,9 +595,9 @@ class HmacAuthenticationTest {
                         source.low(),
                         PEER.high(),
                         PEER.low(),
-                        AdvertisementCodec.IP_PROTOCOL,
+                        Advertisement.IP_PROTOCOL,
                         packet.limit());
-        packet.putShort(AdvertisementCodec.CHECKSUM_OFFSET, (short) ~InternetChecksum.fold(sum));
+        packet.putShort(AdvertisementWriter.CHECKSUM_OFFSET, (short) ~InternetChecksum.fold(sum));
     }
 
     private static byte[] draftIpv6() {

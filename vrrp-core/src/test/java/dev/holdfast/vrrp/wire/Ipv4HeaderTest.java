@@ -34,7 +34,7 @@ class Ipv4HeaderTest {
 
         assertThat(datagram.slice()).isEqualTo(capture.message());
         assertThat(header.source()).isEqualTo(Captures.SENDER.low());
-        assertThat(header.destination()).isEqualTo(AdvertisementCodec.GROUP_IPV4.low());
+        assertThat(header.destination()).isEqualTo(Advertisement.GROUP_IPV4.low());
         assertThat(header.ttl()).isEqualTo(255);
     }
 

@@ -50,7 +50,7 @@ class NeighbourFramesFuzzTest {
         assertThat(bytes.length).isGreaterThanOrEqualTo(ArpFrame.LENGTH);
         byte[] mac = Arrays.copyOfRange(bytes, 22, 28);
         assertThat(message.senderMac()).isEqualTo(MacAddress.toLong(mac));
-        assertThat(message.senderMacText()).matches("[0-9a-f]{2}(:[0-9a-f]{2}){5}");
+        assertThat(MacAddress.toText(message.senderMac())).matches("[0-9a-f]{2}(:[0-9a-f]{2}){5}");
         assertThat(message.senderIp()).isEqualTo(IpAddress.of(Arrays.copyOfRange(bytes, 28, 32)));
         assertThat(message.targetIp()).isEqualTo(IpAddress.of(Arrays.copyOfRange(bytes, 38, 42)));
         if (message.opcode() == ArpFrame.REQUEST) {
@@ -74,9 +74,9 @@ class NeighbourFramesFuzzTest {
         }
         byte[] mac = Arrays.copyOfRange(input, 1, 7);
         byte[] address = Arrays.copyOfRange(input, 7, 23);
-        byte[] frame = NeighborAdvertisement.unsolicited(mac, IpAddress.of(address), (input[0] & 1) != 0);
+        byte[] frame = NeighborDiscovery.unsolicitedAdvertisement(mac, IpAddress.of(address), (input[0] & 1) != 0);
 
-        assertThat(frame).hasSize(NeighborAdvertisement.LENGTH);
+        assertThat(frame).hasSize(NeighborDiscovery.LENGTH);
         ByteBuffer bytes = ByteBuffer.wrap(frame);
         assertThat(Arrays.copyOfRange(frame, 6, 12)).isEqualTo(mac);
         assertThat(Arrays.copyOfRange(frame, 22, 38)).isEqualTo(address);

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatIllegalArgumentException;
 
 import dev.holdfast.vrrp.net.IpAddress;
+import dev.holdfast.vrrp.net.MacAddress;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
 import java.util.Arrays;
@@ -47,13 +48,13 @@ class NeighbourFramesTest {
                 + "88004bf120000000fd00000000000000000000000000005402016a9928b47cb7"
     })
     void theNeighborAdvertisementIsKeepalivedsByteForByte(String vip, String frame) {
-        assertThat(hex(NeighborAdvertisement.unsolicited(MAC, IpAddress.parse(vip), false)))
+        assertThat(hex(NeighborDiscovery.unsolicitedAdvertisement(MAC, IpAddress.parse(vip), false)))
                 .isEqualTo(frame);
     }
 
     @Test
     void aRouterSaysThatItIsOne() {
-        byte[] frame = NeighborAdvertisement.unsolicited(MAC, IpAddress.parse("fd00::54"), true);
+        byte[] frame = NeighborDiscovery.unsolicitedAdvertisement(MAC, IpAddress.parse("fd00::54"), true);
 
         assertThat(frame[58]).isEqualTo((byte) 0xA0);
         // 0x4bf1 less the flag's 0x8000, as ones' complement.
@@ -62,7 +63,7 @@ class NeighbourFramesTest {
 
     @Test
     void theSolicitationAsksTheGroupOfTheAddress() {
-        byte[] frame = NeighborSolicitation.request(MAC, IpAddress.parse("fe80::1"), IpAddress.parse("fd00::1:2:3456"));
+        byte[] frame = NeighborDiscovery.Solicitation.request(MAC, IpAddress.parse("fe80::1"), IpAddress.parse("fd00::1:2:3456"));
 
         // The destination of RFC 2464 and RFC 4291, the source, type 135, the target and the sender's own MAC.
         assertThat(hex(frame))
@@ -77,10 +78,10 @@ class NeighbourFramesTest {
 
     @Test
     void anAdvertisementIsReadFromItsIcmpHeaderOn() {
-        byte[] frame = NeighborAdvertisement.unsolicited(MAC, IpAddress.parse("fd00::54"), false);
+        byte[] frame = NeighborDiscovery.unsolicitedAdvertisement(MAC, IpAddress.parse("fd00::54"), false);
         ByteBuffer icmp = ByteBuffer.wrap(frame, 54, 32).order(ByteOrder.LITTLE_ENDIAN);
 
-        assertThat(NeighborAdvertisement.parse(icmp)).hasValueSatisfying(claim -> {
+        assertThat(NeighborDiscovery.parseAdvertisement(icmp)).hasValueSatisfying(claim -> {
             assertThat(claim.address()).isEqualTo(IpAddress.parse("fd00::54"));
             assertThat(claim.macText()).isEqualTo("6a:99:28:b4:7c:b7");
         });
@@ -90,7 +91,7 @@ class NeighbourFramesTest {
         withOther[24] = 14;
         withOther[25] = 2;
         System.arraycopy(frame, 78, withOther, 40, 8);
-        assertThat(NeighborAdvertisement.parse(ByteBuffer.wrap(withOther)))
+        assertThat(NeighborDiscovery.parseAdvertisement(ByteBuffer.wrap(withOther)))
                 .hasValueSatisfying(claim -> assertThat(claim.mac()).isEqualTo(0x6a9928b47cb7L));
     }
 
@@ -98,10 +99,10 @@ class NeighbourFramesTest {
     @CsvSource({"0, 135", "1, 1", "24, 1", "25, 0", "25, 2"})
     void whatNamesNoEthernetAddressIsNoClaim(int offset, int value) {
         byte[] icmp =
-                Arrays.copyOfRange(NeighborAdvertisement.unsolicited(MAC, IpAddress.parse("fd00::54"), false), 54, 86);
+                Arrays.copyOfRange(NeighborDiscovery.unsolicitedAdvertisement(MAC, IpAddress.parse("fd00::54"), false), 54, 86);
         icmp[offset] = (byte) value;
 
-        assertThat(NeighborAdvertisement.parse(ByteBuffer.wrap(icmp))).isEmpty();
+        assertThat(NeighborDiscovery.parseAdvertisement(ByteBuffer.wrap(icmp))).isEmpty();
     }
 
     @Test
@@ -113,7 +114,7 @@ class NeighbourFramesTest {
             if (bytes.length > 0) {
                 bytes[0] = (byte) 136;
             }
-            assertThat(NeighborAdvertisement.parse(ByteBuffer.wrap(bytes))).isNotNull();
+            assertThat(NeighborDiscovery.parseAdvertisement(ByteBuffer.wrap(bytes))).isNotNull();
         }
     }
 
@@ -125,7 +126,7 @@ class NeighbourFramesTest {
         assertThat(ArpFrame.parse(padded)).hasValueSatisfying(message -> {
             assertThat(message.opcode()).isEqualTo(ArpFrame.REPLY);
             assertThat(message.senderMac()).isEqualTo(0x6a9928b47cb7L);
-            assertThat(message.senderMacText()).isEqualTo("6a:99:28:b4:7c:b7");
+            assertThat(MacAddress.toText(message.senderMac())).isEqualTo("6a:99:28:b4:7c:b7");
             assertThat(message.senderIp()).isEqualTo(VIP);
             assertThat(message.targetIp()).isEqualTo(VIP);
         });
@@ -162,8 +163,8 @@ class NeighbourFramesTest {
         IpAddress ipv6 = IpAddress.parse("fd00::54");
 
         assertThatIllegalArgumentException().isThrownBy(() -> ArpFrame.gratuitousRequest(MAC, ipv6));
-        assertThatIllegalArgumentException().isThrownBy(() -> NeighborAdvertisement.unsolicited(MAC, VIP, false));
-        assertThatIllegalArgumentException().isThrownBy(() -> NeighborSolicitation.request(MAC, ipv6, VIP));
+        assertThatIllegalArgumentException().isThrownBy(() -> NeighborDiscovery.unsolicitedAdvertisement(MAC, VIP, false));
+        assertThatIllegalArgumentException().isThrownBy(() -> NeighborDiscovery.Solicitation.request(MAC, ipv6, VIP));
         assertThatIllegalArgumentException()
                 .isThrownBy(() -> ArpFrame.probe(new byte[5], VIP))
                 .withMessage("a MAC address has 6 bytes, not 5");

@@ -3,11 +3,10 @@ package dev.holdfast.vrrp.engine;
 import dev.holdfast.vrrp.engine.advert.AdvertServices;
 import dev.holdfast.vrrp.engine.advert.Sockets;
 import dev.holdfast.vrrp.engine.ffi.Libc;
+import dev.holdfast.vrrp.engine.host.AddressInstaller;
 import dev.holdfast.vrrp.engine.host.ArpSettings;
 import dev.holdfast.vrrp.engine.host.HostNetwork;
-import dev.holdfast.vrrp.engine.host.RoutingKeeper;
 import dev.holdfast.vrrp.engine.host.SecondaryPromotion;
-import dev.holdfast.vrrp.engine.host.VipKeeper;
 import dev.holdfast.vrrp.engine.loop.DeadlineQueue;
 import dev.holdfast.vrrp.engine.loop.DescriptorWatcher;
 import dev.holdfast.vrrp.engine.neighbours.AnnounceRateLimiter;
@@ -28,11 +27,10 @@ import java.util.function.BiPredicate;
  * @param outbox queued adverts; flushed at the end of each turn of the loop
  * @param network links and addresses as they are
  * @param vips changes addresses
- * @param routing changes routes and rules
  * @param promotion sets promote_secondaries
  * @param arp announces addresses and asks for other holders
  * @param pacer limits the rate of announcements
- * @param requests asks the kernel for links and changes them
+ * @param requests reads and changes links, routes and rules
  * @param arpSettings keeps interfaces below virtual MACs quiet
  * @param listener the rest of the agent
  * @param isVirtual whether an address on the named interface is virtual, and so not usable as a source address
@@ -44,8 +42,7 @@ record EngineServices(
         Sockets sockets,
         SendBatch outbox,
         HostNetwork network,
-        VipKeeper vips,
-        RoutingKeeper.RoutingTables routing,
+        AddressInstaller vips,
         SecondaryPromotion promotion,
         ArpSocket arp,
         AnnounceRateLimiter pacer,

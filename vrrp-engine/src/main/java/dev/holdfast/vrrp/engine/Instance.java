@@ -1,18 +1,19 @@
 package dev.holdfast.vrrp.engine;
 
+import dev.holdfast.vrrp.engine.SyncGroupManager.RunningGroup;
 import dev.holdfast.vrrp.engine.advert.AdvertAdapter;
 import dev.holdfast.vrrp.engine.advert.AdvertDispatcher;
+import dev.holdfast.vrrp.engine.advert.AdvertDispatcher.AdvertReceiver;
 import dev.holdfast.vrrp.engine.advert.AdvertPublisher;
-import dev.holdfast.vrrp.engine.advert.AdvertReceiver;
 import dev.holdfast.vrrp.engine.advert.LastAdvert;
 import dev.holdfast.vrrp.engine.advert.SendingInterface;
 import dev.holdfast.vrrp.engine.ffi.Errno;
-import dev.holdfast.vrrp.engine.host.InstanceAddresses;
+import dev.holdfast.vrrp.engine.host.VipKeeper;
 import dev.holdfast.vrrp.engine.loop.DeadlineQueue;
 import dev.holdfast.vrrp.engine.loop.EngineLoop;
 import dev.holdfast.vrrp.engine.loop.EventTime;
+import dev.holdfast.vrrp.engine.neighbours.AddressConflictProbe;
 import dev.holdfast.vrrp.engine.neighbours.Announcer;
-import dev.holdfast.vrrp.engine.neighbours.DuplicateAddressProbe;
 import dev.holdfast.vrrp.engine.neighbours.OtherInterfaceClaims;
 import dev.holdfast.vrrp.engine.raw.RawSocket;
 import dev.holdfast.vrrp.engine.raw.ReceivedDatagram;
@@ -68,14 +69,14 @@ final class Instance implements AdvertReceiver, Announcer.Owner {
     private final AdvertDispatcher port;
     private final VirtualRouter router;
     private final SendingInterface link;
-    private final InstanceAddresses addresses;
+    private final VipKeeper addresses;
     private final Announcer announcer;
-    private final DuplicateAddressProbe conflicts;
+    private final AddressConflictProbe conflicts;
     private final OtherInterfaceClaims claims;
     private final AdvertPublisher publisher;
     private final AdvertAdapter adapter;
     private final LastAdvert heard;
-    private final HandOverWatch handOvers;
+    private final HandOverReporter handOvers;
     private final InstanceErrorLog troubles;
 
     private final long[] transitions = new long[STATES.length];
@@ -110,15 +111,15 @@ final class Instance implements AdvertReceiver, Announcer.Owner {
 
         this.troubles = new InstanceErrorLog(host.listener(), () -> this.spec.name());
         this.link = new SendingInterface(host, port, spec);
-        this.addresses = new InstanceAddresses(host, link::ifindex, troubles, spec);
+        this.addresses = new VipKeeper(host, link::ifindex, troubles, spec);
         this.announcer = new Announcer(host, this);
-        this.conflicts = new DuplicateAddressProbe(host);
+        this.conflicts = new AddressConflictProbe(host);
         this.claims = new OtherInterfaceClaims(host, this);
         this.router = new VirtualRouter(settings(spec, null), this::execute);
         this.publisher = new AdvertPublisher(host.outbox(), port, link, router, spec, this::trouble);
         this.adapter = new AdvertAdapter(host, router, publisher, spec, this::trouble);
         this.heard = adapter.last();
-        this.handOvers = new HandOverWatch(router);
+        this.handOvers = new HandOverReporter(router);
         this.timers = List.of(
                 new RoleTimer(),
                 new WorkTimer(announcer::deadlineNanos, () -> announcer.announceDue(now)),
@@ -333,7 +334,7 @@ final class Instance implements AdvertReceiver, Announcer.Owner {
         claims.close();
         addresses.close();
         timers.forEach(host.deadlines()::remove);
-        publisher.sender().forget();
+        publisher.forget();
         link.close();
     }
 
@@ -437,7 +438,7 @@ final class Instance implements AdvertReceiver, Announcer.Owner {
     private void followLink() {
         claims.follow(spec);
         if (link.look(now, spec)) {
-            publisher.sender().forget();
+            publisher.forget();
             router.reconfigure(now, settings(spec, link.source()));
         }
         updateFaults();
@@ -634,9 +635,9 @@ final class Instance implements AdvertReceiver, Announcer.Owner {
                 master ? router.effectivePriority() : heard.priority(),
                 addresses.held(),
                 faultsToReport(),
-                publisher.sender().sent(),
+                publisher.sent(),
                 heard.count(),
-                publisher.sender().resignations(),
+                publisher.resignations(),
                 heard.resignations(),
                 adapter.rejections(),
                 adapter.refusedSenders(EngineLoop.now()),

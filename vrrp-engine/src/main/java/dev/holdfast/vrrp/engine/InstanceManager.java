@@ -5,13 +5,12 @@ import dev.holdfast.vrrp.engine.advert.Sockets;
 import dev.holdfast.vrrp.engine.ffi.Errno;
 import dev.holdfast.vrrp.engine.ffi.Libc;
 import dev.holdfast.vrrp.engine.ffi.SystemCallException;
+import dev.holdfast.vrrp.engine.host.AddressInstaller;
 import dev.holdfast.vrrp.engine.host.ArpSettings;
 import dev.holdfast.vrrp.engine.host.HostNetwork;
 import dev.holdfast.vrrp.engine.host.LifetimeRenewalThread;
-import dev.holdfast.vrrp.engine.host.LinkWatch;
-import dev.holdfast.vrrp.engine.host.RoutingKeeper;
+import dev.holdfast.vrrp.engine.host.LinkChangeReporter;
 import dev.holdfast.vrrp.engine.host.SecondaryPromotion;
-import dev.holdfast.vrrp.engine.host.VipKeeper;
 import dev.holdfast.vrrp.engine.host.VirtualMacLink;
 import dev.holdfast.vrrp.engine.loop.DeadlineQueue;
 import dev.holdfast.vrrp.engine.loop.DescriptorWatcher;
@@ -25,8 +24,6 @@ import dev.holdfast.vrrp.engine.netlink.Link;
 import dev.holdfast.vrrp.engine.netlink.NetlinkClient;
 import dev.holdfast.vrrp.engine.netlink.NetlinkEvents;
 import dev.holdfast.vrrp.engine.netlink.NetlinkMessage;
-import dev.holdfast.vrrp.engine.netlink.RouteEntry;
-import dev.holdfast.vrrp.engine.netlink.RuleEntry;
 import dev.holdfast.vrrp.engine.raw.SendBatch;
 import dev.holdfast.vrrp.engine.spec.EngineSpec;
 import dev.holdfast.vrrp.engine.spec.InstanceSpec;
@@ -77,13 +74,13 @@ final class InstanceManager {
     private final DescriptorWatcher.Watch eventsWatch;
     private final ArpSocket arp;
     private final HostNetwork network = new HostNetwork();
-    private final LinkWatch linkWatch = new LinkWatch();
+    private final LinkChangeReporter linkChanges = new LinkChangeReporter();
     private final EngineServices host;
     private final Map<String, Instance> instances = new LinkedHashMap<>();
     private final Map<PortKey, AdvertDispatcher> ports = new HashMap<>();
     private final Set<LinkAddress> virtual = new HashSet<>();
     private final LookAgain lookAgain = new LookAgain();
-    private final SyncGroups groups;
+    private final SyncGroupManager groups;
     private final StartUpDelay startUpDelay;
 
     private boolean stopped;
@@ -106,7 +103,7 @@ final class InstanceManager {
         loop.atEndOfTurn(outbox::flush);
         loop.openTimer(libc, arena);
         this.eventsWatch = loop.watch(events.fd(), this::takeEvents);
-        VipKeeper vips = new VipKeeper(network, new VipKeeper.AddressTable() {
+        AddressInstaller vips = new AddressInstaller(network, new AddressInstaller.AddressTable() {
             @Override
             public int add(AddressRequest address) {
                 int result = requests.addAddress(address);
@@ -143,7 +140,6 @@ final class InstanceManager {
                 outbox,
                 network,
                 vips,
-                routingTables(),
                 new SecondaryPromotion(requests),
                 arp,
                 new AnnounceRateLimiter(loop.deadlines()),
@@ -151,38 +147,9 @@ final class InstanceManager {
                 new ArpSettings(requests),
                 listener,
                 this::isVirtual);
-        this.groups = new SyncGroups(listener);
+        this.groups = new SyncGroupManager(listener);
         this.startUpDelay =
                 new StartUpDelay(loop.deadlines(), () -> instances.values().forEach(Instance::start));
-    }
-
-    private RoutingKeeper.RoutingTables routingTables() {
-        return new RoutingKeeper.RoutingTables() {
-            @Override
-            public int add(RouteEntry route) {
-                return requests.addRoute(route);
-            }
-
-            @Override
-            public int remove(RouteEntry route) {
-                return requests.removeRoute(route);
-            }
-
-            @Override
-            public int add(RuleEntry rule) {
-                return requests.addRule(rule);
-            }
-
-            @Override
-            public int remove(RuleEntry rule) {
-                return requests.removeRule(rule);
-            }
-
-            @Override
-            public String describe(int failure) {
-                return requests.describe(failure);
-            }
-        };
     }
 
     /**
@@ -222,7 +189,7 @@ final class InstanceManager {
         if (!complete) {
             lookAgain.expire(EngineLoop.now());
         } else if (changed[0]) {
-            linkWatch.look(network, host.listener());
+            linkChanges.look(network, host.listener());
             instances.values().forEach(Instance::hostChanged);
         }
     }
@@ -238,7 +205,7 @@ final class InstanceManager {
         }
         network.clear();
         seen.forEach(network::accept);
-        linkWatch.look(network, host.listener());
+        linkChanges.look(network, host.listener());
     }
 
     /** Reads everything again after messages were lost, and retries while the kernel refuses. */

@@ -1,8 +1,7 @@
 package dev.holdfast.vrrp.engine;
 
-import dev.holdfast.vrrp.engine.advert.AdvertSender;
 import dev.holdfast.vrrp.engine.spec.EngineSpec;
-import dev.holdfast.vrrp.engine.spec.GroupSpec;
+import dev.holdfast.vrrp.engine.spec.EngineSpec.GroupSpec;
 import dev.holdfast.vrrp.engine.spec.InstanceSpec;
 import dev.holdfast.vrrp.engine.spec.RouterId;
 import dev.holdfast.vrrp.engine.spec.Transport;
@@ -86,7 +85,7 @@ final class SpecCheck {
     private static void checkOne(InstanceSpec spec, List<String> wrong) {
         try {
             Instance.settings(spec, null);
-            AdvertSender.advertisement(spec, spec.priority());
+            spec.advertisement(spec.priority());
         } catch (IllegalArgumentException e) {
             wrong.add(spec.name() + ": " + e.getMessage());
         }

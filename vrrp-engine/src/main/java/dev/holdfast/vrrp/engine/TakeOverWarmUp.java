@@ -1,16 +1,14 @@
 package dev.holdfast.vrrp.engine;
 
 import dev.holdfast.vrrp.engine.advert.AdvertDispatcher;
-import dev.holdfast.vrrp.engine.advert.AdvertSender;
 import dev.holdfast.vrrp.engine.advert.Sockets;
 import dev.holdfast.vrrp.engine.ffi.Layouts;
 import dev.holdfast.vrrp.engine.ffi.Libc;
 import dev.holdfast.vrrp.engine.ffi.SystemCallException;
+import dev.holdfast.vrrp.engine.host.AddressInstaller;
 import dev.holdfast.vrrp.engine.host.ArpSettings;
 import dev.holdfast.vrrp.engine.host.HostNetwork;
-import dev.holdfast.vrrp.engine.host.RoutingKeeper;
 import dev.holdfast.vrrp.engine.host.SecondaryPromotion;
-import dev.holdfast.vrrp.engine.host.VipKeeper;
 import dev.holdfast.vrrp.engine.loop.DeadlineQueue;
 import dev.holdfast.vrrp.engine.loop.EngineLoop;
 import dev.holdfast.vrrp.engine.neighbours.AddressClaimSocket;
@@ -21,8 +19,6 @@ import dev.holdfast.vrrp.engine.netlink.HostAddress;
 import dev.holdfast.vrrp.engine.netlink.Link;
 import dev.holdfast.vrrp.engine.netlink.NetlinkClient;
 import dev.holdfast.vrrp.engine.netlink.NetlinkMessage;
-import dev.holdfast.vrrp.engine.netlink.RouteEntry;
-import dev.holdfast.vrrp.engine.netlink.RuleEntry;
 import dev.holdfast.vrrp.engine.raw.RawSocket;
 import dev.holdfast.vrrp.engine.raw.ReceivedDatagram;
 import dev.holdfast.vrrp.engine.raw.SendBatch;
@@ -37,7 +33,7 @@ import dev.holdfast.vrrp.fsm.VrrpState;
 import dev.holdfast.vrrp.net.IpAddress;
 import dev.holdfast.vrrp.net.IpFamily;
 import dev.holdfast.vrrp.wire.Advertisement;
-import dev.holdfast.vrrp.wire.AdvertisementCodec;
+import dev.holdfast.vrrp.wire.AdvertisementWriter;
 import dev.holdfast.vrrp.wire.RejectReason;
 import dev.holdfast.vrrp.wire.VrrpVersion;
 import java.lang.foreign.Arena;
@@ -138,8 +134,7 @@ final class TakeOverWarmUp implements AutoCloseable {
                 sockets.apply(libc),
                 outbox,
                 network,
-                new VipKeeper(network, new NoAddressStays()),
-                new NoRoutes(),
+                new AddressInstaller(network, new NoAddressStays()),
                 new SecondaryPromotion(requests),
                 arp,
                 new AnnounceRateLimiter(deadlines),
@@ -220,7 +215,7 @@ final class TakeOverWarmUp implements AutoCloseable {
                         scene.other.low(),
                         scene.self.high(),
                         scene.self.low(),
-                        AdvertisementCodec.HOP_LIMIT,
+                        Advertisement.HOP_LIMIT,
                         higher.rewind()));
     }
 
@@ -244,9 +239,9 @@ final class TakeOverWarmUp implements AutoCloseable {
     }
 
     private static ByteBuffer advertOfTheOther(Scene scene) {
-        Advertisement advert = AdvertSender.advertisement(scene.spec(), PRIORITY + 1);
-        ByteBuffer bytes = ByteBuffer.allocateDirect(AdvertisementCodec.length(advert));
-        AdvertisementCodec.encode(advert, scene.other, scene.self, bytes);
+        Advertisement advert = scene.spec().advertisement(PRIORITY + 1);
+        ByteBuffer bytes = ByteBuffer.allocateDirect(AdvertisementWriter.length(advert));
+        AdvertisementWriter.encode(advert, scene.other, scene.self, bytes);
         return bytes;
     }
 
@@ -269,7 +264,7 @@ final class TakeOverWarmUp implements AutoCloseable {
     }
 
     /** The kernel refuses all of it; to the instance it looks as if it had not. */
-    private final class NoAddressStays implements VipKeeper.AddressTable {
+    private final class NoAddressStays implements AddressInstaller.AddressTable {
         @Override
         public int add(AddressRequest address) {
             requests.addAddress(address);
@@ -285,34 +280,6 @@ final class TakeOverWarmUp implements AutoCloseable {
         public int remove(int ifindex, IpAddress address, int prefixLength) {
             requests.removeAddress(ifindex, address, prefixLength);
             return 0;
-        }
-    }
-
-    /** The instance has none. */
-    private static final class NoRoutes implements RoutingKeeper.RoutingTables {
-        @Override
-        public int add(RouteEntry route) {
-            return 0;
-        }
-
-        @Override
-        public int remove(RouteEntry route) {
-            return 0;
-        }
-
-        @Override
-        public int add(RuleEntry rule) {
-            return 0;
-        }
-
-        @Override
-        public int remove(RuleEntry rule) {
-            return 0;
-        }
-
-        @Override
-        public String describe(int failure) {
-            return "";
         }
     }
 

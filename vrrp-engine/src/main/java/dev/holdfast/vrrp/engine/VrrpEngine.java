@@ -3,7 +3,7 @@ package dev.holdfast.vrrp.engine;
 import dev.holdfast.vrrp.engine.ffi.SystemCallException;
 import dev.holdfast.vrrp.engine.loop.EngineLoop;
 import dev.holdfast.vrrp.engine.loop.RealTimeScheduling;
-import dev.holdfast.vrrp.engine.neighbours.TokenBucket;
+import dev.holdfast.vrrp.engine.neighbours.AnnounceRateLimiter;
 import dev.holdfast.vrrp.engine.spec.EngineSpec;
 import dev.holdfast.vrrp.engine.spec.InstanceSpec;
 import dev.holdfast.vrrp.engine.status.EngineException;
@@ -112,9 +112,9 @@ public final class VrrpEngine implements AutoCloseable {
 
     /**
      * Bounds what all instances together announce, so that many take-overs at once don't flood the segment: what is more
-     * than that goes a little later. At first {@link TokenBucket#DEFAULT_PER_SECOND}.
+     * than that goes a little later. At first {@link AnnounceRateLimiter#DEFAULT_PER_SECOND}.
      *
-     * @param framesPerSecond {@link TokenBucket#MIN_PER_SECOND}..{@link TokenBucket#MAX_PER_SECOND}; a gratuitous ARP is two
+     * @param framesPerSecond {@link AnnounceRateLimiter#MIN_PER_SECOND}..{@link AnnounceRateLimiter#MAX_PER_SECOND}; a gratuitous ARP is two
      */
     public CompletableFuture<Void> limitAnnouncements(int framesPerSecond) {
         return run(() -> routers.limitAnnouncements(framesPerSecond));

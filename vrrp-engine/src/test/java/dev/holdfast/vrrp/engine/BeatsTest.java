@@ -8,7 +8,7 @@ import dev.holdfast.vrrp.engine.loop.EngineLoop;
 import dev.holdfast.vrrp.engine.raw.RawSocket;
 import dev.holdfast.vrrp.fsm.VrrpState;
 import dev.holdfast.vrrp.net.IpFamily;
-import dev.holdfast.vrrp.wire.AdvertisementCodec;
+import dev.holdfast.vrrp.wire.Advertisement;
 import dev.holdfast.vrrp.wire.AdvertisementReader;
 import java.lang.foreign.Arena;
 import java.util.ArrayList;
@@ -78,7 +78,7 @@ class BeatsTest extends TwoEngines {
         Map<Integer, List<Long>> heard = new HashMap<>();
         long limit = System.nanoTime() + LIMIT_NANOS;
         try (RawSocket socket = RawSocket.open(libc, IpFamily.IPV4, Tap.ifindexOfEth0(net, 13))) {
-            socket.hear(Set.of(AdvertisementCodec.GROUP_IPV4));
+            socket.hear(Set.of(Advertisement.GROUP_IPV4));
             while (heard.size() < INSTANCES || heard.values().stream().anyMatch(times -> times.size() < ADVERTS)) {
                 assertThat(System.nanoTime())
                         .as("time to hear it all, heard %s", heard)

@@ -6,7 +6,7 @@ import static org.awaitility.Awaitility.await;
 
 import dev.holdfast.vrrp.engine.ffi.Layouts;
 import dev.holdfast.vrrp.engine.ffi.Libc;
-import dev.holdfast.vrrp.engine.host.RepairLimit;
+import dev.holdfast.vrrp.engine.host.AddressRepairLimit;
 import dev.holdfast.vrrp.engine.loop.FloodLimiter;
 import dev.holdfast.vrrp.engine.neighbours.ArpSocket;
 import dev.holdfast.vrrp.engine.raw.RawSocket;
@@ -20,7 +20,7 @@ import dev.holdfast.vrrp.fsm.VrrpState;
 import dev.holdfast.vrrp.net.IpAddress;
 import dev.holdfast.vrrp.net.IpFamily;
 import dev.holdfast.vrrp.policy.EffectivePriority;
-import dev.holdfast.vrrp.wire.AdvertisementCodec;
+import dev.holdfast.vrrp.wire.Advertisement;
 import dev.holdfast.vrrp.wire.Ipv4Header;
 import dev.holdfast.vrrp.wire.RejectReason;
 import java.lang.foreign.Arena;
@@ -111,7 +111,7 @@ class EngineOnHostsTest extends TwoEngines {
     void anAddressThatSomebodyRemovesAgainAndAgainIsPutBackOnceASecond() {
         electFirst();
         long beforeTheLastAtOnce = 0;
-        for (int i = 0; i < RepairLimit.AT_ONCE; i++) {
+        for (int i = 0; i < AddressRepairLimit.AT_ONCE; i++) {
             await().until(() -> net.hasAddress(11, VIP));
             beforeTheLastAtOnce = System.nanoTime();
             net.on(11, "ip addr del 10.77.0.100/24 dev eth0");
@@ -119,7 +119,7 @@ class EngineOnHostsTest extends TwoEngines {
         await().until(() -> net.hasAddress(11, VIP));
         net.on(11, "ip addr del 10.77.0.100/24 dev eth0");
         await().pollInterval(Duration.ofMillis(10)).until(() -> net.hasAddress(11, VIP));
-        assertThat(System.nanoTime() - beforeTheLastAtOnce).isGreaterThan(RepairLimit.PAUSE_NANOS);
+        assertThat(System.nanoTime() - beforeTheLastAtOnce).isGreaterThan(AddressRepairLimit.PAUSE_NANOS);
         assertThat(first.troubles).anySatisfy(trouble -> assertThat(trouble).contains("it keeps vanishing"));
     }
 
@@ -417,7 +417,7 @@ class EngineOnHostsTest extends TwoEngines {
         net.inside(13, () -> {
             NetworkInterface link = NetworkInterface.getByName("eth0");
             IpAddress source = IpAddress.parse(address);
-            long group = AdvertisementCodec.GROUP_IPV4.low();
+            long group = Advertisement.GROUP_IPV4.low();
             try (Arena arena = Arena.ofConfined();
                     ArpSocket arp = new ArpSocket(new Libc(arena), arena);
                     RawSocket socket = RawSocket.open(new Libc(arena), IpFamily.IPV4, link.getIndex())) {

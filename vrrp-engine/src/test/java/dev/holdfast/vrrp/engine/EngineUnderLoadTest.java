@@ -14,7 +14,7 @@ import dev.holdfast.vrrp.engine.spec.InstanceSpec;
 import dev.holdfast.vrrp.engine.status.InstanceStatus;
 import dev.holdfast.vrrp.fsm.VrrpState;
 import dev.holdfast.vrrp.net.IpAddress;
-import dev.holdfast.vrrp.wire.AdvertisementCodec;
+import dev.holdfast.vrrp.wire.Advertisement;
 import java.lang.foreign.Arena;
 import java.lang.foreign.MemorySegment;
 import java.lang.foreign.ValueLayout;
@@ -126,7 +126,7 @@ class EngineUnderLoadTest {
         InstanceSpec master = spec().v3(Duration.ofMillis(100)).build();
         one.apply(List.of(master)).join();
         await().until(() -> one.status().join().getFirst().state() == VrrpState.MASTER);
-        sendGarbage(2_000, 2, AdvertisementCodec.HOP_LIMIT);
+        sendGarbage(2_000, 2, Advertisement.HOP_LIMIT);
         await().untilAsserted(() -> {
             long counted = one.status().join().getFirst().rejected().values().stream()
                             .mapToLong(n -> n)

@@ -10,7 +10,7 @@ import dev.holdfast.vrrp.engine.ffi.Linux;
 import dev.holdfast.vrrp.engine.status.InstanceStatus;
 import dev.holdfast.vrrp.fsm.VrrpState;
 import dev.holdfast.vrrp.net.IpAddress;
-import dev.holdfast.vrrp.wire.AdvertisementCodec;
+import dev.holdfast.vrrp.wire.Advertisement;
 import dev.holdfast.vrrp.wire.RejectReason;
 import java.lang.foreign.Arena;
 import java.lang.foreign.MemorySegment;
@@ -135,7 +135,7 @@ class Ipv6OnHostsTest extends TwoEngines {
         };
         send(wrongChecksum, 64);
         await().until(() -> status(one).rejected().containsKey(RejectReason.TTL));
-        send(wrongChecksum, AdvertisementCodec.HOP_LIMIT);
+        send(wrongChecksum, Advertisement.HOP_LIMIT);
         await().until(() -> status(one).rejected().containsKey(RejectReason.CHECKSUM));
         assertThat(status(one))
                 .returns(VrrpState.MASTER, InstanceStatus::state)

@@ -6,7 +6,7 @@ import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import dev.holdfast.vrrp.engine.spec.EngineSpec;
-import dev.holdfast.vrrp.engine.spec.GroupSpec;
+import dev.holdfast.vrrp.engine.spec.EngineSpec.GroupSpec;
 import dev.holdfast.vrrp.engine.spec.InstanceSpec;
 import dev.holdfast.vrrp.fsm.VrrpState;
 import java.io.IOException;

@@ -2,7 +2,6 @@ package dev.holdfast.vrrp.engine;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.holdfast.vrrp.engine.advert.AdvertSender;
 import dev.holdfast.vrrp.engine.ffi.Errno;
 import dev.holdfast.vrrp.engine.ffi.Libc;
 import dev.holdfast.vrrp.engine.raw.AdvertFrames;
@@ -87,7 +86,7 @@ class OutboxTest {
                     .build();
             AdvertFrames.Way way = new AdvertFrames.Way(home, List.of(home), ifindex, 255, true, false);
             return new AdvertFrames(
-                    AdvertSender.advertisement(spec, 100),
+                    spec.advertisement(100),
                     way,
                     null,
                     failure -> failures.add(spec.name() + " " + Errno.describe(failure)));

@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatCode;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.holdfast.vrrp.engine.spec.EngineSpec;
-import dev.holdfast.vrrp.engine.spec.GroupSpec;
+import dev.holdfast.vrrp.engine.spec.EngineSpec.GroupSpec;
 import dev.holdfast.vrrp.engine.spec.InstanceSpec;
 import java.time.Duration;
 import java.util.List;

@@ -6,7 +6,7 @@ import static org.assertj.core.api.Assertions.tuple;
 import static org.awaitility.Awaitility.await;
 
 import dev.holdfast.vrrp.engine.spec.EngineSpec;
-import dev.holdfast.vrrp.engine.spec.GroupSpec;
+import dev.holdfast.vrrp.engine.spec.EngineSpec.GroupSpec;
 import dev.holdfast.vrrp.engine.spec.InstanceSpec;
 import dev.holdfast.vrrp.engine.status.HandOverResult;
 import dev.holdfast.vrrp.fsm.TransitionReason;

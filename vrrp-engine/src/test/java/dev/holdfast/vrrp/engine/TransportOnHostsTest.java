@@ -4,7 +4,7 @@ import static dev.holdfast.vrrp.engine.SpecBuilder.spec;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import dev.holdfast.vrrp.engine.spec.RivalPolicy;
+import dev.holdfast.vrrp.engine.spec.InstanceSpec.RivalPolicy;
 import dev.holdfast.vrrp.fsm.VrrpState;
 import dev.holdfast.vrrp.wire.RejectReason;
 import java.time.Duration;

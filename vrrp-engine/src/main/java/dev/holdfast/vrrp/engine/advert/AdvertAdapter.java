@@ -1,12 +1,13 @@
 package dev.holdfast.vrrp.engine.advert;
 
+import dev.holdfast.vrrp.engine.advert.AdvertDispatcher.AdvertReceiver;
 import dev.holdfast.vrrp.engine.raw.RawSocket;
 import dev.holdfast.vrrp.engine.raw.ReceivedDatagram;
 import dev.holdfast.vrrp.engine.spec.InstanceSpec;
 import dev.holdfast.vrrp.engine.spec.Transport;
 import dev.holdfast.vrrp.engine.spec.VipAddress;
-import dev.holdfast.vrrp.engine.status.ClockDifference;
-import dev.holdfast.vrrp.engine.status.RefusedSender;
+import dev.holdfast.vrrp.engine.status.InstanceStatus.ClockDifference;
+import dev.holdfast.vrrp.engine.status.InstanceStatus.RefusedSender;
 import dev.holdfast.vrrp.fsm.VirtualRouter;
 import dev.holdfast.vrrp.net.IpAddress;
 import dev.holdfast.vrrp.wire.AdvertisementReader;
@@ -76,7 +77,7 @@ public final class AdvertAdapter {
             if (filter.comparesAddresses(known)) {
                 compareAddresses(now, advert);
             }
-            router.heardByOthers(!publisher.sender().isUnheard());
+            router.heardByOthers(!publisher.isUnheard());
             router.advertReceived(arrived, advert.priority(), spec.family(), high, low, advert.intervalNanos());
         } else {
             publisher.answer();

@@ -5,14 +5,16 @@ import dev.holdfast.vrrp.engine.loop.DescriptorWatcher;
 import dev.holdfast.vrrp.engine.loop.EngineLoop;
 import dev.holdfast.vrrp.engine.loop.FloodLimiter;
 import dev.holdfast.vrrp.engine.neighbours.AddressClaimDispatcher;
+import dev.holdfast.vrrp.engine.neighbours.AddressClaimDispatcher.ClaimReceiver;
 import dev.holdfast.vrrp.engine.netlink.Link;
 import dev.holdfast.vrrp.engine.raw.ProbePacket;
 import dev.holdfast.vrrp.engine.raw.RawSocket;
+import dev.holdfast.vrrp.engine.raw.ReceivedDatagram;
 import dev.holdfast.vrrp.engine.spec.Transport;
 import dev.holdfast.vrrp.engine.spec.VipAddress;
 import dev.holdfast.vrrp.net.IpAddress;
 import dev.holdfast.vrrp.net.IpFamily;
-import dev.holdfast.vrrp.wire.AdvertisementCodec;
+import dev.holdfast.vrrp.wire.Advertisement;
 import dev.holdfast.vrrp.wire.AdvertisementReader;
 import dev.holdfast.vrrp.wire.RejectReason;
 import java.nio.ByteBuffer;
@@ -258,7 +260,7 @@ public final class AdvertDispatcher {
         }
         long sourceHigh = from.sourceHigh();
         long sourceLow = from.sourceLow();
-        boolean onLink = from.hopLimit() == AdvertisementCodec.HOP_LIMIT;
+        boolean onLink = from.hopLimit() == Advertisement.HOP_LIMIT;
         if (instance.received(now, from.arrivedNanos(now), from) != null && onLink) {
             refusedHigh = sourceHigh;
             refusedLow = sourceLow;
@@ -334,5 +336,18 @@ public final class AdvertDispatcher {
             socket.close();
             socket = null;
         }
+    }
+
+    /** An instance, as the dispatcher sees it. */
+    public interface AdvertReceiver extends ClaimReceiver {
+        /** Handles a datagram with its virtual router id; returns why it was refused, or null. Must not allocate. */
+        @Nullable
+        RejectReason received(long at, long arrived, ReceivedDatagram from);
+
+        /** Whether the datagram is for this instance, when several share a virtual router id. */
+        boolean isMeant(RawSocket by);
+
+        /** Whether the flood filter must let this sender pass. */
+        boolean mustHear(long sourceHigh, long sourceLow);
     }
 }

@@ -3,12 +3,12 @@ package dev.holdfast.vrrp.engine.advert;
 import dev.holdfast.vrrp.engine.host.HostNetwork;
 import dev.holdfast.vrrp.engine.raw.ReceivedDatagram;
 import dev.holdfast.vrrp.engine.spec.InstanceSpec;
-import dev.holdfast.vrrp.engine.spec.ReceiveChecks;
+import dev.holdfast.vrrp.engine.spec.InstanceSpec.ReceiveChecks;
 import dev.holdfast.vrrp.engine.spec.Transport;
 import dev.holdfast.vrrp.engine.spec.VipAddress;
 import dev.holdfast.vrrp.net.IpAddress;
 import dev.holdfast.vrrp.net.IpFamily;
-import dev.holdfast.vrrp.wire.AdvertisementCodec;
+import dev.holdfast.vrrp.wire.Advertisement;
 import dev.holdfast.vrrp.wire.AdvertisementReader;
 import dev.holdfast.vrrp.wire.Authentication;
 import dev.holdfast.vrrp.wire.RejectReason;
@@ -84,9 +84,9 @@ public final class AdvertFilter {
     RejectReason checkPath(
             IpFamily family, long sourceHigh, long sourceLow, long destinationHigh, long destinationLow, int hopLimit) {
         Transport.Peer peer = peer(family, sourceHigh, sourceLow);
-        int strangersMin = peers == null || peersOnly ? AdvertisementCodec.HOP_LIMIT : 0;
+        int strangersMin = peers == null || peersOnly ? Advertisement.HOP_LIMIT : 0;
         int min = peer == null ? strangersMin : peer.minHopLimit();
-        int max = peer == null ? AdvertisementCodec.HOP_LIMIT : peer.maxHopLimit();
+        int max = peer == null ? Advertisement.HOP_LIMIT : peer.maxHopLimit();
         if (hopLimit < min || hopLimit > max) {
             return RejectReason.TTL;
         }

@@ -1,16 +1,25 @@
 package dev.holdfast.vrrp.engine.advert;
 
 import dev.holdfast.vrrp.engine.ffi.Errno;
+import dev.holdfast.vrrp.engine.raw.AdvertFrames;
 import dev.holdfast.vrrp.engine.raw.RawSocket;
 import dev.holdfast.vrrp.engine.raw.SendBatch;
 import dev.holdfast.vrrp.engine.spec.InstanceSpec;
+import dev.holdfast.vrrp.engine.spec.Transport;
+import dev.holdfast.vrrp.fsm.RouterSettings;
 import dev.holdfast.vrrp.fsm.VirtualRouter;
 import dev.holdfast.vrrp.fsm.VrrpState;
 import dev.holdfast.vrrp.net.IpAddress;
+import dev.holdfast.vrrp.wire.Advertisement;
+import java.util.List;
 import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
 
-/** Decides what one instance sends, and through which socket: adverts, challenges and their answers. Use it only on the event loop. */
-public final class AdvertPublisher {
+/**
+ * Sends what one instance has to say: adverts, challenges and their answers. Each advert is encoded once, before it is
+ * needed, and sent many times. Use it only on the event loop.
+ */
+public final class AdvertPublisher implements SendBatch.Sender {
     /** Limits how often old packets trigger the question whether a MASTER is alive. */
     private static final int QUESTIONS_PER_INTERVAL = 8;
 
@@ -21,10 +30,30 @@ public final class AdvertPublisher {
     private final SendingInterface link;
     private final VirtualRouter router;
     private final AdvertSigner signer;
-    private final AdvertSender sender;
     private final Consumer<String> errors;
     private InstanceSpec spec;
     private long askAgainAtNanos = Long.MIN_VALUE;
+
+    private @Nullable AdvertFrames frames;
+    private int framesPriority;
+    private int framesIfindex;
+    private @Nullable AdvertFrames resignation;
+    private long sent;
+    private long resignations;
+
+    /** The priority of the last advert, and whether it is counted: it is not if it failed, for one destination or for all. */
+    private int lastPriority;
+
+    private boolean counted;
+
+    /** The group, or the peers, that the last advert was for. */
+    private int destinations;
+
+    /** The number of destinations for which sending failed. */
+    private int failures;
+
+    /** The number of earlier adverts in a row that failed for all destinations. */
+    private int unsent;
 
     /** @param errors receives a sentence for each failure */
     public AdvertPublisher(
@@ -41,30 +70,25 @@ public final class AdvertPublisher {
         this.spec = spec;
         this.errors = errors;
         this.signer = new AdvertSigner(spec);
-        this.sender = new AdvertSender(signer, outbox, this::failed);
     }
 
     /** Applies a new spec for the same virtual router. */
     public void configure(InstanceSpec changed) {
         spec = changed;
         signer.configure(changed);
-        sender.forget();
-    }
-
-    /** The encoded adverts and their counters. */
-    public AdvertSender sender() {
-        return sender;
+        forget();
     }
 
     AdvertSigner signer() {
         return signer;
     }
 
-    /** Encodes the adverts in advance, so that a take-over does not wait for that. */
+    /** Encodes the advert and the resignation in advance, so that a take-over does not wait for that. */
     public void prepare() {
         IpAddress from = link.source();
         if (from != null && link.canSpeak() && router.state() != VrrpState.INIT) {
-            sender.prepare(spec, from, link.sendIfindex(), router.effectivePriority());
+            frames(from, link.sendIfindex(), router.effectivePriority());
+            frames(from, link.sendIfindex(), 0);
         }
     }
 
@@ -81,11 +105,11 @@ public final class AdvertPublisher {
         }
         raiseVirtualMac();
         if (batched) {
-            sender.post(spec, socket, from, link.sendIfindex(), priority);
+            post(socket, from, link.sendIfindex(), priority);
         } else {
             // Separately from queued adverts: they share a buffer, which is signed again.
             outbox.flush();
-            sender.post(spec, socket, from, link.sendIfindex(), priority);
+            post(socket, from, link.sendIfindex(), priority);
             outbox.flush();
         }
     }
@@ -105,9 +129,9 @@ public final class AdvertPublisher {
         if (socket == null || from == null || !link.canSpeak()) {
             return false;
         }
-        sender.post(spec, socket, from, link.sendIfindex(), LOWEST_PRIORITY);
+        post(socket, from, link.sendIfindex(), LOWEST_PRIORITY);
         outbox.flush();
-        return !sender.reachedNobody();
+        return !reachedNobody();
     }
 
     /** Asks whether a MASTER is alive. Only a fresh answer distinguishes a wrong clock from a replay. */
@@ -122,7 +146,7 @@ public final class AdvertPublisher {
         outbox.flush();
         if (signer.ask()) {
             // Never from a virtual MAC: the switch would take this host for the MASTER.
-            sender.post(spec, socket, from, socket.ifindex(), router.effectivePriority());
+            post(socket, from, socket.ifindex(), router.effectivePriority());
             outbox.flush();
         }
     }
@@ -140,11 +164,117 @@ public final class AdvertPublisher {
         askAgainAtNanos = now + router.activeIntervalNanos() / QUESTIONS_PER_INTERVAL;
     }
 
-    private void failed(int failure) {
+    /** How many adverts were sent. */
+    public long sent() {
+        return sent;
+    }
+
+    /** How many of them were of priority 0. */
+    public long resignations() {
+        return resignations;
+    }
+
+    /** Queues an advertisement to every destination for the next flush. */
+    private void post(RawSocket socket, IpAddress source, int ifindex, int priority) {
+        AdvertFrames ready = frames(source, ifindex, priority);
+        lastPriority = priority;
+        unsent = reachedNobody() ? unsent + 1 : 0;
+        failures = 0;
+        destinations = ready.destinations();
+        counted = destinations > 0;
+        count(1);
+        ready.post(outbox, socket);
+    }
+
+    @Override
+    public void sendFailed(int failure) {
+        count(-1);
+        counted = false;
+        failures++;
         // The right to send was there when the socket was opened.
         String cause = Errno.EPERM.is(failure)
                 ? "EPERM, a packet filter of this host (nftables, iptables) drops IP protocol 112"
                 : Errno.describe(failure);
         errors.accept("an advertisement could not be sent on " + spec.interfaceName() + ": " + cause);
+    }
+
+    /** Whether the other routers must consider this MASTER down, because none of its latest adverts left this host. */
+    boolean isUnheard() {
+        return unsent >= RouterSettings.USUAL_DOWN_TIMER_ADVERTS && reachedNobody();
+    }
+
+    /** Whether the last advert, if it has left the outbox, could be sent to no destination. */
+    private boolean reachedNobody() {
+        return failures > 0 && failures == destinations;
+    }
+
+    private void count(int change) {
+        if (counted) {
+            sent += change;
+            resignations += lastPriority == 0 ? change : 0;
+        }
+    }
+
+    private AdvertFrames frames(IpAddress source, int ifindex, int priority) {
+        if (priority == 0) {
+            if (resignation == null) {
+                resignation = framesOf(source, ifindex, 0);
+            }
+            return resignation;
+        }
+        AdvertFrames current = frames;
+        if (current == null || framesPriority != priority || framesIfindex != ifindex) {
+            if (current != null) {
+                close(current);
+            }
+            current = framesOf(source, ifindex, priority);
+            frames = current;
+            framesPriority = priority;
+            framesIfindex = ifindex;
+        }
+        return current;
+    }
+
+    private AdvertFrames framesOf(IpAddress source, int ifindex, int priority) {
+        AdvertFrames.Way way = switch (spec.transport()) {
+            case Transport.Multicast multicast ->
+                new AdvertFrames.Way(
+                        source,
+                        List.of(multicast.group(spec.family())),
+                        ifindex,
+                        Advertisement.HOP_LIMIT,
+                        !spec.v3ChecksumAsV2(),
+                        false);
+            case Transport.Unicast unicast ->
+                new AdvertFrames.Way(
+                        source,
+                        // All hosts may have the same list: this one's own address is no peer.
+                        unicast.peers().stream()
+                                .map(Transport.Peer::address)
+                                .filter(peer -> !peer.equals(source))
+                                .toList(),
+                        ifindex,
+                        unicast.hopLimit(),
+                        !spec.v3ChecksumAsV2(),
+                        unicast.oldChecksum());
+        };
+        return new AdvertFrames(spec.advertisement(priority), way, signer.hmac(), this);
+    }
+
+    /** Drops the encoded adverts, because their content or source changed. */
+    public void forget() {
+        if (frames != null) {
+            close(frames);
+            frames = null;
+        }
+        if (resignation != null) {
+            close(resignation);
+            resignation = null;
+        }
+    }
+
+    private void close(AdvertFrames old) {
+        outbox.flush();
+        old.close();
     }
 }

@@ -1,6 +1,6 @@
 package dev.holdfast.vrrp.engine.advert;
 
-import dev.holdfast.vrrp.engine.status.RefusedSender;
+import dev.holdfast.vrrp.engine.status.InstanceStatus.RefusedSender;
 import dev.holdfast.vrrp.net.IpAddress;
 import dev.holdfast.vrrp.net.IpFamily;
 import dev.holdfast.vrrp.wire.RejectReason;

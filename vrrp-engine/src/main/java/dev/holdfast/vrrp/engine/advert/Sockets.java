@@ -3,7 +3,7 @@ package dev.holdfast.vrrp.engine.advert;
 import dev.holdfast.vrrp.engine.ffi.Libc;
 import dev.holdfast.vrrp.engine.ffi.SystemCallException;
 import dev.holdfast.vrrp.engine.neighbours.AddressClaimSocket;
-import dev.holdfast.vrrp.engine.neighbours.AddressClaimSocketFactory;
+import dev.holdfast.vrrp.engine.neighbours.AddressClaimSocket.AddressClaimSocketFactory;
 import dev.holdfast.vrrp.engine.neighbours.ArpListener;
 import dev.holdfast.vrrp.engine.neighbours.NeighborListener;
 import dev.holdfast.vrrp.engine.raw.RawSocket;

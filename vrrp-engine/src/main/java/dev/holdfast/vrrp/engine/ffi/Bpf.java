@@ -1,5 +1,7 @@
 package dev.holdfast.vrrp.engine.ffi;
 
+import java.lang.foreign.Arena;
+
 /** Instructions of classic BPF (linux/filter.h); each is a long: code (16 bits), jump if true (8), if false (8), operand (32). */
 public final class Bpf {
     public static final int LOAD_WORD = 0x20;
@@ -37,5 +39,12 @@ public final class Bpf {
     /** A load from an offset of the packet, in network byte order. */
     public static long load(int code, int offset) {
         return instruction(code, 0, 0, offset);
+    }
+
+    /** Makes the program the socket's filter: 0, or -errno. */
+    public static int attach(Libc libc, int fd, long... program) {
+        try (Arena scratch = Arena.ofConfined()) {
+            return libc.setsockopt(fd, Linux.SOL_SOCKET, Linux.SO_ATTACH_FILTER, Layouts.sockFprog(scratch, program));
+        }
     }
 }

@@ -1,5 +1,6 @@
 package dev.holdfast.vrrp.engine.host;
 
+import dev.holdfast.vrrp.engine.host.VirtualMacLink.VirtualMacAlias;
 import dev.holdfast.vrrp.engine.netlink.HostAddress;
 import dev.holdfast.vrrp.engine.netlink.Link;
 import dev.holdfast.vrrp.engine.netlink.NetlinkMessage;

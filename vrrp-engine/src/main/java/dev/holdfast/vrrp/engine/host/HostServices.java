@@ -16,15 +16,12 @@ public interface HostServices {
     HostNetwork network();
 
     /** Changes addresses. */
-    VipKeeper vips();
-
-    /** Changes routes and rules. */
-    RoutingKeeper.RoutingTables routing();
+    AddressInstaller vips();
 
     /** Sets promote_secondaries. */
     SecondaryPromotion promotion();
 
-    /** Reads and changes links. */
+    /** Reads and changes links, routes and rules. */
     NetlinkClient requests();
 
     /** Changes the ARP settings of interfaces below virtual MACs. */

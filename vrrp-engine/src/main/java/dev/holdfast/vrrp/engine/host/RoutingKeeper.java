@@ -2,8 +2,7 @@ package dev.holdfast.vrrp.engine.host;
 
 import dev.holdfast.vrrp.engine.ffi.Errno;
 import dev.holdfast.vrrp.engine.netlink.Link;
-import dev.holdfast.vrrp.engine.netlink.RouteEntry;
-import dev.holdfast.vrrp.engine.netlink.RuleEntry;
+import dev.holdfast.vrrp.engine.netlink.NetlinkClient;
 import dev.holdfast.vrrp.engine.spec.Routing;
 import dev.holdfast.vrrp.engine.spec.VirtualRoute;
 import java.util.ArrayList;
@@ -17,20 +16,6 @@ import java.util.Set;
  * adding what exists already changes nothing and says so, and so does removing what is gone.
  */
 public final class RoutingKeeper {
-    /** The changes of the kernel's tables; results are 0 or -errno. */
-    public interface RoutingTables {
-        int add(RouteEntry route);
-
-        int remove(RouteEntry route);
-
-        int add(RuleEntry rule);
-
-        int remove(RuleEntry rule);
-
-        /** A failed result as text. */
-        String describe(int failure);
-    }
-
     /**
      * The result of checking the routes and rules.
      *
@@ -40,15 +25,15 @@ public final class RoutingKeeper {
     record Outcome(List<String> vanished, List<String> failed) {}
 
     private final HostNetwork network;
-    private final RoutingTables tables;
+    private final NetlinkClient requests;
     private final Set<Object> held = new LinkedHashSet<>();
 
     /** Whether there may be something to remove. True at first, because of leftovers from an earlier run. */
     private boolean unclear = true;
 
-    RoutingKeeper(HostNetwork network, RoutingTables tables) {
+    RoutingKeeper(HostNetwork network, NetlinkClient requests) {
         this.network = network;
-        this.tables = tables;
+        this.requests = requests;
     }
 
     /** Adds what is not there. */
@@ -59,13 +44,13 @@ public final class RoutingKeeper {
         }
         unclear = true;
         wanted.routes().forEach(route -> added(route, add(route), outcome));
-        wanted.rules().forEach(rule -> added(rule, tables.add(rule.entry()), outcome));
+        wanted.rules().forEach(rule -> added(rule, requests.addRule(rule.entry()), outcome));
         return outcome;
     }
 
     private int add(VirtualRoute route) {
         boolean missing = route.devices().anyMatch(name -> network.link(name) == null);
-        return missing ? -Errno.ENODEV.number() : tables.add(route.entry(this::ifindexOf));
+        return missing ? -Errno.ENODEV.number() : requests.addRoute(route.entry(this::ifindexOf));
     }
 
     private void added(Object what, int result, Outcome outcome) {
@@ -76,7 +61,7 @@ public final class RoutingKeeper {
         } else if (Errno.EEXIST.is(result)) {
             held.add(what);
         } else {
-            outcome.failed().add(what + " could not be added: " + tables.describe(result));
+            outcome.failed().add(what + " could not be added: " + requests.describe(result));
         }
     }
 
@@ -86,11 +71,11 @@ public final class RoutingKeeper {
         if (unwanted.isEmpty() || !unclear) {
             return outcome;
         }
-        unwanted.rules().reversed().forEach(rule -> removed(rule, tables.remove(rule.entry()), outcome));
+        unwanted.rules().reversed().forEach(rule -> removed(rule, requests.removeRule(rule.entry()), outcome));
         for (VirtualRoute route : unwanted.routes().reversed()) {
             // A route goes with its interface. An IPv6 multipath route keeps its other hops, so it is still removed.
             boolean gone = route.device().isPresent() && ifindexOf(route.device()) == 0;
-            removed(route, gone ? 0 : tables.remove(route.entry(this::ifindexOf)), outcome);
+            removed(route, gone ? 0 : requests.removeRoute(route.entry(this::ifindexOf)), outcome);
         }
         unclear = !outcome.failed().isEmpty();
         return outcome;
@@ -106,7 +91,7 @@ public final class RoutingKeeper {
                 || Errno.EAFNOSUPPORT.is(result)
                 || Errno.EOPNOTSUPP.is(result);
         if (!gone) {
-            outcome.failed().add(what + " could not be removed: " + tables.describe(result));
+            outcome.failed().add(what + " could not be removed: " + requests.describe(result));
         }
     }
 

@@ -18,7 +18,7 @@ import java.util.Set;
  */
 public final class SecondaryPromotion {
     private final NetlinkClient requests;
-    private final Map<Integer, Set<InstanceAddresses>> instancesByLink = new HashMap<>();
+    private final Map<Integer, Set<VipKeeper>> instancesByLink = new HashMap<>();
     private final Set<Integer> setHere = new HashSet<>();
 
     /** Changes the setting through the given client. */
@@ -31,8 +31,8 @@ public final class SecondaryPromotion {
      *
      * @return what went wrong, as text
      */
-    Optional<String> keep(InstanceAddresses instance, Link link) {
-        Set<InstanceAddresses> instances = instancesByLink.get(link.index());
+    Optional<String> keep(VipKeeper instance, Link link) {
+        Set<VipKeeper> instances = instancesByLink.get(link.index());
         if (instances == null) {
             if (Ipv4Conf.PROMOTE_SECONDARIES.read(link.name()) == 0) {
                 int result = set(link.index(), 1);
@@ -50,7 +50,7 @@ public final class SecondaryPromotion {
     }
 
     /** The instance is gone; the last one puts back what was there before. */
-    void leave(InstanceAddresses instance) {
+    void leave(VipKeeper instance) {
         instancesByLink.entrySet().removeIf(entry -> {
             boolean last = entry.getValue().remove(instance) && entry.getValue().isEmpty();
             if (last && setHere.remove(entry.getKey())) {

@@ -1,257 +1,339 @@
 package dev.holdfast.vrrp.engine.host;
 
-import dev.holdfast.vrrp.engine.ffi.Errno;
-import dev.holdfast.vrrp.engine.netlink.AddressRequest;
+import dev.holdfast.vrrp.engine.loop.EngineLoop;
 import dev.holdfast.vrrp.engine.netlink.HostAddress;
-import dev.holdfast.vrrp.engine.netlink.NetlinkMessage;
-import dev.holdfast.vrrp.engine.spec.AddressOptions;
+import dev.holdfast.vrrp.engine.netlink.Link;
+import dev.holdfast.vrrp.engine.spec.InstanceSpec;
 import dev.holdfast.vrrp.engine.spec.VipAddress;
-import dev.holdfast.vrrp.net.IpAddress;
+import dev.holdfast.vrrp.engine.status.InstanceErrorLog;
+import dev.holdfast.vrrp.fsm.RouterSettings;
+import dev.holdfast.vrrp.fsm.TimerMath;
 import dev.holdfast.vrrp.net.IpFamily;
-import java.util.ArrayList;
+import java.nio.file.Path;
 import java.util.List;
-import java.util.function.Consumer;
-import java.util.function.IntConsumer;
+import java.util.Locale;
+import java.util.function.IntSupplier;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /**
- * Keeps virtual addresses where they belong: on the interface if and only if the instance is MASTER. It does not
- * remember what it did; it compares what should be with what is and fixes the difference, so it may be called at any
- * time.
+ * The addresses of one instance, on their interfaces if and only if it is MASTER. Failures are reported and retried.
+ *
+ * <p>They have a lifetime and are renewed while MASTER, so that the kernel removes them from a host whose agent was
+ * killed, stopped or hangs. Renewal happens after one third to two thirds of the lifetime.
  */
-public final class VipKeeper {
-    /** The changes of the kernel's table; results are 0 or -errno. */
-    public interface AddressTable {
-        int add(AddressRequest address);
+public final class VipKeeper implements AddressInstaller.Devices {
+    private static final long RETRY_NANOS = 1_000_000_000;
 
-        /** Renews asynchronously. A renewal requested before a removal never runs after it. */
-        void renew(AddressRequest address, IntConsumer result);
+    private final HostServices host;
+    private final IntSupplier defaultIfindex;
+    private final InstanceErrorLog troubles;
+    private InstanceSpec spec;
+    private List<VipAddress> all;
+    private final RoutingKeeper routing;
+    private final AddressRepairLimit repairs = new AddressRepairLimit();
+    private final AddressRemovalCause remover = new AddressRemovalCause(Path.of("/"));
+    private long retryAtNanos = Long.MAX_VALUE;
+    private long renewAtNanos = Long.MAX_VALUE;
+    private long renewedAtNanos;
 
-        int remove(int ifindex, IpAddress address, int prefixLength);
+    /** The MACs of their interfaces, as announced to the neighbours. */
+    private List<Long> macs = List.of();
+
+    /** The link that they were last added to. They are still there if it was renamed. */
+    private int placedOn;
+
+    /** Uses {@code defaultIfindex} for addresses that name no other device. */
+    public VipKeeper(
+            HostServices host, IntSupplier defaultIfindex, InstanceErrorLog troubles, InstanceSpec spec) {
+        this.host = host;
+        this.defaultIfindex = defaultIfindex;
+        this.troubles = troubles;
+        this.spec = spec;
+        this.all = allOf(spec);
+        this.routing = new RoutingKeeper(host.network(), host.requests());
     }
 
-    /** Which interface each address belongs on. */
-    @FunctionalInterface
-    interface Devices {
-        /** The interface; 0 while there is none. */
-        int ifindexOf(VipAddress vip);
-    }
-
-    /**
-     * The result of checking the addresses.
-     *
-     * @param added now on the interface and not before
-     * @param removed now off the interface
-     * @param failed what could not be done, with -errno
-     */
-    record Outcome(List<VipAddress> added, List<HostAddress> removed, List<Failure> failed) {
-        boolean isComplete() {
-            return failed.isEmpty();
-        }
-    }
-
-    /**
-     * A change that the kernel refused.
-     *
-     * @param address which
-     * @param change what was tried
-     * @param result -errno
-     */
-    record Failure(VipAddress address, Change change, int result) {
-        @Override
-        public String toString() {
-            return address + " could not be " + change.participle + ": " + Errno.describe(result);
-        }
-    }
-
-    /** What can be done to an address. */
-    enum Change {
-        ADD("added"),
-        RENEW("renewed"),
-        REMOVE("removed");
-
-        private final String participle;
-
-        Change(String participle) {
-            this.participle = participle;
-        }
-    }
-
-    private static final Outcome NOTHING = new Outcome(List.of(), List.of(), List.of());
-
-    private final HostNetwork network;
-    private final AddressTable table;
-
-    /** Reads addresses from {@code network} and changes them through {@code table}. */
-    public VipKeeper(HostNetwork network, AddressTable table) {
-        this.network = network;
-        this.table = table;
-    }
-
-    /**
-     * Adds every missing address, and adopts an existing one with any prefix. An address that failed duplicate address
-     * detection, because the previous MASTER had it, is added again.
-     */
-    Outcome hold(Devices devices, List<VipAddress> addresses, int lifetimeSeconds) {
-        List<VipAddress> missing = addresses.stream()
-                .filter(vip -> !network.uses(devices.ifindexOf(vip), vip.address()))
+    private static List<VipAddress> allOf(InstanceSpec spec) {
+        return Stream.concat(spec.addresses().stream(), spec.excludedAddresses().stream())
+                .distinct()
                 .toList();
-        if (missing.isEmpty()) {
-            return NOTHING;
+    }
+
+    /** Advertised and excluded ones, in the order of the configuration. */
+    public List<VipAddress> all() {
+        return all;
+    }
+
+    /** Those that are on their interfaces now. */
+    public List<VipAddress> held() {
+        return all.stream().filter(this::has).toList();
+    }
+
+    /** Whether an address is on its interface. */
+    private boolean has(VipAddress vip) {
+        int ifindex = ifindexOf(vip);
+        return ifindex != 0 && host.network().has(ifindex, vip.address());
+    }
+
+    @Override
+    public int ifindexOf(VipAddress vip) {
+        if (vip.options().device().isEmpty()) {
+            return defaultIfindex.getAsInt();
         }
-        Outcome outcome = empty();
-        for (VipAddress vip : missing) {
-            int ifindex = devices.ifindexOf(vip);
-            if (ifindex == 0) {
-                outcome.failed().add(new Failure(vip, Change.ADD, -Errno.ENODEV.number()));
-                continue;
-            }
-            HostAddress refused =
-                    network.find(ifindex, vip.address()).stream().findFirst().orElse(null);
-            if (refused != null) {
-                table.remove(ifindex, refused.address(), refused.prefixLength());
-                network.accept(new NetlinkMessage.AddressGone(refused, 0));
-            }
-            AddressRequest request = refused == null || refused.isOurs()
-                    ? request(entryFor(ifindex, vip), vip, lifetimeSeconds)
-                    : AddressRequest.of(asBefore(refused), 0);
-            HostAddress entry = request.entry();
-            int result = table.add(request);
-            if (result == 0) {
-                network.accept(new NetlinkMessage.AddressIs(entry));
-            } else if (Errno.EEXIST.is(result) && !network.has(ifindex, vip.address())) {
-                // Another program added it first. A kernel event will show who owns it.
-                network.accept(new NetlinkMessage.AddressIs(new HostAddress(
-                        ifindex, entry.address(), entry.prefixLength(), entry.flags(), entry.scope(), 0)));
-            }
-            if (result == 0) {
-                outcome.added().add(vip);
-            } else if (!Errno.EEXIST.is(result)) {
-                outcome.failed().add(new Failure(vip, Change.ADD, result));
-            }
+        Link link = host.network().link(spec.deviceOf(vip));
+        return link == null ? 0 : link.index();
+    }
+
+    /** When {@link #mend} is to try again; {@link Long#MAX_VALUE}: never. */
+    public long retryAtNanos() {
+        return retryAtNanos;
+    }
+
+    /** When {@link #renew} is due; {@link Long#MAX_VALUE}: never. */
+    public long renewAtNanos() {
+        return renewAtNanos;
+    }
+
+    /** Releases the addresses, routes and rules that the next spec does not have. */
+    public void giveUp(long now, InstanceSpec next) {
+        tellFailures(now, routing.configure(spec.routing(), next.routing()));
+        List<VipAddress> kept = allOf(next);
+        release(now, all.stream().filter(vip -> !kept.contains(vip)).toList());
+    }
+
+    /** Applies a new spec. Whatever it no longer contains is already released. */
+    public void configure(InstanceSpec changed) {
+        if (!changed.promoteSecondaries()) {
+            host.promotion().leave(this);
         }
-        return outcome;
+        spec = changed;
+        all = allOf(changed);
+    }
+
+    /** Adds missing addresses and gives existing ones the configured lifetime. */
+    public void hold(long now) {
+        retryAtNanos = Long.MAX_VALUE;
+        placedOn = defaultIfindex.getAsInt();
+        macs = macs();
+        AddressInstaller.Outcome outcome = host.vips().hold(this, all, lifetimeSeconds());
+        tellFailures(now, outcome);
+        if (outcome.added().size() < all.size()) {
+            host.vips().renew(this, all, lifetimeSeconds(), this::renewalRefused);
+        }
+        renewed(now);
+        holdRouting(now);
     }
 
     /**
-     * Renews the lifetime of every existing address that is ours. A DHCP lease is not ours.
-     *
-     * @param refused receives failures later
+     * After the addresses, one of which may be a route's source. Polled once a second, because no events arrive for
+     * them.
      */
-    void renew(Devices devices, List<VipAddress> addresses, int lifetimeSeconds, Consumer<Failure> refused) {
-        // No iterator and no lists: this runs often and rarely has anything to report.
-        for (int j = 0; j < addresses.size(); j++) {
-            VipAddress vip = addresses.get(j);
-            int ifindex = devices.ifindexOf(vip);
-            for (int i = 0; i < network.size(); i++) {
-                HostAddress entry = network.entry(i);
-                if (entry.ifindex() != ifindex || !vip.address().equals(entry.address()) || !entry.isOurs()) {
-                    continue;
+    private void holdRouting(long now) {
+        if (spec.routing().isEmpty()) {
+            return;
+        }
+        RoutingKeeper.Outcome outcome = routing.hold(spec.routing());
+        if (!outcome.vanished().isEmpty()) {
+            troubles.tell(now, join(outcome.vanished()) + " vanished while MASTER; put back");
+        }
+        tellFailures(now, outcome);
+        retryAtNanos = Math.min(retryAtNanos, now + RETRY_NANOS);
+    }
+
+    /** Renews the lifetimes; only for a MASTER. */
+    public void renew(long now) {
+        if (hasExpired(now)) {
+            troubles.tell(now, join(all) + " " + howItVanished(now, all) + "; put back");
+        }
+        host.vips().renew(this, all, lifetimeSeconds(), this::renewalRefused);
+        renewed(now);
+    }
+
+    private void renewalRefused(AddressInstaller.Failure failure) {
+        tellFailure(EngineLoop.now(), failure);
+    }
+
+    private void renewed(long now) {
+        renewedAtNanos = now;
+        renewAtNanos = spec.vipLifetime().isZero() ? Long.MAX_VALUE : now + renewAfterNanos(spec);
+    }
+
+    /**
+     * When a third of the lifetime has passed. With fast adverts, where the lifetime is many times Master_Down_Interval,
+     * later, up to two thirds: a MASTER that is late by Master_Down_Interval has lost its role anyhow, and what is left is
+     * still three times that.
+     */
+    static long renewAfterNanos(InstanceSpec spec) {
+        long lifetimeNanos = spec.vipLifetime().toNanos();
+        long masterDownNanos = TimerMath.masterDownNanos(
+                spec.version(), spec.priority(), spec.advertInterval().toNanos());
+        return Math.clamp(lifetimeNanos - 3 * masterDownNanos, lifetimeNanos / 3, lifetimeNanos * 2 / 3);
+    }
+
+    private int lifetimeSeconds() {
+        return (int) spec.vipLifetime().toSeconds();
+    }
+
+    /** Removes the addresses from their interfaces. */
+    public void release(long now) {
+        renewAtNanos = Long.MAX_VALUE;
+        retryAtNanos = Long.MAX_VALUE;
+        tellFailures(now, routing.release(spec.routing()));
+        if (!isOwner()) {
+            host.vips().releaseUnknown(this, all);
+        }
+        release(now, all);
+    }
+
+    /** Stops repairs until the release. */
+    public void leaveAsTheyAre() {
+        retryAtNanos = Long.MAX_VALUE;
+    }
+
+    /** Restores the settings that the instance changed. */
+    public void close() {
+        host.promotion().leave(this);
+    }
+
+    private void release(long now, List<VipAddress> addresses) {
+        if (placedOn != 0 && placedOn != defaultIfindex.getAsInt()) {
+            tellFailures(
+                    now,
+                    host.vips().release(vip -> vip.options().device().isEmpty() ? placedOn : 0, addresses, isOwner()));
+        }
+        tellFailures(now, host.vips().release(this, addresses, isOwner()));
+    }
+
+    /**
+     * Repairs changes that others made to the addresses, and retries failed changes.
+     *
+     * @return whether an address was put back, or is at another MAC now, so that it must be announced
+     */
+    public boolean mend(long now, boolean master) {
+        retryAtNanos = Long.MAX_VALUE;
+        if (spec.promoteSecondaries()) {
+            promoteSecondaries(now);
+        }
+        if (master) {
+            if (now < repairs.nextAtNanos()) {
+                // A program that keeps removing the address must not delay the adverts.
+                retryAtNanos = repairs.nextAtNanos();
+                return false;
+            }
+            AddressInstaller.Outcome outcome = host.vips().hold(this, all, lifetimeSeconds());
+            if (!outcome.added().isEmpty()) {
+                troubles.tell(
+                        now,
+                        join(outcome.added()) + " " + howItVanished(now, outcome.added())
+                                + (hasExpired(now) ? "" : remover(outcome))
+                                + (repairs.isExceeded()
+                                        ? "; it keeps vanishing, put back once a second"
+                                        : "; put back"));
+                repairs.repaired(now);
+                if (outcome.added().size() == all.size()) {
+                    renewed(now);
                 }
-                table.renew(request(entry, vip, lifetimeSeconds), result -> {
-                    if (result < 0) {
-                        refused.accept(new Failure(vip, Change.RENEW, result));
-                    }
-                });
             }
+            tellFailures(now, outcome);
+            holdRouting(now);
+            List<Long> told = macs;
+            macs = macs();
+            return !outcome.added().isEmpty() || !macs.equals(told);
         }
+        tellFailures(now, routing.release(spec.routing()));
+        AddressInstaller.Outcome outcome = host.vips().release(this, all, isOwner());
+        if (!outcome.removed().isEmpty()) {
+            troubles.tell(
+                    now,
+                    join(outcome.removed()) + " was on " + devices(vipsOf(outcome.removed()))
+                            + " although this host is not MASTER; removed");
+        }
+        tellFailures(now, outcome);
+        return false;
     }
 
-    private static AddressRequest request(HostAddress entry, VipAddress vip, int lifetimeSeconds) {
-        AddressOptions options = vip.options();
-        return new AddressRequest(entry, options.label(), options.broadcast(), lifetimeSeconds, vip.isDeprecated());
-    }
-
-    /**
-     * Takes every address off the interface that is there. One that is the host's own is left: as the owner (priority 255)
-     * what somebody else configured, and always an address without which the instance's interface would have none.
-     *
-     * @param owner whether the instance owns its addresses
-     */
-    Outcome release(Devices devices, List<VipAddress> addresses, boolean owner) {
-        List<VipAddress> present = addresses.stream()
-                .filter(vip -> network.has(devices.ifindexOf(vip), vip.address()))
+    private List<Long> macs() {
+        return all.stream()
+                .map(vip -> host.network().link(ifindexOf(vip)))
+                .map(link -> link == null ? 0 : link.mac())
                 .toList();
-        if (present.isEmpty()) {
-            return NOTHING;
-        }
-        Outcome outcome = empty();
-        for (VipAddress vip : present) {
-            int ifindex = devices.ifindexOf(vip);
-            // Another device may well have no address but the virtual ones.
-            boolean elsewhere = vip.options().device().isPresent() || network.isVirtualMac(ifindex);
-            for (HostAddress entry : network.find(ifindex, vip.address())) {
-                if (!entry.isOurs() && (owner || (!elsewhere && isOnlyOne(entry)))) {
-                    continue;
-                }
-                int result = table.remove(entry.ifindex(), entry.address(), entry.prefixLength());
-                boolean gone = result == 0 || Errno.EADDRNOTAVAIL.is(result) || Errno.ENODEV.is(result);
-                if (gone) {
-                    network.accept(new NetlinkMessage.AddressGone(entry, 0));
-                } else {
-                    outcome.failed().add(new Failure(vip, Change.REMOVE, result));
-                }
-                if (result == 0) {
-                    outcome.removed().add(entry);
-                }
-            }
-        }
-        return outcome;
     }
 
-    /**
-     * Removes addresses that may exist unnoticed; call it before {@link #release}. A renewal puts back an address that
-     * was just removed, and no event reports that.
-     */
-    void releaseUnknown(Devices devices, List<VipAddress> addresses) {
-        for (VipAddress vip : addresses) {
-            int ifindex = devices.ifindexOf(vip);
-            if (ifindex != 0 && !network.has(ifindex, vip.address())) {
-                // Usually the address is not there, and the kernel says so.
-                table.remove(ifindex, vip.address(), vip.prefixLength());
+    private void promoteSecondaries(long now) {
+        for (VipAddress vip : all) {
+            Link link = vip.address().family() == IpFamily.IPV4 ? host.network().link(ifindexOf(vip)) : null;
+            if (link != null) {
+                host.promotion().keep(this, link).ifPresent(failure -> troubles.tell(now, failure));
             }
         }
     }
 
-    /**
-     * What is to be added. Another address of the same IPv6 prefix has a route already, and the kernel would give that one
-     * the lifetime of ours: it would vanish with us. A second route over a macvlan beside that of the interface below would
-     * only draw traffic away from the latter.
-     */
-    private HostAddress entryFor(int ifindex, VipAddress vip) {
-        boolean ipv6 = vip.address().family() == IpFamily.IPV6;
-        // A link-local prefix is another one on each link.
-        int below = vip.address().isLinkLocal() ? 0 : network.linkBelow(ifindex);
-        boolean shared = (ipv6 && hasPrefix(ifindex, vip)) || (below != 0 && hasPrefix(below, vip));
-        boolean noRoute = shared || !vip.options().prefixRoute();
-        int flags = (ipv6 ? HostAddress.IFA_F_NODAD : 0) | (noRoute ? HostAddress.IFA_F_NOPREFIXROUTE : 0);
-        return new HostAddress(
-                ifindex, vip.address(), vip.prefixLength(), flags, vip.options().scope(), HostAddress.HOLDFAST);
+    private String remover(AddressInstaller.Outcome outcome) {
+        return remover.describe(
+                host.network().removerOf(outcome.added().getFirst().address()));
     }
 
-    /** The host's own address, but without duplicate address detection. */
-    private static HostAddress asBefore(HostAddress refused) {
-        return new HostAddress(
-                refused.ifindex(),
-                refused.address(),
-                refused.prefixLength(),
-                (refused.flags() & HostAddress.IFA_F_NOPREFIXROUTE) | HostAddress.IFA_F_NODAD,
-                refused.scope(),
-                refused.protocol());
+    private boolean hasExpired(long now) {
+        return !spec.vipLifetime().isZero()
+                && now - renewedAtNanos >= spec.vipLifetime().toNanos();
     }
 
-    private boolean hasPrefix(int ifindex, VipAddress vip) {
-        return network.addresses(ifindex, vip.address().family()).stream()
-                .anyMatch(other -> !other.isOurs() && vip.isInPrefixOf(other.address(), other.prefixLength()));
+    private String howItVanished(long now, List<VipAddress> vanished) {
+        return hasExpired(now)
+                ? String.format(
+                        Locale.ROOT,
+                        "expired on %s while MASTER, because it could not be renewed for %.1f s",
+                        devices(vanished),
+                        (now - renewedAtNanos) / 1e9)
+                : "vanished from " + devices(vanished) + " while MASTER";
     }
 
-    private boolean isOnlyOne(HostAddress entry) {
-        return network.addresses(entry.ifindex(), entry.address().family()).stream()
-                        .filter(each -> !each.isOurs())
-                        .count()
-                == 1;
+    private List<VipAddress> vipsOf(List<HostAddress> entries) {
+        return all.stream()
+                .filter(vip ->
+                        entries.stream().anyMatch(entry -> entry.address().equals(vip.address())))
+                .toList();
     }
 
-    private static Outcome empty() {
-        return new Outcome(new ArrayList<>(), new ArrayList<>(), new ArrayList<>());
+    /** The names of the interfaces that addresses belong on. */
+    private String devices(List<VipAddress> addresses) {
+        return addresses.stream().map(spec::deviceOf).distinct().collect(Collectors.joining(", "));
+    }
+
+    /** Whether this host has one of them as its own, so that it stays here whoever is MASTER. */
+    public boolean areOwn() {
+        return isOwner()
+                && all.stream()
+                        .flatMap(vip -> host.network().find(defaultIfindex.getAsInt(), vip.address()).stream())
+                        .anyMatch(entry -> !entry.isOurs());
+    }
+
+    private boolean isOwner() {
+        return spec.priority() == RouterSettings.OWNER_PRIORITY;
+    }
+
+    private static String join(List<?> addresses) {
+        return addresses.stream().map(Object::toString).collect(Collectors.joining(", "));
+    }
+
+    private void tellFailures(long now, RoutingKeeper.Outcome outcome) {
+        outcome.failed().forEach(failure -> troubles.tell(now, failure));
+        if (!outcome.failed().isEmpty()) {
+            retryAtNanos = now + RETRY_NANOS;
+        }
+    }
+
+    private void tellFailures(long now, AddressInstaller.Outcome outcome) {
+        for (AddressInstaller.Failure failure : outcome.failed()) {
+            tellFailure(now, failure);
+        }
+        if (!outcome.isComplete()) {
+            retryAtNanos = now + RETRY_NANOS;
+        }
+    }
+
+    private void tellFailure(long now, AddressInstaller.Failure failure) {
+        troubles.tell(now, spec.deviceOf(failure.address()) + ": " + failure);
     }
 }

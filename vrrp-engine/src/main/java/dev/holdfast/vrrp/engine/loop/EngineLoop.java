@@ -58,14 +58,10 @@ public final class EngineLoop implements DescriptorWatcher {
         // Netty also uses the JDK's linker, whose classes two threads should not initialise at once.
         Libc.load();
         if (!Epoll.isAvailable()) {
-            throw new EngineException("epoll is not available: Linux on x86-64 or aarch64 is needed", causeOf());
+            throw new EngineException("epoll is not available: Linux on x86-64 or aarch64 is needed", Epoll.unavailabilityCause());
         }
         this.group = new MultiThreadIoEventLoopGroup(1, threads, EpollIoHandler.newFactory());
         this.loop = group.next();
-    }
-
-    private static Throwable causeOf() {
-        return Epoll.unavailabilityCause();
     }
 
     /** The engine's clock, in nanoseconds. It keeps running while the host is suspended. */

@@ -5,9 +5,11 @@ import dev.holdfast.vrrp.engine.loop.DescriptorWatcher;
 import dev.holdfast.vrrp.engine.loop.EngineLoop;
 import dev.holdfast.vrrp.engine.loop.FloodLimiter;
 import dev.holdfast.vrrp.engine.netlink.Link;
+import dev.holdfast.vrrp.engine.spec.InstanceSpec;
 import dev.holdfast.vrrp.engine.spec.VipAddress;
 import dev.holdfast.vrrp.net.IpAddress;
 import dev.holdfast.vrrp.net.IpFamily;
+import dev.holdfast.vrrp.wire.AddressClaim;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
@@ -154,5 +156,17 @@ public final class AddressClaimDispatcher {
     /** Closes the sockets. */
     public void close() {
         ears.forEach(Ear::close);
+    }
+
+    /** An instance, as the dispatcher sees it. */
+    public interface ClaimReceiver {
+        /** The current configuration. */
+        InstanceSpec spec();
+
+        /** Its virtual addresses, including the excluded ones. */
+        List<VipAddress> addresses();
+
+        /** Handles another host's claim to an address, by ARP or neighbour discovery. */
+        void claimed(AddressClaim claim);
     }
 }

@@ -14,6 +14,14 @@ import org.jspecify.annotations.Nullable;
  * announcements keep their order, but new ones go before repetitions. None is dropped.
  */
 public final class AnnounceRateLimiter extends DeadlineQueue.Entry {
+    /** The smallest limit: one gratuitous ARP is two frames, and half of the limit goes at once. */
+    public static final int MIN_PER_SECOND = 10;
+
+    public static final int MAX_PER_SECOND = 100_000;
+
+    /** Enough for 250 IPv4 addresses at the same moment; little beside what switches let pass. */
+    public static final int DEFAULT_PER_SECOND = 1000;
+
     /** Sends announcements. The methods return the number of frames, or 0 if the announcement is out of date. */
     interface Voice {
         /** Announces an address. */
@@ -46,7 +54,7 @@ public final class AnnounceRateLimiter extends DeadlineQueue.Entry {
     private static final long REFRESH_NANOS = 20_000_000;
 
     private final DeadlineQueue deadlines;
-    private final TokenBucket budget = new TokenBucket(TokenBucket.DEFAULT_PER_SECOND);
+    private final TokenBucket budget = new TokenBucket(DEFAULT_PER_SECOND);
     private final Map<LaneKey, Lane> lanes = new LinkedHashMap<>();
     private long refreshedUntilNanos = Long.MIN_VALUE;
 
@@ -148,5 +156,49 @@ public final class AnnounceRateLimiter extends DeadlineQueue.Entry {
             }
         }
         return null;
+    }
+
+    /**
+     * A token bucket that limits frames per second. Half of the limit may go at once, and refills evenly within a second.
+     * Pure; times in nanoseconds.
+     */
+    static final class TokenBucket {
+        /** A gratuitous ARP: a request and a reply. */
+        static final int MOST_AT_ONCE = 2;
+
+        private static final long SECOND = 1_000_000_000;
+
+        private long frameNanos;
+
+        /** When the budget is full again. */
+        private long spentUntilNanos = Long.MIN_VALUE / 2;
+
+        /** @throws IllegalArgumentException if the limit is not {@link AnnounceRateLimiter#MIN_PER_SECOND}..{@link AnnounceRateLimiter#MAX_PER_SECOND} */
+        TokenBucket(int perSecond) {
+            limit(perSecond);
+        }
+
+        /**
+         * Another limit from now on.
+         *
+         * @throws IllegalArgumentException as the constructor
+         */
+        void limit(int perSecond) {
+            if (perSecond < MIN_PER_SECOND || perSecond > MAX_PER_SECOND) {
+                throw new IllegalArgumentException("announcements per second must be " + MIN_PER_SECOND + ".."
+                        + MAX_PER_SECOND + ", not " + perSecond);
+            }
+            frameNanos = 2 * SECOND / perSecond;
+        }
+
+        /** The earliest time at which {@link #MOST_AT_ONCE} frames may go. */
+        long readyNanos() {
+            return spentUntilNanos + MOST_AT_ONCE * frameNanos - SECOND;
+        }
+
+        /** Frames went out. */
+        void spend(long now, int frames) {
+            spentUntilNanos = Math.max(spentUntilNanos, now) + frames * frameNanos;
+        }
     }
 }

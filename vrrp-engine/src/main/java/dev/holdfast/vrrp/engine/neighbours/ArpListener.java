@@ -1,6 +1,6 @@
 package dev.holdfast.vrrp.engine.neighbours;
 
-import dev.holdfast.vrrp.engine.ffi.Errno;
+import dev.holdfast.vrrp.engine.ffi.Bpf;
 import dev.holdfast.vrrp.engine.ffi.Layouts;
 import dev.holdfast.vrrp.engine.ffi.Libc;
 import dev.holdfast.vrrp.engine.ffi.Linux;
@@ -8,25 +8,19 @@ import dev.holdfast.vrrp.engine.ffi.SystemCallException;
 import dev.holdfast.vrrp.net.IpAddress;
 import dev.holdfast.vrrp.wire.AddressClaim;
 import dev.holdfast.vrrp.wire.ArpFrame;
-import java.lang.foreign.Arena;
 import java.lang.foreign.MemorySegment;
 import java.nio.ByteBuffer;
 import java.util.Collection;
-import java.util.function.Consumer;
+import java.util.List;
+import java.util.Optional;
 
 /** Hears the ARP frames whose sender claims one of some IPv4 addresses. */
-public final class ArpListener implements AddressClaimSocket {
+public final class ArpListener extends AddressClaimSocket {
     private static final byte[] ANY = new byte[6];
     private static final int RECEIVE_BYTES = 128;
 
-    /** A turn ends after so many frames. */
-    private static final int BATCH = 64;
-
-    private final Libc libc;
-    private final int fd;
-    private final Arena arena = Arena.ofConfined();
-    private final MemorySegment buffer;
-    private final ByteBuffer bytes;
+    private static final int SENDER_OFFSET = 28;
+    private static final int MAX_ADDRESSES = (Bpf.MAX_INSTRUCTIONS - 2) / 2;
 
     /**
      * @param libc system calls
@@ -34,15 +28,11 @@ public final class ArpListener implements AddressClaimSocket {
      * @throws SystemCallException if the kernel refuses; nothing stays open then
      */
     public ArpListener(Libc libc, int ifindex) {
-        this.libc = libc;
-        this.buffer = arena.allocate(RECEIVE_BYTES, 8);
-        this.bytes = buffer.asByteBuffer();
         // Protocol 0 until the filter is there: nothing unwanted gets in before.
-        int type = Linux.SOCK_RAW | Linux.SOCK_NONBLOCK | Linux.SOCK_CLOEXEC;
-        this.fd = libc.socket(Linux.AF_PACKET, type, 0);
+        super(libc, Linux.AF_PACKET, 0, RECEIVE_BYTES);
         try {
             SystemCallException.check("a packet socket for ARP cannot be opened", fd);
-            attach(new int[0]);
+            listenFor(List.of());
             MemorySegment address = Layouts.sockaddrLl(arena, Linux.ETH_P_ARP, ifindex, ANY);
             SystemCallException.check("the packet socket for ARP cannot be bound", libc.bind(fd, address));
         } catch (SystemCallException e) {
@@ -53,48 +43,32 @@ public final class ArpListener implements AddressClaimSocket {
 
     @Override
     public void listenFor(Collection<IpAddress> addresses) {
-        attach(addresses.stream().mapToInt(address -> (int) address.low()).toArray());
+        int[] senders = addresses.stream().mapToInt(address -> (int) address.low()).toArray();
+        SystemCallException.check(
+                "the packet socket for ARP cannot be given a filter", Bpf.attach(libc, fd, filter(senders)));
     }
 
-    private void attach(int[] senders) {
-        try (Arena scratch = Arena.ofConfined()) {
-            SystemCallException.check(
-                    "the packet socket for ARP cannot be given a filter",
-                    libc.setsockopt(
-                            fd,
-                            Linux.SOL_SOCKET,
-                            Linux.SO_ATTACH_FILTER,
-                            Layouts.sockFprog(scratch, ArpBpfFilter.program(senders))));
+    /**
+     * The BPF program that lets ARP frames of these IPv4 senders pass.
+     * With too many addresses for one program, every packet passes. The reader compares them anyway.
+     */
+    static long[] filter(int[] senders) {
+        if (senders.length > MAX_ADDRESSES) {
+            return new long[] {Bpf.PASS};
         }
+        long[] program = new long[2 * senders.length + 2];
+        int at = 0;
+        program[at++] = Bpf.load(Bpf.LOAD_WORD, SENDER_OFFSET);
+        for (int sender : senders) {
+            program[at++] = Bpf.instruction(Bpf.JUMP_IF_EQUAL, 0, 1, sender);
+            program[at++] = Bpf.PASS;
+        }
+        program[at] = Bpf.DROP;
+        return program;
     }
 
     @Override
-    public int fd() {
-        return fd;
-    }
-
-    @Override
-    public void drain(Consumer<AddressClaim> out) {
-        for (int i = 0; i < BATCH; i++) {
-            long received = libc.recv(fd, buffer, 0);
-            if (received < 0) {
-                if (Errno.EAGAIN.is(received)) {
-                    return;
-                }
-                continue;
-            }
-            bytes.clear().limit((int) received);
-            ArpFrame.parse(bytes)
-                    .map(message -> new AddressClaim(message.senderIp(), message.senderMac()))
-                    .ifPresent(out);
-        }
-    }
-
-    @Override
-    public void close() {
-        if (fd >= 0) {
-            libc.close(fd);
-        }
-        arena.close();
+    Optional<AddressClaim> parse(ByteBuffer frame) {
+        return ArpFrame.parse(frame).map(message -> new AddressClaim(message.senderIp(), message.senderMac()));
     }
 }

@@ -7,8 +7,7 @@ import dev.holdfast.vrrp.engine.ffi.Linux;
 import dev.holdfast.vrrp.engine.ffi.SystemCallException;
 import dev.holdfast.vrrp.net.IpAddress;
 import dev.holdfast.vrrp.wire.ArpFrame;
-import dev.holdfast.vrrp.wire.NeighborAdvertisement;
-import dev.holdfast.vrrp.wire.NeighborSolicitation;
+import dev.holdfast.vrrp.wire.NeighborDiscovery;
 import java.lang.foreign.Arena;
 import java.lang.foreign.MemorySegment;
 import java.lang.foreign.ValueLayout;
@@ -37,7 +36,7 @@ public final class ArpSocket implements AutoCloseable {
         int type = Linux.SOCK_RAW | Linux.SOCK_NONBLOCK | Linux.SOCK_CLOEXEC;
         this.fd = SystemCallException.check(
                 "a packet socket for ARP cannot be opened", libc.socket(Linux.AF_PACKET, type, 0));
-        this.frame = arena.allocate(NeighborAdvertisement.LENGTH, 8);
+        this.frame = arena.allocate(NeighborDiscovery.LENGTH, 8);
         this.address = Layouts.sockaddrLl(arena, Linux.ETH_P_ARP, 0, BROADCAST);
         this.ipv6Address = Layouts.sockaddrLl(arena, Linux.ETH_P_IPV6, 0, BROADCAST);
     }
@@ -67,7 +66,7 @@ public final class ArpSocket implements AutoCloseable {
      */
     public int advertise(int ifindex, byte[] mac, IpAddress vip, boolean router) {
         Layouts.setInterface(ipv6Address, ifindex);
-        return (int) Math.min(0, send(NeighborAdvertisement.unsolicited(mac, vip, router), ipv6Address));
+        return (int) Math.min(0, send(NeighborDiscovery.unsolicitedAdvertisement(mac, vip, router), ipv6Address));
     }
 
     /**
@@ -78,7 +77,7 @@ public final class ArpSocket implements AutoCloseable {
      */
     public int solicit(int ifindex, byte[] mac, IpAddress source, IpAddress vip) {
         Layouts.setInterface(ipv6Address, ifindex);
-        return (int) Math.min(0, send(NeighborSolicitation.request(mac, source, vip), ipv6Address));
+        return (int) Math.min(0, send(NeighborDiscovery.Solicitation.request(mac, source, vip), ipv6Address));
     }
 
     /**

@@ -1,41 +1,38 @@
 package dev.holdfast.vrrp.engine.neighbours;
 
-import dev.holdfast.vrrp.engine.ffi.Errno;
-import dev.holdfast.vrrp.engine.ffi.Layouts;
+import dev.holdfast.vrrp.engine.ffi.Bpf;
 import dev.holdfast.vrrp.engine.ffi.Libc;
 import dev.holdfast.vrrp.engine.ffi.Linux;
 import dev.holdfast.vrrp.engine.ffi.SystemCallException;
 import dev.holdfast.vrrp.net.IpAddress;
 import dev.holdfast.vrrp.wire.AddressClaim;
-import dev.holdfast.vrrp.wire.NeighborAdvertisement;
-import java.lang.foreign.Arena;
+import dev.holdfast.vrrp.wire.Advertisement;
+import dev.holdfast.vrrp.wire.NeighborDiscovery;
 import java.lang.foreign.MemorySegment;
 import java.lang.foreign.ValueLayout;
 import java.nio.ByteBuffer;
 import java.util.Collection;
 import java.util.List;
-import java.util.function.Consumer;
+import java.util.Optional;
 
 /**
  * Hears the neighbour advertisements for some IPv6 addresses, solicited and unsolicited ones, through a raw ICMPv6 socket:
  * unlike on a packet socket, no filter has to run for each IPv6 packet of the link.
  */
-public final class NeighborListener implements AddressClaimSocket {
+public final class NeighborListener extends AddressClaimSocket {
     private static final int RECEIVE_BYTES = 256;
-
-    /** A turn ends after so many messages. */
-    private static final int BATCH = 64;
 
     /** struct icmp6_filter: a bit for each type, set where it is blocked (RFC 3542 section 3.2). */
     private static final int FILTER_WORDS = 8;
 
     private static final int ADVERTISEMENT_TYPE = 136;
 
-    private final Libc libc;
-    private final int fd;
-    private final Arena arena = Arena.ofConfined();
-    private final MemorySegment buffer;
-    private final ByteBuffer bytes;
+    private static final int TARGET_OFFSET = 8;
+    private static final int HOP_LIMIT_OFFSET = 7;
+    private static final int WORDS = 4;
+    private static final int PER_ADDRESS = 2 * WORDS + 1;
+    private static final int AROUND = 4;
+    private static final int MAX_ADDRESSES = (Bpf.MAX_INSTRUCTIONS - AROUND) / PER_ADDRESS;
 
     /**
      * @param libc system calls
@@ -43,15 +40,11 @@ public final class NeighborListener implements AddressClaimSocket {
      * @throws SystemCallException if the kernel refuses; nothing stays open then
      */
     public NeighborListener(Libc libc, int ifindex) {
-        this.libc = libc;
-        this.buffer = arena.allocate(RECEIVE_BYTES, 8);
-        this.bytes = buffer.asByteBuffer();
-        int type = Linux.SOCK_RAW | Linux.SOCK_NONBLOCK | Linux.SOCK_CLOEXEC;
-        this.fd = libc.socket(Linux.AF_INET6, type, Linux.IPPROTO_ICMPV6);
+        super(libc, Linux.AF_INET6, Linux.IPPROTO_ICMPV6, RECEIVE_BYTES);
         try {
             SystemCallException.check("a raw socket for neighbour advertisements cannot be opened", fd);
             set("limited to its ICMPv6 type", Linux.IPPROTO_ICMPV6, Linux.ICMPV6_FILTER, advertisementsAlone());
-            attach(List.of());
+            listenFor(List.of());
             set(
                     "bound to the interface",
                     Linux.SOL_SOCKET,
@@ -79,43 +72,45 @@ public final class NeighborListener implements AddressClaimSocket {
                 libc.setsockopt(fd, level, name, value));
     }
 
-    private void attach(List<IpAddress> targets) {
-        try (Arena scratch = Arena.ofConfined()) {
-            MemorySegment filter = Layouts.sockFprog(scratch, NeighborBpfFilter.program(targets));
-            set("given a filter", Linux.SOL_SOCKET, Linux.SO_ATTACH_FILTER, filter);
-        }
-    }
-
     @Override
     public void listenFor(Collection<IpAddress> addresses) {
-        attach(List.copyOf(addresses));
+        SystemCallException.check(
+                "the raw socket for neighbour advertisements cannot be given a filter",
+                Bpf.attach(libc, fd, filter(List.copyOf(addresses))));
     }
 
-    @Override
-    public int fd() {
-        return fd;
-    }
-
-    @Override
-    public void drain(Consumer<AddressClaim> out) {
-        for (int i = 0; i < BATCH; i++) {
-            long received = libc.recv(fd, buffer, 0);
-            if (received < 0) {
-                if (Errno.EAGAIN.is(received)) {
-                    return;
-                }
-                continue;
+    /**
+     * The BPF program that lets advertisements for these targets pass, if no router has forwarded them (RFC 4861 section
+     * 7.1.2). It sees a packet from its ICMPv6 header on.
+     * With too many addresses for one program, every packet passes. The reader compares them anyway.
+     */
+    static long[] filter(List<IpAddress> targets) {
+        if (targets.size() > MAX_ADDRESSES) {
+            return new long[] {Bpf.PASS};
+        }
+        long[] program = new long[PER_ADDRESS * targets.size() + AROUND];
+        int at = 0;
+        program[at++] = Bpf.load(Bpf.LOAD_BYTE, Bpf.NETWORK_HEADER + HOP_LIMIT_OFFSET);
+        program[at++] = Bpf.instruction(Bpf.JUMP_IF_EQUAL, 1, 0, Advertisement.HOP_LIMIT);
+        program[at++] = Bpf.DROP;
+        for (IpAddress target : targets) {
+            int[] words = {
+                (int) (target.high() >>> 32), (int) target.high(), (int) (target.low() >>> 32), (int) target.low()
+            };
+            for (int i = 0; i < WORDS; i++) {
+                // The first word that differs leads to the next address.
+                int rest = 2 * (WORDS - 1 - i) + 1;
+                program[at++] = Bpf.load(Bpf.LOAD_WORD, TARGET_OFFSET + Integer.BYTES * i);
+                program[at++] = Bpf.instruction(Bpf.JUMP_IF_EQUAL, 0, rest, words[i]);
             }
-            bytes.clear().limit((int) received);
-            NeighborAdvertisement.parse(bytes).ifPresent(out);
+            program[at++] = Bpf.PASS;
         }
+        program[at] = Bpf.DROP;
+        return program;
     }
 
     @Override
-    public void close() {
-        if (fd >= 0) {
-            libc.close(fd);
-        }
-        arena.close();
+    Optional<AddressClaim> parse(ByteBuffer icmp) {
+        return NeighborDiscovery.parseAdvertisement(icmp);
     }
 }

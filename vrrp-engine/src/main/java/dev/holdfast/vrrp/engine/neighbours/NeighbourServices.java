@@ -3,6 +3,7 @@ package dev.holdfast.vrrp.engine.neighbours;
 import dev.holdfast.vrrp.engine.host.HostNetwork;
 import dev.holdfast.vrrp.engine.loop.DeadlineQueue;
 import dev.holdfast.vrrp.engine.loop.DescriptorWatcher;
+import dev.holdfast.vrrp.engine.neighbours.AddressClaimSocket.AddressClaimSocketFactory;
 import dev.holdfast.vrrp.engine.status.SafeListener;
 import dev.holdfast.vrrp.net.IpAddress;
 import java.util.function.BiPredicate;

@@ -1,5 +1,6 @@
 package dev.holdfast.vrrp.engine.neighbours;
 
+import dev.holdfast.vrrp.engine.neighbours.AddressClaimDispatcher.ClaimReceiver;
 import dev.holdfast.vrrp.engine.spec.InstanceSpec;
 import java.util.HashMap;
 import java.util.Map;

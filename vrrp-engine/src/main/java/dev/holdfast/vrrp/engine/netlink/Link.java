@@ -1,7 +1,6 @@
 package dev.holdfast.vrrp.engine.netlink;
 
-import java.nio.ByteBuffer;
-import java.util.Arrays;
+import dev.holdfast.vrrp.net.MacAddress;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -64,6 +63,6 @@ public record Link(
 
     /** The Ethernet address in network order. */
     public byte[] macBytes() {
-        return Arrays.copyOfRange(ByteBuffer.allocate(Long.BYTES).putLong(mac).array(), 2, Long.BYTES);
+        return MacAddress.toBytes(mac);
     }
 }

@@ -47,7 +47,7 @@ public final class NetlinkClient implements AutoCloseable {
      */
     public NetlinkClient(Libc libc, Arena arena) {
         this.libc = libc;
-        this.request = arena.allocate(AddressCodec.MAX_REQUEST, 8);
+        this.request = arena.allocate(NetlinkCodec.MAX_REQUEST, 8);
         this.requestBytes = request.asByteBuffer();
         this.response = arena.allocate(RECEIVE_BUFFER, 8);
         this.responseBytes = response.asByteBuffer();
@@ -167,7 +167,7 @@ public final class NetlinkClient implements AutoCloseable {
         RoutingCodec.dump(requestBytes.clear(), getType, ++sequence, family);
         // A family that this kernel lacks is refused, and has nothing of ours.
         exchange(message -> {
-            if (message instanceof NetlinkMessage.OursIs found && found.body().remaining() <= AddressCodec.MAX_BODY) {
+            if (message instanceof NetlinkMessage.OursIs found && found.body().remaining() <= NetlinkCodec.MAX_BODY) {
                 ours.add(found.body());
             }
         });
@@ -263,7 +263,7 @@ public final class NetlinkClient implements AutoCloseable {
      */
     public int links(Consumer<? super Link> out) {
         for (int attempt = 1; ; attempt++) {
-            AddressCodec.getLinks(requestBytes.clear(), ++sequence);
+            LinkCodec.getLinks(requestBytes.clear(), ++sequence);
             int outcome = exchange(message -> {
                 if (message instanceof NetlinkMessage.LinkIs(Link link)) {
                     out.accept(link);
@@ -318,7 +318,7 @@ public final class NetlinkClient implements AutoCloseable {
                 return Errno.EAGAIN.is(received) ? -Errno.ETIMEDOUT.number() : (int) received;
             }
             responseBytes.clear().limit((int) received);
-            AddressCodec.read(responseBytes, message -> take(message, out));
+            NetlinkCodec.read(responseBytes, message -> take(message, out));
         }
         return result;
     }

@@ -1,5 +1,6 @@
 package dev.holdfast.vrrp.engine.netlink;
 
+import dev.holdfast.vrrp.engine.ffi.Bpf;
 import dev.holdfast.vrrp.engine.ffi.Errno;
 import dev.holdfast.vrrp.engine.ffi.Layouts;
 import dev.holdfast.vrrp.engine.ffi.Libc;
@@ -17,6 +18,11 @@ public final class NetlinkEvents implements AutoCloseable {
     private static final int RTMGRP_IPV6_IFADDR = 0x100;
     private static final int RECEIVE_BUFFER = 64 * 1024;
     private static final int SOCKET_BUFFER = 1024 * 1024;
+
+    /** Of struct nlmsghdr, netlink(7). */
+    private static final int TYPE_OFFSET = 4;
+
+    private static final int PORT_OFFSET = 12;
 
     private final Libc libc;
     private final int fd;
@@ -43,15 +49,27 @@ public final class NetlinkEvents implements AutoCloseable {
      * @param renewals a client that only renews lifetimes
      */
     public void ignoreRenewalsBy(NetlinkClient renewals) {
-        try (Arena scratch = Arena.ofConfined()) {
-            SystemCallException.check(
-                    "a filter for netlink events cannot be set",
-                    libc.setsockopt(
-                            fd,
-                            Linux.SOL_SOCKET,
-                            Linux.SO_ATTACH_FILTER,
-                            Layouts.sockFprog(scratch, RenewalBpfFilter.program(renewals.port()))));
-        }
+        SystemCallException.check(
+                "a filter for netlink events cannot be set", Bpf.attach(libc, fd, renewalFilter(renewals.port())));
+    }
+
+    /**
+     * Drops events about renewed lifetimes, so that hundreds of addresses don't wake the event loop for what it has done
+     * itself. For little-endian machines, as all supported ones are: netlink is in the machine's byte order, and the
+     * program loads in network order. Events of IPv6 addresses name nobody who caused them, and pass.
+     *
+     * @param port the netlink port of the socket that renews and does nothing else
+     */
+    private static long[] renewalFilter(int port) {
+        int newAddress = Short.reverseBytes((short) AddressCodec.RTM_NEWADDR) & 0xFFFF;
+        return new long[] {
+            Bpf.load(Bpf.LOAD_HALF, TYPE_OFFSET),
+            Bpf.instruction(Bpf.JUMP_IF_EQUAL, 0, 3, newAddress),
+            Bpf.load(Bpf.LOAD_WORD, PORT_OFFSET),
+            Bpf.instruction(Bpf.JUMP_IF_EQUAL, 0, 1, Integer.reverseBytes(port)),
+            Bpf.DROP,
+            Bpf.PASS
+        };
     }
 
     static int netlinkSocket(Libc libc, MemorySegment address, int extraType) {
@@ -92,7 +110,7 @@ public final class NetlinkEvents implements AutoCloseable {
                 continue;
             }
             bytes.clear().limit((int) received);
-            complete &= AddressCodec.read(bytes, out);
+            complete &= NetlinkCodec.read(bytes, out);
         }
     }
 

@@ -25,10 +25,9 @@ public sealed interface NetlinkMessage {
      * RTM_NEWROUTE, RTM_NEWRULE: a route or rule that we made, in this run or an earlier one; those of others are not
      * reported.
      *
-     * @param rule whether it is a rule
      * @param body the message without its header
      */
-    record OursIs(boolean rule, ByteBuffer body) implements NetlinkMessage {}
+    record OursIs( ByteBuffer body) implements NetlinkMessage {}
 
     /**
      * NLMSG_ERROR: the answer to a request.

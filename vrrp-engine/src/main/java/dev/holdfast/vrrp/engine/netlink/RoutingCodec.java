@@ -1,10 +1,8 @@
 package dev.holdfast.vrrp.engine.netlink;
 
 import dev.holdfast.vrrp.engine.ffi.Linux;
-import dev.holdfast.vrrp.net.IpAddress;
 import dev.holdfast.vrrp.net.IpFamily;
 import java.nio.ByteBuffer;
-import java.nio.ByteOrder;
 import java.util.OptionalInt;
 import org.jspecify.annotations.Nullable;
 
@@ -54,7 +52,7 @@ final class RoutingCodec {
 
     /** Appends the request to add a route, before others to the same destination with the same metric. */
     static void addRoute(ByteBuffer out, int sequence, RouteEntry route) {
-        route(out, RTM_NEWROUTE, AddressCodec.NLM_F_CREATE, sequence, route);
+        route(out, RTM_NEWROUTE, NetlinkCodec.NLM_F_CREATE, sequence, route);
     }
 
     /** Appends the request to remove a route, if it is there as described and is ours. */
@@ -64,7 +62,7 @@ final class RoutingCodec {
 
     /** Appends the request to add a rule that is not there. */
     static void addRule(ByteBuffer out, int sequence, RuleEntry rule) {
-        rule(out, RTM_NEWRULE, AddressCodec.NLM_F_CREATE | AddressCodec.NLM_F_EXCL, sequence, rule);
+        rule(out, RTM_NEWRULE, NetlinkCodec.NLM_F_CREATE | NetlinkCodec.NLM_F_EXCL, sequence, rule);
     }
 
     /** Appends the request to remove a rule, if it is there as described and is ours. */
@@ -74,21 +72,21 @@ final class RoutingCodec {
 
     /** Appends the request for all routes or rules of a family. */
     static void dump(ByteBuffer out, int type, int sequence, IpFamily family) {
-        int start = AddressCodec.header(out, type, AddressCodec.NLM_F_REQUEST | AddressCodec.NLM_F_DUMP, sequence);
+        int start = NetlinkCodec.header(out, type, NetlinkCodec.NLM_F_REQUEST | NetlinkCodec.NLM_F_DUMP, sequence);
         out.put((byte) number(family)).put(new byte[BODY - 1]);
-        AddressCodec.finish(out, start);
+        NetlinkCodec.finish(out, start);
     }
 
     /** Appends the request to remove an entry found in a dump. */
     static void removeTold(ByteBuffer out, int type, int sequence, ByteBuffer body) {
-        int start = AddressCodec.header(out, type, AddressCodec.NLM_F_REQUEST | AddressCodec.NLM_F_ACK, sequence);
+        int start = NetlinkCodec.header(out, type, NetlinkCodec.NLM_F_REQUEST | NetlinkCodec.NLM_F_ACK, sequence);
         out.put(body.duplicate());
-        AddressCodec.finish(out, start);
+        NetlinkCodec.finish(out, start);
     }
 
     private static void route(ByteBuffer out, int type, int flags, int sequence, RouteEntry route) {
         int start =
-                AddressCodec.header(out, type, AddressCodec.NLM_F_REQUEST | AddressCodec.NLM_F_ACK | flags, sequence);
+                NetlinkCodec.header(out, type, NetlinkCodec.NLM_F_REQUEST | NetlinkCodec.NLM_F_ACK | flags, sequence);
         out.put((byte) number(route.destination().family()));
         out.put((byte) route.prefixLength()).put((byte) 0).put((byte) 0);
         // A table id above 255 goes only into the attribute.
@@ -96,67 +94,65 @@ final class RoutingCodec {
         out.put((byte) HostAddress.HOLDFAST).put((byte) route.scope()).put((byte) route.type());
         out.putInt(route.onlink() ? RTNH_F_ONLINK : 0);
         if (route.prefixLength() > 0) {
-            address(out, RTA_DST, route.destination());
+            NetlinkCodec.addressAttribute(out, RTA_DST, route.destination());
         }
-        number(out, RTA_TABLE, route.table());
-        route.gateway().ifPresent(gateway -> address(out, RTA_GATEWAY, gateway));
+        NetlinkCodec.putInt(out, RTA_TABLE, route.table());
+        route.gateway().ifPresent(gateway -> NetlinkCodec.addressAttribute(out, RTA_GATEWAY, gateway));
         if (route.ifindex() != 0) {
-            number(out, RTA_OIF, route.ifindex());
+            NetlinkCodec.putInt(out, RTA_OIF, route.ifindex());
         }
-        route.source().ifPresent(source -> address(out, RTA_PREFSRC, source));
-        route.metric().ifPresent(metric -> number(out, RTA_PRIORITY, (int) metric));
+        route.source().ifPresent(source -> NetlinkCodec.addressAttribute(out, RTA_PREFSRC, source));
+        route.metric().ifPresent(metric -> NetlinkCodec.putInt(out, RTA_PRIORITY, (int) metric));
         metrics(out, route);
         hops(out, route);
-        AddressCodec.finish(out, start);
+        NetlinkCodec.finish(out, start);
     }
 
     private static void hops(ByteBuffer out, RouteEntry route) {
         if (route.hops().isEmpty()) {
             return;
         }
-        int start = out.position();
-        AddressCodec.attribute(out, RTA_MULTIPATH, 0);
+        int start = NetlinkCodec.open(out, RTA_MULTIPATH);
         for (RouteEntry.Hop hop : route.hops()) {
             int hopStart = out.position();
             out.putShort((short) 0).put((byte) (hop.onlink() ? RTNH_F_ONLINK : 0));
             out.put((byte) (hop.weight() - 1)).putInt(hop.ifindex());
-            hop.gateway().ifPresent(gateway -> address(out, RTA_GATEWAY, gateway));
+            hop.gateway().ifPresent(gateway -> NetlinkCodec.addressAttribute(out, RTA_GATEWAY, gateway));
             out.putShort(hopStart, (short) (out.position() - hopStart));
         }
-        out.putShort(start, (short) (out.position() - start));
+        NetlinkCodec.close(out, start);
     }
 
     private static void metrics(ByteBuffer out, RouteEntry route) {
         if (route.mtu().isEmpty() && route.advmss().isEmpty()) {
             return;
         }
-        int start = out.position();
-        AddressCodec.attribute(out, RTA_METRICS, 0);
+        int start = NetlinkCodec.open(out, RTA_METRICS);
         number(out, RTAX_MTU, route.mtu());
         number(out, RTAX_ADVMSS, route.advmss());
-        out.putShort(start, (short) (out.position() - start));
+        NetlinkCodec.close(out, start);
     }
 
     private static void rule(ByteBuffer out, int type, int flags, int sequence, RuleEntry rule) {
         int start =
-                AddressCodec.header(out, type, AddressCodec.NLM_F_REQUEST | AddressCodec.NLM_F_ACK | flags, sequence);
+                NetlinkCodec.header(out, type, NetlinkCodec.NLM_F_REQUEST | NetlinkCodec.NLM_F_ACK | flags, sequence);
         out.put((byte) number(rule.family()));
         out.put((byte) rule.destinationLength()).put((byte) rule.sourceLength()).put((byte) 0);
         out.put((byte) (rule.table() < 256 ? rule.table() : 0)).putShort((short) 0);
         out.put((byte) rule.action()).putInt(0);
-        rule.source().ifPresent(source -> address(out, FRA_SRC, source));
-        rule.destination().ifPresent(destination -> address(out, FRA_DST, destination));
+        rule.source().ifPresent(source -> NetlinkCodec.addressAttribute(out, FRA_SRC, source));
+        rule.destination().ifPresent(destination -> NetlinkCodec.addressAttribute(out, FRA_DST, destination));
         if (rule.table() != 0) {
-            number(out, FRA_TABLE, rule.table());
+            NetlinkCodec.putInt(out, FRA_TABLE, rule.table());
         }
-        number(out, FRA_PRIORITY, (int) rule.priority());
+        NetlinkCodec.putInt(out, FRA_PRIORITY, (int) rule.priority());
         number(out, FRA_FWMARK, rule.mark());
         number(out, FRA_FWMASK, rule.mask());
-        rule.input().ifPresent(name -> AddressCodec.string(out, FRA_IIFNAME, name));
-        rule.output().ifPresent(name -> AddressCodec.string(out, FRA_OIFNAME, name));
-        AddressCodec.attribute(out, FRA_PROTOCOL, 1);
+        rule.input().ifPresent(name -> NetlinkCodec.string(out, FRA_IIFNAME, name));
+        rule.output().ifPresent(name -> NetlinkCodec.string(out, FRA_OIFNAME, name));
+        NetlinkCodec.attribute(out, FRA_PROTOCOL, 1);
         out.put((byte) HostAddress.HOLDFAST).put(new byte[3]);
-        AddressCodec.finish(out, start);
+        NetlinkCodec.finish(out, start);
     }
 
     private static int number(IpFamily family) {
@@ -164,19 +160,7 @@ final class RoutingCodec {
     }
 
     private static void number(ByteBuffer out, int type, OptionalInt value) {
-        value.ifPresent(present -> number(out, type, present));
-    }
-
-    private static void number(ByteBuffer out, int type, int value) {
-        AddressCodec.attribute(out, type, Integer.BYTES);
-        out.putInt(value);
-    }
-
-    private static void address(ByteBuffer out, int type, IpAddress address) {
-        AddressCodec.attribute(out, type, address.family().addressBytes());
-        ByteOrder order = out.order();
-        address.writeTo(out.order(ByteOrder.BIG_ENDIAN));
-        out.order(order);
+        value.ifPresent(present -> NetlinkCodec.putInt(out, type, present));
     }
 
     /** Whether a message is too short to be about a route or rule. */
@@ -188,14 +172,14 @@ final class RoutingCodec {
     static NetlinkMessage.@Nullable OursIs readOurs(ByteBuffer in, int type, int body, int end) {
         int protocol = in.get(body + PROTOCOL_AT) & 0xFF;
         if (type == RTM_NEWRULE) {
-            int at = AddressCodec.findAttribute(in, body + BODY, end, FRA_PROTOCOL);
-            protocol = at < 0 || AddressCodec.valueLength(in, at) < 1 ? 0 : in.get(at + AddressCodec.RTATTR) & 0xFF;
+            int at = NetlinkCodec.findAttribute(in, body + BODY, end, FRA_PROTOCOL);
+            protocol = at < 0 || NetlinkCodec.valueLength(in, at) < 1 ? 0 : in.get(at + NetlinkCodec.RTATTR) & 0xFF;
         }
         if (protocol != HostAddress.HOLDFAST) {
             return null;
         }
         byte[] bytes = new byte[end - body];
         in.get(body, bytes);
-        return new NetlinkMessage.OursIs(type == RTM_NEWRULE, ByteBuffer.wrap(bytes));
+        return new NetlinkMessage.OursIs(ByteBuffer.wrap(bytes));
     }
 }

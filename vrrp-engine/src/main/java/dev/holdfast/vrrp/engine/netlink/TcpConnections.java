@@ -84,7 +84,7 @@ public final class TcpConnections implements AutoCloseable {
         for (Found found : connections) {
             int result = exchange(
                     SOCK_DESTROY,
-                    AddressCodec.NLM_F_ACK,
+                    NetlinkCodec.NLM_F_ACK,
                     found.family(),
                     found.id().array(),
                     _ -> {});
@@ -106,7 +106,7 @@ public final class TcpConnections implements AutoCloseable {
         List<Found> found = new ArrayList<>();
         // A socket that listens on all addresses has IPv4 peers in IPv6's list.
         for (int family : List.of(Linux.AF_INET, Linux.AF_INET6)) {
-            int result = exchange(SOCK_DIAG_BY_FAMILY, AddressCodec.NLM_F_DUMP, family, filter, socket -> {
+            int result = exchange(SOCK_DIAG_BY_FAMILY, NetlinkCodec.NLM_F_DUMP, family, filter, socket -> {
                 // inet_diag_msg: family, state, timer (1: retransmit), retransmissions, id with the remote address at
                 // 20.
                 int retransmitted = socket.get(2) == 1 ? Byte.toUnsignedInt(socket.get(3)) : 0;
@@ -137,23 +137,23 @@ public final class TcpConnections implements AutoCloseable {
             return fd;
         }
         ByteBuffer bytes = buffer.asByteBuffer().order(ByteOrder.nativeOrder());
-        AddressCodec.header(bytes, type, AddressCodec.NLM_F_REQUEST | flags, 1);
+        NetlinkCodec.header(bytes, type, NetlinkCodec.NLM_F_REQUEST | flags, 1);
         bytes.put((byte) family)
                 .put(IPPROTO_TCP)
                 .putShort((short) 0)
                 .putInt(ESTABLISHED_OR_CLOSE_WAIT)
                 .put(id);
-        AddressCodec.finish(bytes, 0);
+        NetlinkCodec.finish(bytes, 0);
         long length = libc.sendto(fd, buffer, bytes.position(), 0, Layouts.sockaddrNl(arena, 0));
         while (length > 0) {
             length = libc.recv(fd, buffer, 0);
-            for (int at = 0; at < length; at += AddressCodec.align(bytes.getInt(at))) {
-                int body = at + AddressCodec.HEADER;
+            for (int at = 0; at < length; at += NetlinkCodec.align(bytes.getInt(at))) {
+                int body = at + NetlinkCodec.HEADER;
                 if (bytes.getShort(at + 4) != SOCK_DIAG_BY_FAMILY) {
                     // NLMSG_DONE and NLMSG_ERROR both start with the result.
                     return bytes.getInt(body);
                 }
-                sockets.accept(bytes.slice(body, bytes.getInt(at) - AddressCodec.HEADER));
+                sockets.accept(bytes.slice(body, bytes.getInt(at) - NetlinkCodec.HEADER));
             }
         }
         return (int) length;

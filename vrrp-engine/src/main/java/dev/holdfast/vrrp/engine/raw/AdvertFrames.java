@@ -5,7 +5,7 @@ import dev.holdfast.vrrp.engine.ffi.Layouts;
 import dev.holdfast.vrrp.net.IpAddress;
 import dev.holdfast.vrrp.net.IpFamily;
 import dev.holdfast.vrrp.wire.Advertisement;
-import dev.holdfast.vrrp.wire.AdvertisementCodec;
+import dev.holdfast.vrrp.wire.AdvertisementWriter;
 import dev.holdfast.vrrp.wire.HmacAuthentication;
 import dev.holdfast.vrrp.wire.Ipv4Header;
 import java.lang.foreign.Arena;
@@ -58,7 +58,7 @@ public final class AdvertFrames implements AutoCloseable {
     public AdvertFrames(
             Advertisement advertisement, Way way, @Nullable HmacAuthentication hmac, SendBatch.Sender sender) {
         boolean signs = hmac != null && hmac.trailerLength() > 0;
-        int length = AdvertisementCodec.length(advertisement) + (signs ? HmacAuthentication.TRAILER_LENGTH : 0);
+        int length = AdvertisementWriter.length(advertisement) + (signs ? HmacAuthentication.TRAILER_LENGTH : 0);
         this.source = way.source();
         this.destinations = way.destinations();
         this.hmac = signs ? hmac : null;
@@ -69,11 +69,11 @@ public final class AdvertFrames implements AutoCloseable {
             int headerLength = destination.family() == IpFamily.IPV4 ? Ipv4Header.MIN_LENGTH : 0;
             MemorySegment data = arena.allocate(headerLength + length, 8);
             contents[i] = data.asSlice(headerLength).asByteBuffer();
-            AdvertisementCodec.encode(
+            AdvertisementWriter.encode(
                     advertisement,
                     source,
                     way.groupInChecksum() && destination.family() == IpFamily.IPV4
-                            ? AdvertisementCodec.GROUP_IPV4
+                            ? Advertisement.GROUP_IPV4
                             : destination,
                     way.pseudoHeader(),
                     contents[i].duplicate());
@@ -136,7 +136,7 @@ public final class AdvertFrames implements AutoCloseable {
                 int trailerAt = signed.limit() - HmacAuthentication.TRAILER_LENGTH;
                 signed.put(trailerAt, contents[0], trailerAt, HmacAuthentication.TRAILER_LENGTH);
             }
-            AdvertisementCodec.coverTrailer(signed, source, destinations.get(i));
+            AdvertisementWriter.coverTrailer(signed, source, destinations.get(i));
         }
     }
 

@@ -5,7 +5,7 @@ import dev.holdfast.vrrp.engine.ffi.Ipv6Layouts;
 import dev.holdfast.vrrp.engine.ffi.Libc;
 import dev.holdfast.vrrp.engine.ffi.Linux;
 import dev.holdfast.vrrp.net.IpAddress;
-import dev.holdfast.vrrp.wire.AdvertisementCodec;
+import dev.holdfast.vrrp.wire.Advertisement;
 import dev.holdfast.vrrp.wire.RejectReason;
 import org.jspecify.annotations.Nullable;
 
@@ -23,8 +23,8 @@ final class Ipv6Socket extends RawSocket {
     @Override
     void configure() {
         set("limited to its own groups", Linux.IPPROTO_IPV6, Linux.IPV6_MULTICAST_ALL, 0);
-        set("given a hop limit", Linux.IPPROTO_IPV6, Linux.IPV6_UNICAST_HOPS, AdvertisementCodec.HOP_LIMIT);
-        set("given a multicast hop limit", Linux.IPPROTO_IPV6, Linux.IPV6_MULTICAST_HOPS, AdvertisementCodec.HOP_LIMIT);
+        set("given a hop limit", Linux.IPPROTO_IPV6, Linux.IPV6_UNICAST_HOPS, Advertisement.HOP_LIMIT);
+        set("given a multicast hop limit", Linux.IPPROTO_IPV6, Linux.IPV6_MULTICAST_HOPS, Advertisement.HOP_LIMIT);
         set("set to disable multicast loopback", Linux.IPPROTO_IPV6, Linux.IPV6_MULTICAST_LOOP, 0);
         set("given its multicast interface", Linux.IPPROTO_IPV6, Linux.IPV6_MULTICAST_IF, ifindex);
         set("set to report hop limits", Linux.IPPROTO_IPV6, Linux.IPV6_RECVHOPLIMIT, 1);

@@ -8,7 +8,7 @@ import dev.holdfast.vrrp.engine.ffi.Linux;
 import dev.holdfast.vrrp.engine.ffi.SystemCallException;
 import dev.holdfast.vrrp.net.IpAddress;
 import dev.holdfast.vrrp.net.IpFamily;
-import dev.holdfast.vrrp.wire.AdvertisementCodec;
+import dev.holdfast.vrrp.wire.Advertisement;
 import java.lang.foreign.Arena;
 import java.lang.foreign.MemorySegment;
 import java.lang.foreign.ValueLayout;
@@ -47,7 +47,7 @@ public record ProbePacket(int protocol, int port, int size, int ifindex, IpAddre
             int fd = open(libc);
             try {
                 int level = either(Linux.IPPROTO_IP, Linux.IPPROTO_IPV6);
-                int hops = AdvertisementCodec.HOP_LIMIT;
+                int hops = Advertisement.HOP_LIMIT;
                 libc.setsockopt(fd, level, either(Linux.IP_TTL, Linux.IPV6_UNICAST_HOPS), hops);
                 libc.setsockopt(fd, level, either(Linux.IP_MULTICAST_TTL, Linux.IPV6_MULTICAST_HOPS), hops);
                 libc.setsockopt(fd, level, either(Linux.IP_MULTICAST_LOOP, Linux.IPV6_MULTICAST_LOOP), 0);
@@ -71,7 +71,7 @@ public record ProbePacket(int protocol, int port, int size, int ifindex, IpAddre
             Libc libc = new Libc(arena);
             int fd = open(libc);
             try {
-                filter(libc, arena, fd, Bpf.DROP);
+                check(Bpf.attach(libc, fd, Bpf.DROP));
                 MemorySegment ignored = arena.allocate(1);
                 while (libc.recv(fd, ignored, 0) >= 0) {
                     // It came before the filter.
@@ -94,7 +94,7 @@ public record ProbePacket(int protocol, int port, int size, int ifindex, IpAddre
                 }
                 // Only IPv4 sockets see the IP header.
                 long load = Bpf.load(Bpf.LOAD_WORD, either(20, 0) + markOffset());
-                filter(libc, arena, fd, load, Bpf.instruction(Bpf.JUMP_IF_EQUAL, 0, 1, mark), Bpf.PASS, Bpf.DROP);
+                check(Bpf.attach(libc, fd, load, Bpf.instruction(Bpf.JUMP_IF_EQUAL, 0, 1, mark), Bpf.PASS, Bpf.DROP));
                 return new Listener(fd);
             } catch (SystemCallException e) {
                 libc.close(fd);
@@ -164,10 +164,6 @@ public record ProbePacket(int protocol, int port, int size, int ifindex, IpAddre
         int type = Linux.SOCK_RAW | Linux.SOCK_NONBLOCK | Linux.SOCK_CLOEXEC;
         return SystemCallException.check(
                 "a raw socket cannot be opened", libc.socket(either(Linux.AF_INET, Linux.AF_INET6), type, protocol));
-    }
-
-    private static void filter(Libc libc, Arena arena, int fd, long... program) {
-        check(libc.setsockopt(fd, Linux.SOL_SOCKET, Linux.SO_ATTACH_FILTER, Layouts.sockFprog(arena, program)));
     }
 
     private static void check(int result) {

@@ -2,7 +2,6 @@ package dev.holdfast.vrrp.engine.raw;
 
 import dev.holdfast.vrrp.engine.ffi.BootClock;
 import dev.holdfast.vrrp.engine.ffi.Bpf;
-import dev.holdfast.vrrp.engine.ffi.Layouts;
 import dev.holdfast.vrrp.engine.ffi.Libc;
 import dev.holdfast.vrrp.engine.ffi.Linux;
 import dev.holdfast.vrrp.engine.ffi.SystemCallException;
@@ -36,8 +35,6 @@ public abstract sealed class RawSocket implements ReceivedDatagram, AutoCloseabl
 
     /** The highest priority that queueing disciplines know without CAP_NET_ADMIN. */
     private static final int PRIORITY_CONTROL = 6;
-
-    private static final long[] DROP_ALL = {Bpf.DROP};
 
     final Libc libc;
     final int ifindex;
@@ -94,7 +91,7 @@ public abstract sealed class RawSocket implements ReceivedDatagram, AutoCloseabl
      * @throws SystemCallException if the kernel refuses; nothing stays open then
      */
     public static RawSocket openToHearFrom(Libc libc, int ifindex, Collection<IpAddress> sources) {
-        RawSocket socket = new MartianSocket(libc, ifindex, sources);
+        RawSocket socket = new OwnerAdvertSocket(libc, ifindex, sources);
         try {
             SystemCallException.check("a packet socket for adverts cannot be opened", socket.fd);
             socket.configure();
@@ -113,7 +110,7 @@ public abstract sealed class RawSocket implements ReceivedDatagram, AutoCloseabl
     public static RawSocket openToSend(Libc libc, IpFamily family, int ifindex) {
         RawSocket socket = open(libc, family, ifindex);
         try {
-            SystemCallException.check("the raw socket cannot be given a filter", socket.filter(DROP_ALL));
+            SystemCallException.check("the raw socket cannot be given a filter", Bpf.attach(libc, socket.fd, Bpf.DROP));
             if (family == IpFamily.IPV6) {
                 socket.set("set to allow a non-local source", Linux.IPPROTO_IPV6, Linux.IPV6_FREEBIND, 1);
             }
@@ -149,12 +146,6 @@ public abstract sealed class RawSocket implements ReceivedDatagram, AutoCloseabl
         joined.removeIf(group -> !groups.contains(group) && membership(group, false) >= 0);
     }
 
-    private int filter(long[] program) {
-        try (Arena scratch = Arena.ofConfined()) {
-            return libc.setsockopt(fd, Linux.SOL_SOCKET, Linux.SO_ATTACH_FILTER, Layouts.sockFprog(scratch, program));
-        }
-    }
-
     /**
      * Makes the kernel drop unwanted packets, if it can. That costs a tenth of reading them.
      *
@@ -162,7 +153,7 @@ public abstract sealed class RawSocket implements ReceivedDatagram, AutoCloseabl
      * @param shutOut blocked senders
      */
     public final void hear(int @Nullable [] virtualRouterIds, Collection<IpAddress> shutOut) {
-        filter(AdvertBpfFilter.program(loadVirtualRouterId(), virtualRouterIds, shutOut));
+        Bpf.attach(libc, fd, AdvertBpfFilter.program(loadVirtualRouterId(), virtualRouterIds, shutOut));
     }
 
     /** The BPF instructions that load the virtual router id, from where the family's sockets see a packet. */

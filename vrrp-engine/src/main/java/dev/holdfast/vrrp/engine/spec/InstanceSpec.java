@@ -4,6 +4,7 @@ import dev.holdfast.vrrp.fsm.RouterSettings;
 import dev.holdfast.vrrp.fsm.TimerMath;
 import dev.holdfast.vrrp.fsm.VrrpState;
 import dev.holdfast.vrrp.net.IpFamily;
+import dev.holdfast.vrrp.wire.Advertisement;
 import dev.holdfast.vrrp.wire.Authentication;
 import dev.holdfast.vrrp.wire.HmacSettings;
 import dev.holdfast.vrrp.wire.VrrpVersion;
@@ -96,6 +97,21 @@ public record InstanceSpec(
      */
     public String claimsDeviceOf(VipAddress vip) {
         return vip.options().device().orElse(interfaceName);
+    }
+
+    /**
+     * Builds the advertisement with a priority.
+     *
+     * @throws IllegalArgumentException if a value is out of range
+     */
+    public Advertisement advertisement(int withPriority) {
+        return new Advertisement(
+                version,
+                virtualRouterId,
+                withPriority,
+                advertInterval.toNanos(),
+                addresses.stream().map(VipAddress::address).toList(),
+                authentication);
     }
 
     /**
@@ -293,5 +309,28 @@ public record InstanceSpec(
                     number,
                     virtualMac);
         }
+    }
+
+    /**
+     * How a MASTER answers the advertisements of another one; see {@link dev.holdfast.vrrp.fsm.RouterSettings}.
+     *
+     * @param lowerPriorityNoAdvert one that loses against it gets no advertisement back
+     * @param higherPrioritySendAdvert one that wins gets a last advertisement
+     */
+    public record RivalPolicy(boolean lowerPriorityNoAdvert, boolean higherPrioritySendAdvert) {
+        /** Answers every other MASTER, also one that wins. */
+        public static final RivalPolicy USUAL = new RivalPolicy(false, true);
+    }
+
+    /**
+     * Optional checks of received advertisements.
+     *
+     * @param strict refuse adverts with a different address list or a destination other than the group; otherwise a
+     *     different list is only reported
+     * @param skipKnownSender the addresses are not compared again in an advert of the router that sent the last one
+     */
+    public record ReceiveChecks(boolean strict, boolean skipKnownSender) {
+        /** Compares the addresses of every advert and only reports differences. */
+        public static final ReceiveChecks USUAL = new ReceiveChecks(false, false);
     }
 }

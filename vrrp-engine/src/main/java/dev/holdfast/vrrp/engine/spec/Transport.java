@@ -2,7 +2,7 @@ package dev.holdfast.vrrp.engine.spec;
 
 import dev.holdfast.vrrp.net.IpAddress;
 import dev.holdfast.vrrp.net.IpFamily;
-import dev.holdfast.vrrp.wire.AdvertisementCodec;
+import dev.holdfast.vrrp.wire.Advertisement;
 import java.util.List;
 import java.util.Optional;
 
@@ -40,8 +40,8 @@ public sealed interface Transport {
         public IpAddress group(IpFamily family) {
             return group.orElse(
                     switch (family) {
-                        case IPV4 -> AdvertisementCodec.GROUP_IPV4;
-                        case IPV6 -> AdvertisementCodec.GROUP_IPV6;
+                        case IPV4 -> Advertisement.GROUP_IPV4;
+                        case IPV6 -> Advertisement.GROUP_IPV6;
                     });
         }
     }
@@ -64,7 +64,7 @@ public sealed interface Transport {
 
         /** To peers on the same link. */
         public Unicast(Optional<IpAddress> source, List<IpAddress> peers) {
-            this(source, peers.stream().map(Peer::new).toList(), AdvertisementCodec.HOP_LIMIT, true, false);
+            this(source, peers.stream().map(Peer::new).toList(), Advertisement.HOP_LIMIT, true, false);
         }
     }
 
@@ -78,7 +78,7 @@ public sealed interface Transport {
     record Peer(IpAddress address, int minHopLimit, int maxHopLimit) {
         /** A peer on the same link: forwarded packets are refused (RFC 5082). */
         public Peer(IpAddress address) {
-            this(address, AdvertisementCodec.HOP_LIMIT, AdvertisementCodec.HOP_LIMIT);
+            this(address, Advertisement.HOP_LIMIT, Advertisement.HOP_LIMIT);
         }
     }
 }

@@ -56,24 +56,7 @@ public record VipAddress(IpAddress address, int prefixLength, AddressOptions opt
 
     /** Whether the network that this address and its prefix length stand for contains another address. */
     public boolean networkContains(IpAddress other) {
-        return isInPrefixOf(other, prefixLength);
-    }
-
-    /** Whether another address has the same prefix, of the same length. */
-    public boolean isInPrefixOf(IpAddress other, int otherPrefixLength) {
-        return prefixLength == otherPrefixLength
-                && address.family() == other.family()
-                && maskedHigh(address) == maskedHigh(other)
-                && maskedLow(address) == maskedLow(other);
-    }
-
-    private long maskedHigh(IpAddress of) {
-        return prefixLength == 0 ? 0 : of.high() & -1L << Math.max(0, Long.SIZE - prefixLength);
-    }
-
-    private long maskedLow(IpAddress of) {
-        int bits = prefixLength - (of.family().addressBytes() * 8 - Long.SIZE);
-        return bits <= 0 ? 0 : of.low() & -1L << Math.max(0, Long.SIZE - bits);
+        return network().contains(other);
     }
 
     @Override

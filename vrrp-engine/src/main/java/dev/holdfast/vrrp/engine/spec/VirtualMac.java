@@ -1,6 +1,7 @@
 package dev.holdfast.vrrp.engine.spec;
 
 import dev.holdfast.vrrp.net.IpFamily;
+import dev.holdfast.vrrp.net.MacAddress;
 import java.util.HexFormat;
 import java.util.regex.Pattern;
 
@@ -27,8 +28,6 @@ public record VirtualMac(String interfaceName, long address, Transmit transmit) 
     private static final long IPV4_PREFIX = 0x00005e000100L;
     private static final long IPV6_PREFIX = 0x00005e000200L;
     private static final long MULTICAST = 1L << 40;
-    private static final int BYTES = 6;
-    private static final HexFormat COLONS = HexFormat.ofDelimiter(":");
     private static final Pattern FORM = Pattern.compile("[0-9a-fA-F]{2}(:[0-9a-fA-F]{2}){5}");
 
     /** 00-00-5E-00-01-VRID for IPv4, 00-00-5E-00-02-VRID for IPv6. */
@@ -59,10 +58,7 @@ public record VirtualMac(String interfaceName, long address, Transmit transmit) 
         if (!FORM.matcher(text).matches()) {
             throw new IllegalArgumentException("\"" + text + "\" is not a MAC address, six bytes as 02:00:00:00:00:33");
         }
-        long address = 0;
-        for (byte b : COLONS.parseHex(text)) {
-            address = address << 8 | (b & 0xFF);
-        }
+        long address = MacAddress.toLong(HexFormat.ofDelimiter(":").parseHex(text));
         if (!isStation(address)) {
             throw new IllegalArgumentException(text + " is not a unicast MAC address");
         }
@@ -71,20 +67,16 @@ public record VirtualMac(String interfaceName, long address, Transmit transmit) 
 
     /** Neither zero nor that of a group. */
     public static boolean isStation(long address) {
-        return address != 0 && (address & MULTICAST) == 0 && address >>> (8 * BYTES) == 0;
+        return address != 0 && (address & MULTICAST) == 0 && address >>> (8 * MacAddress.LENGTH) == 0;
     }
 
     /** The address as {@code 00:00:5e:00:01:33}. */
     public String addressText() {
-        return COLONS.formatHex(addressBytes());
+        return MacAddress.toText(address);
     }
 
     /** The address as six bytes in network order. */
     public byte[] addressBytes() {
-        byte[] bytes = new byte[BYTES];
-        for (int i = 0; i < BYTES; i++) {
-            bytes[i] = (byte) (address >>> (8 * (BYTES - 1 - i)));
-        }
-        return bytes;
+        return MacAddress.toBytes(address);
     }
 }

@@ -1,5 +1,6 @@
 package dev.holdfast.vrrp.engine.status;
 
+import dev.holdfast.vrrp.fsm.VrrpState;
 import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
@@ -13,5 +14,19 @@ import java.util.Optional;
 public record EngineStatus(List<GroupStatus> groups, Optional<Instant> startsAt) {
     public EngineStatus {
         groups = List.copyOf(groups);
+    }
+
+    /**
+     * One sync group at one moment.
+     *
+     * @param name its name
+     * @param members the names of its instances
+     * @param state the first of FAULT, MASTER, BACKUP and INIT that a member is in
+     * @param since when it entered that state (wall clock)
+     */
+    public record GroupStatus(String name, List<String> members, VrrpState state, Instant since) {
+        public GroupStatus {
+            members = List.copyOf(members);
+        }
     }
 }

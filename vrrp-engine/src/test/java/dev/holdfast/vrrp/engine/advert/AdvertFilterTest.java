@@ -6,8 +6,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.holdfast.vrrp.engine.SpecBuilder;
 import dev.holdfast.vrrp.net.IpAddress;
 import dev.holdfast.vrrp.net.IpFamily;
-import dev.holdfast.vrrp.wire.AdvertisementCodec;
+import dev.holdfast.vrrp.wire.Advertisement;
 import dev.holdfast.vrrp.wire.AdvertisementReader;
+import dev.holdfast.vrrp.wire.AdvertisementWriter;
 import dev.holdfast.vrrp.wire.RejectReason;
 import java.nio.ByteBuffer;
 import java.time.Duration;
@@ -69,9 +70,9 @@ class AdvertFilterTest {
             String name, SpecBuilder receiver, SpecBuilder sender, RejectReason expected) {
         AdvertisementReader reader = new AdvertisementReader();
         ByteBuffer bytes = ByteBuffer.allocate(64);
-        AdvertisementCodec.encode(
-                AdvertSender.advertisement(sender.build(), 100), SENDER, AdvertisementCodec.GROUP_IPV4, bytes);
-        assertThat(reader.read(bytes.flip(), IpFamily.IPV4, 0, SENDER.low(), 0, AdvertisementCodec.GROUP_IPV4.low()))
+        AdvertisementWriter.encode(
+                sender.build().advertisement(100), SENDER, Advertisement.GROUP_IPV4, bytes);
+        assertThat(reader.read(bytes.flip(), IpFamily.IPV4, 0, SENDER.low(), 0, Advertisement.GROUP_IPV4.low()))
                 .isNull();
         AdvertFilter filter = new AdvertFilter(receiver.build());
         assertThat(filter.check(reader, IpFamily.IPV4, 0, SENDER.low(), false)).isEqualTo(expected);

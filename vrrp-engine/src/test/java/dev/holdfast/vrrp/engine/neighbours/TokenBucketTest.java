@@ -3,6 +3,7 @@ package dev.holdfast.vrrp.engine.neighbours;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import dev.holdfast.vrrp.engine.neighbours.AnnounceRateLimiter.TokenBucket;
 import java.util.ArrayDeque;
 import java.util.Random;
 import org.junit.jupiter.params.ParameterizedTest;

@@ -47,7 +47,7 @@ class AddressCodecTest {
 
     private static List<NetlinkMessage> read(byte[] bytes) {
         List<NetlinkMessage> messages = new ArrayList<>();
-        assertThat(AddressCodec.read(ByteBuffer.wrap(bytes), messages::add)).isTrue();
+        assertThat(NetlinkCodec.read(ByteBuffer.wrap(bytes), messages::add)).isTrue();
         return messages;
     }
 
@@ -109,12 +109,12 @@ class AddressCodecTest {
 
     @Test
     void aRequestReadsBackAsWhatItAsksFor() {
-        ByteBuffer out = ByteBuffer.allocate(2 * AddressCodec.MAX_REQUEST);
+        ByteBuffer out = ByteBuffer.allocate(2 * NetlinkCodec.MAX_REQUEST);
         HostAddress vip = new HostAddress(3, IpAddress.parse("10.77.0.100"), 24, 0, 0, HostAddress.HOLDFAST);
         AddressCodec.addAddress(out, 5, AddressRequest.of(vip, 0));
         AddressCodec.removeAddress(out, 6, 4, IpAddress.parse("fd00::70"), 128);
         List<NetlinkMessage> messages = new ArrayList<>();
-        assertThat(AddressCodec.read(out.flip(), messages::add)).isTrue();
+        assertThat(NetlinkCodec.read(out.flip(), messages::add)).isTrue();
         assertThat(messages)
                 .containsExactly(
                         new NetlinkMessage.AddressIs(vip),
@@ -126,7 +126,7 @@ class AddressCodecTest {
     /** Else each of our own would be a change of the host, at which all instances look. */
     @Test
     void whetherAnAddressIsTheFirstOfItsSubnetMakesItNoOther() {
-        ByteBuffer out = ByteBuffer.allocate(AddressCodec.MAX_REQUEST);
+        ByteBuffer out = ByteBuffer.allocate(NetlinkCodec.MAX_REQUEST);
         HostAddress second = address(3, "10.77.0.100", 24, HostAddress.IFA_F_SECONDARY, 0);
         AddressCodec.addAddress(out, 5, AddressRequest.of(second, 0));
         assertThat(read(Arrays.copyOf(out.array(), out.position())))
@@ -135,7 +135,7 @@ class AddressCodecTest {
 
     @Test
     void aLifetimeIsPreferredAndValidAlikeAndForEverIsAllOnes() {
-        ByteBuffer out = ByteBuffer.allocate(AddressCodec.MAX_REQUEST);
+        ByteBuffer out = ByteBuffer.allocate(NetlinkCodec.MAX_REQUEST);
         AddressCodec.renewAddress(out, 5, AddressRequest.of(address(3, "fd00::70", 128, 0, 0), 4));
         // struct ifa_cacheinfo is last: preferred, valid, created, updated.
         assertThat(out.getInt(out.position() - 16)).isEqualTo(4);
@@ -169,7 +169,7 @@ class AddressCodecTest {
         byte[] whole = RECORDED.get("address-added");
         for (int length = 1; length < whole.length; length++) {
             List<NetlinkMessage> messages = new ArrayList<>();
-            assertThat(AddressCodec.read(ByteBuffer.wrap(whole, 0, length), messages::add))
+            assertThat(NetlinkCodec.read(ByteBuffer.wrap(whole, 0, length), messages::add))
                     .as("cut after %d bytes", length)
                     .isFalse();
             assertThat(messages).isEmpty();
@@ -195,7 +195,7 @@ class AddressCodecTest {
                         : random.nextInt(bytes.length);
                 bytes[at] = (byte) random.nextInt();
             }
-            AddressCodec.read(ByteBuffer.wrap(bytes), message -> {});
+            NetlinkCodec.read(ByteBuffer.wrap(bytes), message -> {});
         }
     }
 }

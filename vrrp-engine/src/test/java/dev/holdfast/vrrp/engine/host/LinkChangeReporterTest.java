@@ -8,12 +8,12 @@ import dev.holdfast.vrrp.engine.netlink.NetlinkMessage;
 import org.junit.jupiter.api.Test;
 
 /** What is told of links, and that nothing is told twice. */
-class LinkWatchTest {
+class LinkChangeReporterTest {
     private static final int UP = Link.IFF_UP | Link.IFF_RUNNING | Link.IFF_LOWER_UP;
 
     private final HostNetwork network = new HostNetwork();
     private final RecordingListener listener = new RecordingListener();
-    private final LinkWatch watch = new LinkWatch();
+    private final LinkChangeReporter watch = new LinkChangeReporter();
 
     private void link(int index, String name, int flags) {
         network.accept(new NetlinkMessage.LinkIs(new Link(index, name, flags, 0)));

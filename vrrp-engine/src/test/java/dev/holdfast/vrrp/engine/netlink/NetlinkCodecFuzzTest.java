@@ -15,7 +15,7 @@ import org.junit.jupiter.params.provider.MethodSource;
 /** Whatever comes out of a netlink socket: it is read within its limits, and what it says of an address can be asked for. */
 @Tag("fuzz")
 @Timeout(60)
-class RouteCodecFuzzTest {
+class NetlinkCodecFuzzTest {
     private static final int SHORTEST_MESSAGE = 16;
 
     static Stream<byte[]> recordings() {
@@ -27,7 +27,7 @@ class RouteCodecFuzzTest {
     void anyBytesAreReadWithinTheirLimit(byte[] bytes) {
         ByteBuffer exact = ByteBuffer.wrap(bytes).asReadOnlyBuffer();
         List<NetlinkMessage> messages = new ArrayList<>();
-        boolean complete = AddressCodec.read(exact, messages::add);
+        boolean complete = NetlinkCodec.read(exact, messages::add);
 
         assertThat(exact.limit()).isEqualTo(bytes.length);
         assertThat(complete).isNotEqualTo(exact.hasRemaining());
@@ -44,7 +44,7 @@ class RouteCodecFuzzTest {
                 }
                 case NetlinkMessage.Answer(int _, int _, String text) ->
                     assertThat(text).doesNotContain("\0");
-                case NetlinkMessage.OursIs(boolean _, ByteBuffer body) ->
+                case NetlinkMessage.OursIs(ByteBuffer body) ->
                     assertThat(body.remaining()).isGreaterThanOrEqualTo(12);
                 case NetlinkMessage.LinkGone _, NetlinkMessage.Done _ -> {}
             }
@@ -59,7 +59,7 @@ class RouteCodecFuzzTest {
             }
             larger.put(8, bytes).limit(8 + bytes.length).position(8);
             List<NetlinkMessage> messages = new ArrayList<>();
-            assertThat(AddressCodec.read(larger, messages::add)).isEqualTo(complete);
+            assertThat(NetlinkCodec.read(larger, messages::add)).isEqualTo(complete);
             assertThat(messages).isEqualTo(expected);
         }
     }
@@ -67,10 +67,10 @@ class RouteCodecFuzzTest {
     /** A request to put the address there says the same of it, apart from what is the kernel's to say. */
     private static void readsBack(HostAddress address) {
         assertThat(address.address().family()).isIn((Object[]) IpFamily.values());
-        ByteBuffer request = ByteBuffer.allocate(AddressCodec.MAX_REQUEST);
+        ByteBuffer request = ByteBuffer.allocate(NetlinkCodec.MAX_REQUEST);
         AddressCodec.addAddress(request, 1, AddressRequest.of(address, 4));
         List<NetlinkMessage> messages = new ArrayList<>();
-        assertThat(AddressCodec.read(request.flip(), messages::add)).isTrue();
+        assertThat(NetlinkCodec.read(request.flip(), messages::add)).isTrue();
         assertThat(messages)
                 .singleElement()
                 .isInstanceOfSatisfying(

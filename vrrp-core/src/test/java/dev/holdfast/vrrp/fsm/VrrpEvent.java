@@ -4,7 +4,7 @@ import dev.holdfast.vrrp.net.IpAddress;
 
 /**
  * An event for a virtual router. The time is passed separately, in nanoseconds of a monotonic clock. The engine calls
- * the router's methods directly; tests, recordings and the simulator use events.
+ * the router's methods directly; tables, recordings and the simulator use events.
  */
 public sealed interface VrrpEvent {
     /** Leave INIT. */
@@ -60,4 +60,23 @@ public sealed interface VrrpEvent {
 
     /** An operator reloaded: priorities count again, after a hand-over. */
     record StandForElection() implements VrrpEvent {}
+
+    /** Calls the method that the event names. */
+    default void applyTo(VirtualRouter router, long now) {
+        switch (this) {
+            case VrrpEvent.Start() -> router.start(now);
+            case VrrpEvent.AdvertReceived(int priority, IpAddress source, long intervalNanos) ->
+                router.advertReceived(now, priority, source.family(), source.high(), source.low(), intervalNanos);
+            case VrrpEvent.TimerExpired() -> router.timerExpired(now);
+            case VrrpEvent.PriorityChanged(int priority) -> router.priorityChanged(now, priority);
+            case VrrpEvent.FaultRaised(TransitionReason reason) -> router.faultRaised(now, reason);
+            case VrrpEvent.FaultCleared() -> router.faultCleared(now);
+            case VrrpEvent.Reconfigured(RouterSettings changed) -> router.reconfigure(now, changed);
+            case VrrpEvent.Stop() -> router.stop(now);
+            case VrrpEvent.Leave() -> router.leave(now);
+            case VrrpEvent.HandOver() -> router.handOver(now);
+            case VrrpEvent.SuccessorAnnounced() -> router.successorAnnounced(now);
+            case VrrpEvent.StandForElection() -> router.standForElection(now);
+        }
+    }
 }

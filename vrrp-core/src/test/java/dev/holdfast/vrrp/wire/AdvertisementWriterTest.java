@@ -15,7 +15,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.FieldSource;
 
-class AdvertisementCodecTest {
+class AdvertisementWriterTest {
     static final List<Capture> CAPTURES = Captures.ALL;
 
     @ParameterizedTest
@@ -23,9 +23,9 @@ class AdvertisementCodecTest {
     void writesTheVeryBytesOfKeepalived(Capture capture) {
         ByteBuffer out = ByteBuffer.allocate(256);
 
-        int length = AdvertisementCodec.encode(capture.meaning(), capture.source(), capture.destination(), out);
+        int length = AdvertisementWriter.encode(capture.meaning(), capture.source(), capture.destination(), out);
 
-        assertThat(length).isEqualTo(AdvertisementCodec.length(capture.meaning()));
+        assertThat(length).isEqualTo(AdvertisementWriter.length(capture.meaning()));
         assertThat(out.position()).isEqualTo(length);
         assertThat(HexFormat.of().formatHex(out.array(), 0, length))
                 .isEqualTo(HexFormat.of().formatHex(bytes(capture.message())));
@@ -37,7 +37,7 @@ class AdvertisementCodecTest {
         ByteBuffer out =
                 ByteBuffer.allocateDirect(256).order(ByteOrder.LITTLE_ENDIAN).position(33);
 
-        int length = AdvertisementCodec.encode(capture.meaning(), capture.source(), capture.destination(), out);
+        int length = AdvertisementWriter.encode(capture.meaning(), capture.source(), capture.destination(), out);
 
         assertThat(out.position()).isEqualTo(33 + length);
         assertThat(out.flip().position(33).slice()).isEqualTo(capture.message());
@@ -46,10 +46,10 @@ class AdvertisementCodecTest {
     @Test
     void aBufferThatIsTooSmallIsLeftWhereItWas() {
         Capture capture = Captures.ALL.getFirst();
-        ByteBuffer out = ByteBuffer.allocate(AdvertisementCodec.length(capture.meaning()) - 1);
+        ByteBuffer out = ByteBuffer.allocate(AdvertisementWriter.length(capture.meaning()) - 1);
 
         assertThatThrownBy(() ->
-                        AdvertisementCodec.encode(capture.meaning(), capture.source(), capture.destination(), out))
+                        AdvertisementWriter.encode(capture.meaning(), capture.source(), capture.destination(), out))
                 .isInstanceOf(BufferOverflowException.class);
         assertThat(out.position()).isZero();
     }
@@ -62,13 +62,13 @@ class AdvertisementCodecTest {
 
         assertThatIllegalArgumentException()
                 .isThrownBy(
-                        () -> AdvertisementCodec.encode(ipv4, Captures.SENDER_IPV6, AdvertisementCodec.GROUP_IPV6, out))
+                        () -> AdvertisementWriter.encode(ipv4, Captures.SENDER_IPV6, Advertisement.GROUP_IPV6, out))
                 .withMessageContaining("one family");
         assertThatIllegalArgumentException()
-                .isThrownBy(() -> AdvertisementCodec.encode(ipv4, Captures.SENDER, AdvertisementCodec.GROUP_IPV6, out));
+                .isThrownBy(() -> AdvertisementWriter.encode(ipv4, Captures.SENDER, Advertisement.GROUP_IPV6, out));
         assertThatIllegalArgumentException()
                 .isThrownBy(() ->
-                        AdvertisementCodec.encode(version2, Captures.SENDER_IPV6, AdvertisementCodec.GROUP_IPV6, out));
+                        AdvertisementWriter.encode(version2, Captures.SENDER_IPV6, Advertisement.GROUP_IPV6, out));
     }
 
     @Test
@@ -77,8 +77,8 @@ class AdvertisementCodecTest {
         ByteBuffer toGroup = ByteBuffer.allocate(64);
         ByteBuffer toPeer = ByteBuffer.allocate(64);
 
-        AdvertisementCodec.encode(advertisement, Captures.SENDER, AdvertisementCodec.GROUP_IPV4, toGroup);
-        AdvertisementCodec.encode(advertisement, Captures.SENDER, IpAddress.parse("10.77.0.14"), toPeer);
+        AdvertisementWriter.encode(advertisement, Captures.SENDER, Advertisement.GROUP_IPV4, toGroup);
+        AdvertisementWriter.encode(advertisement, Captures.SENDER, IpAddress.parse("10.77.0.14"), toPeer);
 
         assertThat(toPeer.getShort(6)).isNotEqualTo(toGroup.getShort(6));
     }
@@ -102,8 +102,8 @@ class AdvertisementCodecTest {
         ByteBuffer toGroup = ByteBuffer.allocate(64);
         ByteBuffer toPeer = ByteBuffer.allocate(64);
 
-        AdvertisementCodec.encode(advertisement, Captures.SENDER, AdvertisementCodec.GROUP_IPV4, false, toGroup);
-        AdvertisementCodec.encode(advertisement, Captures.SENDER, IpAddress.parse("10.77.0.14"), false, toPeer);
+        AdvertisementWriter.encode(advertisement, Captures.SENDER, Advertisement.GROUP_IPV4, false, toGroup);
+        AdvertisementWriter.encode(advertisement, Captures.SENDER, IpAddress.parse("10.77.0.14"), false, toPeer);
 
         assertThat(toGroup.flip()).isEqualTo(toPeer.flip());
         assertThat(InternetChecksum.fold(InternetChecksum.sum(toGroup, 0, toGroup.limit())))

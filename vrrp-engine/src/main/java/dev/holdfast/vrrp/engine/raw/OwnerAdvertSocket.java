@@ -12,14 +12,14 @@ import java.util.Collection;
  * A packet socket, packet(7): it takes IPv4 datagrams before the kernel drops those whose source is an address of this
  * host. The owner of an address sends such adverts while this host holds the address.
  */
-final class MartianSocket extends Ipv4Socket {
+final class OwnerAdvertSocket extends Ipv4Socket {
     private static final int PROTOCOL_OFFSET = 9;
     private static final int SOURCE_OFFSET = 12;
     private static final byte[] ANY = new byte[6];
 
     private final Collection<IpAddress> sources;
 
-    MartianSocket(Libc libc, int ifindex, Collection<IpAddress> sources) {
+    OwnerAdvertSocket(Libc libc, int ifindex, Collection<IpAddress> sources) {
         // Protocol 0 until the filter is there: nothing unwanted gets in before.
         super(
                 libc,
@@ -32,8 +32,7 @@ final class MartianSocket extends Ipv4Socket {
     void configure() {
         SystemCallException.check(
                 "the packet socket for adverts cannot be given a filter",
-                libc.setsockopt(
-                        fd, Linux.SOL_SOCKET, Linux.SO_ATTACH_FILTER, Layouts.sockFprog(arena, program(sources))));
+                Bpf.attach(libc, fd, program(sources)));
         SystemCallException.check(
                 "the packet socket for adverts cannot be bound",
                 libc.bind(fd, Layouts.sockaddrLl(arena, Linux.ETH_P_IP, ifindex, ANY)));

@@ -12,13 +12,13 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /** Probes for other holders of a MASTER's addresses and reports them. */
-public final class DuplicateAddressProbe {
+public final class AddressConflictProbe {
     private final NeighbourServices host;
-    private final DuplicateAddressDetector watch = new DuplicateAddressDetector();
+    private final AddressConflictDetector watch = new AddressConflictDetector();
     private long probeAtNanos = Long.MAX_VALUE;
 
     /** Creates a probe that is not started yet. */
-    public DuplicateAddressProbe(NeighbourServices host) {
+    public AddressConflictProbe(NeighbourServices host) {
         this.host = host;
     }
 
@@ -29,7 +29,7 @@ public final class DuplicateAddressProbe {
 
     /** Starts probing. The first probe waits until the take-over is complete. */
     public void start(long now) {
-        probeAtNanos = now + DuplicateAddressDetector.PROBE_NANOS;
+        probeAtNanos = now + AddressConflictDetector.PROBE_NANOS;
     }
 
     /** Stops probing and ends all conflicts. */
@@ -46,7 +46,7 @@ public final class DuplicateAddressProbe {
      * @return whether a conflict ended, so that the addresses should be announced again
      */
     public boolean probe(long now, InstanceSpec spec, List<VipAddress> addresses) {
-        probeAtNanos = now + DuplicateAddressDetector.PROBE_NANOS;
+        probeAtNanos = now + AddressConflictDetector.PROBE_NANOS;
         List<VipConflict> ended = watch.ended(now);
         for (VipConflict over : ended) {
             host.listener().vipConflictEnded(spec, over);

@@ -6,7 +6,7 @@ import java.util.HashMap;
 import java.util.Map;
 
 /** Reports changed links to the listener. It compares states, so a lost message does no harm. */
-public final class LinkWatch {
+public final class LinkChangeReporter {
     private Map<String, LinkState> told = Map.of();
 
     /** Reports the links that changed since the last call. */

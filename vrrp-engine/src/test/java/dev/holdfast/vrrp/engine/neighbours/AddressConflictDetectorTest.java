@@ -7,10 +7,10 @@ import dev.holdfast.vrrp.net.IpAddress;
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.Test;
 
-class DuplicateAddressDetectorTest {
+class AddressConflictDetectorTest {
     private static final IpAddress VIP = IpAddress.parse("10.77.0.100");
     private static final long SECOND = 1_000_000_000;
-    private final DuplicateAddressDetector watch = new DuplicateAddressDetector();
+    private final AddressConflictDetector watch = new AddressConflictDetector();
 
     private boolean claim(double second, long mac) {
         return watch.claimed((long) (second * SECOND), VIP, mac, "mac " + mac, SECOND) != null;

@@ -41,19 +41,7 @@ import java.nio.ByteBuffer;
  * The interval is in centiseconds, Reserve is sent as 0 and ignored on receipt. The checksum covers a pseudo-header too:
  * over IPv6 the one of RFC 8200 section 8.1, over IPv4 source, destination, zero, protocol 112 and length.
  */
-public final class AdvertisementCodec {
-    /** The IP protocol number of VRRP. */
-    public static final int IP_PROTOCOL = 112;
-
-    /** The IPv4 TTL and IPv6 hop limit of every advertisement: a forwarded packet has less (RFC 5082). */
-    public static final int HOP_LIMIT = 255;
-
-    /** 224.0.0.18, the group of all VRRP routers over IPv4. */
-    public static final IpAddress GROUP_IPV4 = IpAddress.parse("224.0.0.18");
-
-    /** ff02::12, the group of all VRRP routers over IPv6. */
-    public static final IpAddress GROUP_IPV6 = IpAddress.parse("ff02::12");
-
+public final class AdvertisementWriter {
     static final int TYPE_ADVERTISEMENT = 1;
     static final int HEADER_LENGTH = 8;
     static final int PRIORITY_OFFSET = 2;
@@ -62,7 +50,7 @@ public final class AdvertisementCodec {
     static final int INTERVAL_OFFSET = 5;
     static final int CHECKSUM_OFFSET = 6;
 
-    private AdvertisementCodec() {}
+    private AdvertisementWriter() {}
 
     /** How many bytes {@link #encode} writes for this advertisement. */
     public static int length(Advertisement advertisement) {
@@ -135,7 +123,7 @@ public final class AdvertisementCodec {
         long sum = InternetChecksum.sum(message, 0, length);
         if (version == VrrpVersion.V3 && (pseudoHeader || family == IpFamily.IPV6)) {
             sum += InternetChecksum.pseudoHeader(
-                    family, source.high(), source.low(), destination.high(), destination.low(), IP_PROTOCOL, length);
+                    family, source.high(), source.low(), destination.high(), destination.low(), Advertisement.IP_PROTOCOL, length);
         }
         message.putShort(CHECKSUM_OFFSET, (short) ~InternetChecksum.fold(sum));
         out.position(out.position() + length);
@@ -162,7 +150,7 @@ public final class AdvertisementCodec {
                         source.low(),
                         destination.high(),
                         destination.low(),
-                        IP_PROTOCOL,
+                        Advertisement.IP_PROTOCOL,
                         signed.remaining());
         int checksum = ~InternetChecksum.fold(sum);
         signed.put(checksumAt, (byte) (checksum >> 8)).put(checksumAt + 1, (byte) checksum);

@@ -1,7 +1,7 @@
 package dev.holdfast.vrrp.engine.host;
 
 /** Limits the rate of repairs. Pure; times in nanoseconds. */
-public final class RepairLimit {
+public final class AddressRepairLimit {
     /** So many repairs in one window are made at once. */
     public static final int AT_ONCE = 5;
 

@@ -8,24 +8,24 @@ import java.nio.file.Path;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-class RemovalCauseTest {
+class AddressRemovalCauseTest {
     @TempDir
     private Path root;
 
     @Test
     void aRunningProcessIsNamedAndOneThatEndedByItsNumber() throws IOException {
         Files.writeString(Files.createDirectories(root.resolve("proc/77")).resolve("comm"), "systemd-network\n");
-        assertThat(new RemovalCause(root).describe(77)).isEqualTo(", removed by systemd-network (process 77)");
-        assertThat(new RemovalCause(root).describe(78)).isEqualTo(", removed by process 78, which has ended");
+        assertThat(new AddressRemovalCause(root).describe(77)).isEqualTo(", removed by systemd-network (process 77)");
+        assertThat(new AddressRemovalCause(root).describe(78)).isEqualTo(", removed by process 78, which has ended");
     }
 
     @Test
     void withoutANumberTheUsualSuspectsThatRunAreNamed() throws IOException {
-        assertThat(new RemovalCause(root).describe(0)).isEmpty();
+        assertThat(new AddressRemovalCause(root).describe(0)).isEmpty();
         Files.createDirectories(root.resolve("run/NetworkManager/devices"));
-        assertThat(new RemovalCause(root).describe(0))
+        assertThat(new AddressRemovalCause(root).describe(0))
                 .contains("NetworkManager")
                 .doesNotContain("networkd");
-        assertThat(new RemovalCause(root).describe(-4097)).contains("NetworkManager");
+        assertThat(new AddressRemovalCause(root).describe(-4097)).contains("NetworkManager");
     }
 }

@@ -20,7 +20,7 @@ import org.jspecify.annotations.Nullable;
  * Tracks one instance's hand-over from the request to the release. It detects when the successor has announced all
  * addresses, and reports the result. Use it only on the event loop.
  */
-final class HandOverWatch {
+final class HandOverReporter {
     private final VirtualRouter router;
     private final Set<IpAddress> unannounced = new HashSet<>();
     private final List<CompletableFuture<HandOverResult>> waiting = new ArrayList<>();
@@ -30,7 +30,7 @@ final class HandOverWatch {
     private @Nullable IpAddress successor;
     private long tookNanos;
 
-    HandOverWatch(VirtualRouter router) {
+    HandOverReporter(VirtualRouter router) {
         this.router = router;
     }
 

@@ -15,7 +15,7 @@ import org.jspecify.annotations.Nullable;
  * longer than the protocol leaves two MASTERs side by side. It is over when none has come for some probes. Pure; times
  * in nanoseconds.
  */
-final class DuplicateAddressDetector {
+final class AddressConflictDetector {
     /** Between two probes for another holder. */
     static final long PROBE_NANOS = 3_000_000_000L;
 

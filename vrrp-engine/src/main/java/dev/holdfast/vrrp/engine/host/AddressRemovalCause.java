@@ -8,7 +8,7 @@ import java.util.Map;
 import java.util.stream.Collectors;
 
 /** Finds out who removed an address, if possible. */
-final class RemovalCause {
+final class AddressRemovalCause {
     /** What network services leave in /run while they run; they remove addresses that they don't know. */
     private static final Map<String, String> SUSPECTS = new LinkedHashMap<>(Map.of(
             "systemd/netif/state", "systemd-networkd (KeepConfiguration= in its .network file may help)",
@@ -18,7 +18,7 @@ final class RemovalCause {
     private final Path root;
 
     /** @param root the root of the file system */
-    RemovalCause(Path root) {
+    AddressRemovalCause(Path root) {
         this.root = root;
     }
 

@@ -3,6 +3,7 @@ package dev.holdfast.vrrp.engine.host;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.holdfast.vrrp.engine.ffi.Errno;
+import dev.holdfast.vrrp.engine.host.VirtualMacLink.VirtualMacAlias;
 import dev.holdfast.vrrp.engine.netlink.AddressRequest;
 import dev.holdfast.vrrp.engine.netlink.HostAddress;
 import dev.holdfast.vrrp.engine.netlink.Link;
@@ -20,17 +21,17 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
 /** With a table of addresses that answers as told. */
-class VipKeeperTest {
+class AddressInstallerTest {
     private static final int ETH0 = 3;
     private static final int LIFETIME = 4;
     private static final List<VipAddress> VIP = List.of(VipAddress.parse("10.77.0.100/24"));
 
     private final HostNetwork network = new HostNetwork();
     private final List<String> calls = new ArrayList<>();
-    private final List<VipKeeper.Failure> refused = new ArrayList<>();
+    private final List<AddressInstaller.Failure> refused = new ArrayList<>();
     private int answer;
     private @Nullable AddressRequest added;
-    private final VipKeeper keeper = new VipKeeper(network, new VipKeeper.AddressTable() {
+    private final AddressInstaller keeper = new AddressInstaller(network, new AddressInstaller.AddressTable() {
         @Override
         public int add(AddressRequest address) {
             calls.add("add " + address);
@@ -88,7 +89,7 @@ class VipKeeperTest {
     @Test
     void takesAnAddressThatTheKernelAlreadyHasAsHeld() {
         answer = -Errno.EEXIST.number();
-        VipKeeper.Outcome outcome = keeper.hold(_ -> ETH0, VIP, LIFETIME);
+        AddressInstaller.Outcome outcome = keeper.hold(_ -> ETH0, VIP, LIFETIME);
         assertThat(outcome.added()).isEmpty();
         assertThat(outcome.isComplete()).isTrue();
         assertThat(has("10.77.0.100")).isTrue();
@@ -98,7 +99,7 @@ class VipKeeperTest {
     void tellsWhatTheKernelRefuses() {
         answer = -Errno.EPERM.number();
         assertThat(keeper.hold(_ -> ETH0, VIP, LIFETIME).failed())
-                .containsExactly(new VipKeeper.Failure(VIP.getFirst(), VipKeeper.Change.ADD, -Errno.EPERM.number()));
+                .containsExactly(new AddressInstaller.Failure(VIP.getFirst(), AddressInstaller.Change.ADD, -Errno.EPERM.number()));
         assertThat(has("10.77.0.100")).isFalse();
     }
 
@@ -107,7 +108,7 @@ class VipKeeperTest {
         for (Errno gone : List.of(Errno.EADDRNOTAVAIL, Errno.ENODEV)) {
             there("10.77.0.100", 24, HostAddress.HOLDFAST);
             answer = -gone.number();
-            VipKeeper.Outcome outcome = keeper.release(_ -> ETH0, VIP, false);
+            AddressInstaller.Outcome outcome = keeper.release(_ -> ETH0, VIP, false);
             assertThat(outcome.isComplete()).isTrue();
             assertThat(outcome.removed()).isEmpty();
             assertThat(has("10.77.0.100")).isFalse();
@@ -184,7 +185,7 @@ class VipKeeperTest {
         answer = -Errno.ENODEV.number();
         keeper.renew(_ -> ETH0, VIP, LIFETIME, refused::add);
         assertThat(refused)
-                .containsExactly(new VipKeeper.Failure(VIP.getFirst(), VipKeeper.Change.RENEW, -Errno.ENODEV.number()));
+                .containsExactly(new AddressInstaller.Failure(VIP.getFirst(), AddressInstaller.Change.RENEW, -Errno.ENODEV.number()));
     }
 
     @Test
@@ -220,10 +221,10 @@ class VipKeeperTest {
     void aDeviceThatIsMissingFailsItsAddressesAlone() {
         VipAddress elsewhere =
                 VipAddress.parse("10.77.1.100/24").with(AddressOptions.none().on("eth1"));
-        VipKeeper.Outcome outcome =
+        AddressInstaller.Outcome outcome =
                 keeper.hold(vip -> vip.equals(elsewhere) ? 0 : ETH0, List.of(elsewhere, VIP.getFirst()), LIFETIME);
         assertThat(outcome.failed())
-                .containsExactly(new VipKeeper.Failure(elsewhere, VipKeeper.Change.ADD, -Errno.ENODEV.number()));
+                .containsExactly(new AddressInstaller.Failure(elsewhere, AddressInstaller.Change.ADD, -Errno.ENODEV.number()));
         assertThat(calls).containsExactly("add 10.77.0.100/24");
     }
 

@@ -1,0 +1,47 @@
+package dev.holdfast.vrrp.fsm;
+
+import dev.holdfast.vrrp.net.IpAddress;
+import dev.holdfast.vrrp.wire.VrrpVersion;
+
+/** Router settings with defaults for what a test does not care about. */
+public final class TestSettings {
+    private TestSettings() {}
+
+    /** Uses the three missed adverts of RFC 9568. */
+    public static RouterSettings of(
+            VrrpVersion version,
+            IpAddress source,
+            int priority,
+            long advertIntervalNanos,
+            boolean preempt,
+            long preemptDelayNanos,
+            VrrpState initialState,
+            boolean lowerPriorityNoAdvert,
+            boolean higherPrioritySendAdvert,
+            long phaseNanos) {
+        return new RouterSettings(
+                version,
+                source,
+                priority,
+                advertIntervalNanos,
+                preempt,
+                preemptDelayNanos,
+                initialState,
+                lowerPriorityNoAdvert,
+                higherPrioritySendAdvert,
+                phaseNanos,
+                RouterSettings.USUAL_DOWN_TIMER_ADVERTS);
+    }
+
+    /** Uses the defaults: answers every other MASTER, also one that wins, and has phase 0. */
+    public static RouterSettings of(
+            VrrpVersion version,
+            IpAddress source,
+            int priority,
+            long advertIntervalNanos,
+            boolean preempt,
+            long preemptDelayNanos,
+            VrrpState initialState) {
+        return of(version, source, priority, advertIntervalNanos, preempt, preemptDelayNanos, initialState, false, true, 0);
+    }
+}

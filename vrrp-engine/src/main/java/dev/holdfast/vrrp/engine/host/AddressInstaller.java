@@ -1,0 +1,257 @@
+package dev.holdfast.vrrp.engine.host;
+
+import dev.holdfast.vrrp.engine.ffi.Errno;
+import dev.holdfast.vrrp.engine.netlink.AddressRequest;
+import dev.holdfast.vrrp.engine.netlink.HostAddress;
+import dev.holdfast.vrrp.engine.netlink.NetlinkMessage;
+import dev.holdfast.vrrp.engine.spec.AddressOptions;
+import dev.holdfast.vrrp.engine.spec.VipAddress;
+import dev.holdfast.vrrp.net.IpAddress;
+import dev.holdfast.vrrp.net.IpFamily;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.function.Consumer;
+import java.util.function.IntConsumer;
+
+/**
+ * Adds, renews and removes addresses in the kernel for a {@link VipKeeper}. It does not
+ * remember what it did; it compares what should be with what is and fixes the difference, so it may be called at any
+ * time.
+ */
+public final class AddressInstaller {
+    /** The changes of the kernel's table; results are 0 or -errno. */
+    public interface AddressTable {
+        int add(AddressRequest address);
+
+        /** Renews asynchronously. A renewal requested before a removal never runs after it. */
+        void renew(AddressRequest address, IntConsumer result);
+
+        int remove(int ifindex, IpAddress address, int prefixLength);
+    }
+
+    /** Which interface each address belongs on. */
+    @FunctionalInterface
+    interface Devices {
+        /** The interface; 0 while there is none. */
+        int ifindexOf(VipAddress vip);
+    }
+
+    /**
+     * The result of checking the addresses.
+     *
+     * @param added now on the interface and not before
+     * @param removed now off the interface
+     * @param failed what could not be done, with -errno
+     */
+    record Outcome(List<VipAddress> added, List<HostAddress> removed, List<Failure> failed) {
+        boolean isComplete() {
+            return failed.isEmpty();
+        }
+    }
+
+    /**
+     * A change that the kernel refused.
+     *
+     * @param address which
+     * @param change what was tried
+     * @param result -errno
+     */
+    record Failure(VipAddress address, Change change, int result) {
+        @Override
+        public String toString() {
+            return address + " could not be " + change.participle + ": " + Errno.describe(result);
+        }
+    }
+
+    /** What can be done to an address. */
+    enum Change {
+        ADD("added"),
+        RENEW("renewed"),
+        REMOVE("removed");
+
+        private final String participle;
+
+        Change(String participle) {
+            this.participle = participle;
+        }
+    }
+
+    private static final Outcome NOTHING = new Outcome(List.of(), List.of(), List.of());
+
+    private final HostNetwork network;
+    private final AddressTable table;
+
+    /** Reads addresses from {@code network} and changes them through {@code table}. */
+    public AddressInstaller(HostNetwork network, AddressTable table) {
+        this.network = network;
+        this.table = table;
+    }
+
+    /**
+     * Adds every missing address, and adopts an existing one with any prefix. An address that failed duplicate address
+     * detection, because the previous MASTER had it, is added again.
+     */
+    Outcome hold(Devices devices, List<VipAddress> addresses, int lifetimeSeconds) {
+        List<VipAddress> missing = addresses.stream()
+                .filter(vip -> !network.uses(devices.ifindexOf(vip), vip.address()))
+                .toList();
+        if (missing.isEmpty()) {
+            return NOTHING;
+        }
+        Outcome outcome = empty();
+        for (VipAddress vip : missing) {
+            int ifindex = devices.ifindexOf(vip);
+            if (ifindex == 0) {
+                outcome.failed().add(new Failure(vip, Change.ADD, -Errno.ENODEV.number()));
+                continue;
+            }
+            HostAddress refused =
+                    network.find(ifindex, vip.address()).stream().findFirst().orElse(null);
+            if (refused != null) {
+                table.remove(ifindex, refused.address(), refused.prefixLength());
+                network.accept(new NetlinkMessage.AddressGone(refused, 0));
+            }
+            AddressRequest request = refused == null || refused.isOurs()
+                    ? request(entryFor(ifindex, vip), vip, lifetimeSeconds)
+                    : AddressRequest.of(asBefore(refused), 0);
+            HostAddress entry = request.entry();
+            int result = table.add(request);
+            if (result == 0) {
+                network.accept(new NetlinkMessage.AddressIs(entry));
+            } else if (Errno.EEXIST.is(result) && !network.has(ifindex, vip.address())) {
+                // Another program added it first. A kernel event will show who owns it.
+                network.accept(new NetlinkMessage.AddressIs(new HostAddress(
+                        ifindex, entry.address(), entry.prefixLength(), entry.flags(), entry.scope(), 0)));
+            }
+            if (result == 0) {
+                outcome.added().add(vip);
+            } else if (!Errno.EEXIST.is(result)) {
+                outcome.failed().add(new Failure(vip, Change.ADD, result));
+            }
+        }
+        return outcome;
+    }
+
+    /**
+     * Renews the lifetime of every existing address that is ours. A DHCP lease is not ours.
+     *
+     * @param refused receives failures later
+     */
+    void renew(Devices devices, List<VipAddress> addresses, int lifetimeSeconds, Consumer<Failure> refused) {
+        // No iterator and no lists: this runs often and rarely has anything to report.
+        for (int j = 0; j < addresses.size(); j++) {
+            VipAddress vip = addresses.get(j);
+            int ifindex = devices.ifindexOf(vip);
+            for (int i = 0; i < network.size(); i++) {
+                HostAddress entry = network.entry(i);
+                if (entry.ifindex() != ifindex || !vip.address().equals(entry.address()) || !entry.isOurs()) {
+                    continue;
+                }
+                table.renew(request(entry, vip, lifetimeSeconds), result -> {
+                    if (result < 0) {
+                        refused.accept(new Failure(vip, Change.RENEW, result));
+                    }
+                });
+            }
+        }
+    }
+
+    private static AddressRequest request(HostAddress entry, VipAddress vip, int lifetimeSeconds) {
+        AddressOptions options = vip.options();
+        return new AddressRequest(entry, options.label(), options.broadcast(), lifetimeSeconds, vip.isDeprecated());
+    }
+
+    /**
+     * Takes every address off the interface that is there. One that is the host's own is left: as the owner (priority 255)
+     * what somebody else configured, and always an address without which the instance's interface would have none.
+     *
+     * @param owner whether the instance owns its addresses
+     */
+    Outcome release(Devices devices, List<VipAddress> addresses, boolean owner) {
+        List<VipAddress> present = addresses.stream()
+                .filter(vip -> network.has(devices.ifindexOf(vip), vip.address()))
+                .toList();
+        if (present.isEmpty()) {
+            return NOTHING;
+        }
+        Outcome outcome = empty();
+        for (VipAddress vip : present) {
+            int ifindex = devices.ifindexOf(vip);
+            // Another device may well have no address but the virtual ones.
+            boolean elsewhere = vip.options().device().isPresent() || network.isVirtualMac(ifindex);
+            for (HostAddress entry : network.find(ifindex, vip.address())) {
+                if (!entry.isOurs() && (owner || (!elsewhere && isOnlyOne(entry)))) {
+                    continue;
+                }
+                int result = table.remove(entry.ifindex(), entry.address(), entry.prefixLength());
+                boolean gone = result == 0 || Errno.EADDRNOTAVAIL.is(result) || Errno.ENODEV.is(result);
+                if (gone) {
+                    network.accept(new NetlinkMessage.AddressGone(entry, 0));
+                } else {
+                    outcome.failed().add(new Failure(vip, Change.REMOVE, result));
+                }
+                if (result == 0) {
+                    outcome.removed().add(entry);
+                }
+            }
+        }
+        return outcome;
+    }
+
+    /**
+     * Removes addresses that may exist unnoticed; call it before {@link #release}. A renewal puts back an address that
+     * was just removed, and no event reports that.
+     */
+    void releaseUnknown(Devices devices, List<VipAddress> addresses) {
+        for (VipAddress vip : addresses) {
+            int ifindex = devices.ifindexOf(vip);
+            if (ifindex != 0 && !network.has(ifindex, vip.address())) {
+                // Usually the address is not there, and the kernel says so.
+                table.remove(ifindex, vip.address(), vip.prefixLength());
+            }
+        }
+    }
+
+    /**
+     * What is to be added. Another address of the same IPv6 prefix has a route already, and the kernel would give that one
+     * the lifetime of ours: it would vanish with us. A second route over a macvlan beside that of the interface below would
+     * only draw traffic away from the latter.
+     */
+    private HostAddress entryFor(int ifindex, VipAddress vip) {
+        boolean ipv6 = vip.address().family() == IpFamily.IPV6;
+        // A link-local prefix is another one on each link.
+        int below = vip.address().isLinkLocal() ? 0 : network.linkBelow(ifindex);
+        boolean shared = (ipv6 && hasPrefix(ifindex, vip)) || (below != 0 && hasPrefix(below, vip));
+        boolean noRoute = shared || !vip.options().prefixRoute();
+        int flags = (ipv6 ? HostAddress.IFA_F_NODAD : 0) | (noRoute ? HostAddress.IFA_F_NOPREFIXROUTE : 0);
+        return new HostAddress(
+                ifindex, vip.address(), vip.prefixLength(), flags, vip.options().scope(), HostAddress.HOLDFAST);
+    }
+
+    /** The host's own address, but without duplicate address detection. */
+    private static HostAddress asBefore(HostAddress refused) {
+        return new HostAddress(
+                refused.ifindex(),
+                refused.address(),
+                refused.prefixLength(),
+                (refused.flags() & HostAddress.IFA_F_NOPREFIXROUTE) | HostAddress.IFA_F_NODAD,
+                refused.scope(),
+                refused.protocol());
+    }
+
+    private boolean hasPrefix(int ifindex, VipAddress vip) {
+        return network.addresses(ifindex, vip.address().family()).stream()
+                .anyMatch(other -> !other.isOurs() && other.prefixLength() == vip.prefixLength() && vip.networkContains(other.address()));
+    }
+
+    private boolean isOnlyOne(HostAddress entry) {
+        return network.addresses(entry.ifindex(), entry.address().family()).stream()
+                        .filter(each -> !each.isOurs())
+                        .count()
+                == 1;
+    }
+
+    private static Outcome empty() {
+        return new Outcome(new ArrayList<>(), new ArrayList<>(), new ArrayList<>());
+    }
+}

@@ -1,0 +1,220 @@
+package dev.holdfast.vrrp.engine.netlink;
+
+import dev.holdfast.vrrp.engine.ffi.Linux;
+import dev.holdfast.vrrp.net.IpAddress;
+import java.nio.ByteBuffer;
+import java.nio.ByteOrder;
+import java.nio.charset.StandardCharsets;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The header and the attributes that all messages of rtnetlink(7) share. {@link LinkCodec}, {@link AddressCodec} and
+ * {@link RoutingCodec} know the bodies. All of it is in the host's byte order, padded to four bytes:
+ *
+ * <pre>
+ * nlmsghdr: u32 length | u16 type | u16 flags | u32 sequence | u32 port
+ * rtattr:   u16 length | u16 type | value
+ * </pre>
+ */
+public final class NetlinkCodec {
+    /** A request is never longer. */
+    public static final int MAX_REQUEST = 1024;
+
+    static final int HEADER = 16;
+
+    /** The longest message that fits a request with its header. */
+    static final int MAX_BODY = MAX_REQUEST - HEADER;
+
+    static final int RTATTR = 4;
+    private static final int ATTRIBUTE_TYPE = 0x3FFF;
+    private static final int NLMSG_ERROR = 2;
+    private static final int NLMSG_DONE = 3;
+    private static final int NLMSGERR_ATTR_MSG = 1;
+
+    static final int NLM_F_REQUEST = 0x1;
+    static final int NLM_F_ACK = 0x4;
+    private static final int NLM_F_DUMP_INTR = 0x10;
+    static final int NLM_F_DUMP = 0x300;
+    static final int NLM_F_REPLACE = 0x100;
+    static final int NLM_F_EXCL = 0x200;
+    static final int NLM_F_CREATE = 0x400;
+    private static final int NLM_F_CAPPED = 0x100;
+    private static final int NLM_F_ACK_TLVS = 0x200;
+
+    private NetlinkCodec() {}
+
+    static int header(ByteBuffer out, int type, int flags, int sequence) {
+        int start = out.position();
+        out.order(ByteOrder.nativeOrder());
+        out.putInt(0)
+                .putShort((short) type)
+                .putShort((short) flags)
+                .putInt(sequence)
+                .putInt(0);
+        return start;
+    }
+
+    static void attribute(ByteBuffer out, int type, int length) {
+        out.putShort((short) (RTATTR + length)).putShort((short) type);
+    }
+
+    /** An attribute that is a text, with a zero byte behind it. */
+    static void string(ByteBuffer out, int type, String text) {
+        byte[] bytes = text.getBytes(StandardCharsets.UTF_8);
+        attribute(out, type, bytes.length + 1);
+        out.put(bytes).put(new byte[align(bytes.length + 1) - bytes.length]);
+    }
+
+    static void addressAttribute(ByteBuffer out, int type, IpAddress address) {
+        attribute(out, type, address.family().addressBytes());
+        ByteOrder order = out.order();
+        address.writeTo(out.order(ByteOrder.BIG_ENDIAN));
+        out.order(order);
+    }
+
+    static void putInt(ByteBuffer out, int type, int value) {
+        NetlinkCodec.attribute(out, type, Integer.BYTES);
+        out.putInt(value);
+    }
+
+    /** Begins an attribute that holds others; {@link #close} gives it its length. */
+    static int open(ByteBuffer out, int type) {
+        int at = out.position();
+        NetlinkCodec.attribute(out, type, 0);
+        return at;
+    }
+
+    static void close(ByteBuffer out, int at) {
+        out.putShort(at, (short) (out.position() - at));
+    }
+
+    static void finish(ByteBuffer out, int start) {
+        out.putInt(start, out.position() - start);
+    }
+
+    /**
+     * Reads every message between position and limit. Types that do not matter here are passed over; never throws,
+     * whatever the bytes are.
+     *
+     * @return false if the bytes broke off or contradicted themselves, so that something may have been missed
+     */
+    public static boolean read(ByteBuffer in, Consumer<? super NetlinkMessage> out) {
+        in.order(ByteOrder.nativeOrder());
+        while (in.remaining() >= HEADER) {
+            int start = in.position();
+            int length = in.getInt(start);
+            if (length < HEADER || length > in.remaining()) {
+                return false;
+            }
+            int end = start + length;
+            int type = in.getShort(start + 4) & 0xFFFF;
+            int flags = in.getShort(start + 6) & 0xFFFF;
+            int sequence = in.getInt(start + 8);
+            int body = start + HEADER;
+            boolean known = switch (type) {
+                case NLMSG_ERROR, NLMSG_DONE, LinkCodec.RTM_NEWLINK, LinkCodec.RTM_DELLINK, AddressCodec.RTM_NEWADDR, AddressCodec.RTM_DELADDR -> true;
+                case RoutingCodec.RTM_NEWROUTE, RoutingCodec.RTM_NEWRULE -> true;
+                default -> false;
+            };
+            if (known) {
+                NetlinkMessage message = readBody(in, type, flags, sequence, body, end);
+                if (message != null) {
+                    out.accept(message);
+                } else if (!isNotForUs(in, type, body, end)) {
+                    return false;
+                }
+            }
+            in.position(Math.min(in.limit(), start + align(length)));
+        }
+        return !in.hasRemaining();
+    }
+
+    private static @Nullable NetlinkMessage readBody(
+            ByteBuffer in, int type, int flags, int sequence, int body, int end) {
+        return switch (type) {
+            case NLMSG_ERROR -> readAnswer(in, flags, sequence, body, end);
+            case NLMSG_DONE -> new NetlinkMessage.Done(sequence, (flags & NLM_F_DUMP_INTR) == 0);
+            case LinkCodec.RTM_NEWLINK -> LinkCodec.isOfWireless(in, body, end) ? null : LinkCodec.readLink(in, body, end);
+            case LinkCodec.RTM_DELLINK ->
+                end - body < LinkCodec.IFINFOMSG || LinkCodec.isOfBridge(in, body)
+                        ? null
+                        : new NetlinkMessage.LinkGone(in.getInt(body + 4));
+            case AddressCodec.RTM_NEWADDR, AddressCodec.RTM_DELADDR -> AddressCodec.readAddressChange(in, type, body, end);
+            case RoutingCodec.RTM_NEWROUTE, RoutingCodec.RTM_NEWRULE ->
+                RoutingCodec.isCut(body, end) ? null : RoutingCodec.readOurs(in, type, body, end);
+            default -> null;
+        };
+    }
+
+    /**
+     * Skips valid messages that are not ours: routes, rules and addresses of other families (MCTP, DECnet), which a
+     * full dump may contain.
+     */
+    private static boolean isNotForUs(ByteBuffer in, int type, int body, int end) {
+        if (type == RoutingCodec.RTM_NEWROUTE || type == RoutingCodec.RTM_NEWRULE) {
+            return !RoutingCodec.isCut(body, end);
+        }
+        if (type == LinkCodec.RTM_DELLINK) {
+            return end - body >= LinkCodec.IFINFOMSG && LinkCodec.isOfBridge(in, body);
+        }
+        if (type == LinkCodec.RTM_NEWLINK) {
+            return LinkCodec.isOfWireless(in, body, end);
+        }
+        if ((type != AddressCodec.RTM_NEWADDR && type != AddressCodec.RTM_DELADDR) || end - body < AddressCodec.IFADDRMSG) {
+            return false;
+        }
+        int family = in.get(body) & 0xFF;
+        return family != Linux.AF_INET && family != Linux.AF_INET6;
+    }
+
+    private static NetlinkMessage.@Nullable Answer readAnswer(
+            ByteBuffer in, int flags, int sequence, int body, int end) {
+        if (end - body < 4) {
+            return null;
+        }
+        String text = "";
+        if ((flags & NLM_F_ACK_TLVS) != 0 && end - body >= 4 + HEADER) {
+            int echoed = (flags & NLM_F_CAPPED) != 0 ? HEADER : in.getInt(body + 4);
+            if (echoed >= HEADER && echoed <= end - body - 4) {
+                int at = findAttribute(in, body + 4 + align(echoed), end, NLMSGERR_ATTR_MSG);
+                text = at < 0 ? "" : readString(in, at);
+            }
+        }
+        return new NetlinkMessage.Answer(sequence, in.getInt(body), text);
+    }
+
+    /** Where the first attribute of that type starts, or -1. */
+    static int findAttribute(ByteBuffer in, int from, int end, int wanted) {
+        int at = from;
+        while (end - at >= RTATTR) {
+            int length = in.getShort(at) & 0xFFFF;
+            if (length < RTATTR || length > end - at) {
+                return -1;
+            }
+            if ((in.getShort(at + 2) & ATTRIBUTE_TYPE) == wanted) {
+                return at;
+            }
+            at += align(length);
+        }
+        return -1;
+    }
+
+    static int valueLength(ByteBuffer in, int at) {
+        return (in.getShort(at) & 0xFFFF) - RTATTR;
+    }
+
+    static String readString(ByteBuffer in, int at) {
+        byte[] bytes = new byte[valueLength(in, at)];
+        in.get(at + RTATTR, bytes);
+        int length = 0;
+        while (length < bytes.length && bytes[length] != 0) {
+            length++;
+        }
+        return new String(bytes, 0, length, StandardCharsets.UTF_8);
+    }
+
+    static int align(int length) {
+        return (length + 3) & ~3;
+    }
+}
