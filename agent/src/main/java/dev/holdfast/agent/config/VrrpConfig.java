@@ -1,8 +1,9 @@
 package dev.holdfast.agent.config;
 
 import dev.holdfast.agent.config.TrackerConfig.ScriptConfig;
+import dev.holdfast.vrrp.engine.neighbours.AnnounceRateLimiter;
 import dev.holdfast.vrrp.engine.spec.EngineSpec;
-import dev.holdfast.vrrp.engine.spec.GroupSpec;
+import dev.holdfast.vrrp.engine.spec.EngineSpec.GroupSpec;
 import dev.holdfast.vrrp.engine.spec.InstanceSpec;
 import java.nio.file.Path;
 import java.time.Duration;

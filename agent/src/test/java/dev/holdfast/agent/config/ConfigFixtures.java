@@ -4,7 +4,7 @@ import dev.holdfast.agent.config.NotifyConfig.Hook;
 import dev.holdfast.agent.config.TrackConfig.TrackerReference;
 import dev.holdfast.agent.config.TrackerConfig.ScriptConfig;
 import dev.holdfast.agent.config.UnsafeScriptPath.ScriptWritePolicy;
-import dev.holdfast.vrrp.engine.neighbours.TokenBucket;
+import dev.holdfast.vrrp.engine.neighbours.AnnounceRateLimiter.TokenBucket;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
