@@ -1,11 +1,17 @@
 package dev.holdfast.agent;
 
+import dev.holdfast.agent.cli.Cli.RunFailure;
 import dev.holdfast.agent.cli.ConfigSupplier;
-import dev.holdfast.agent.service.SystemdNotifier;
-import dev.holdfast.agent.service.SystemdStatusLine;
-import dev.holdfast.agent.service.SystemdWatchdog;
-import dev.holdfast.agent.signals.Signals;
+import dev.holdfast.agent.systemd.SystemdNotifier;
+import dev.holdfast.agent.systemd.SystemdStatusLine;
+import dev.holdfast.agent.systemd.SystemdWatchdog;
 import dev.holdfast.config.report.ConfigException;
+import dev.holdfast.vrrp.engine.ffi.Libc;
+import java.lang.invoke.MethodHandle;
+import java.lang.invoke.MethodHandleProxies;
+import java.lang.invoke.MethodHandles;
+import java.lang.invoke.MethodType;
+import java.lang.reflect.Method;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.concurrent.BlockingQueue;
@@ -30,12 +36,12 @@ final class AgentSignalLoop {
     private AgentSignalLoop() {}
 
     /** Blocks until the agent has stopped; throws only if it could not start. */
-    static void run(ConfigSupplier source, Path runDir, Path stateDir) throws ConfigException, AgentException {
+    static void run(ConfigSupplier source, Path runDir, Path stateDir) throws ConfigException, RunFailure {
         // First, so that a signal during the start is queued and handled afterwards.
         BlockingQueue<Order> orders = new LinkedBlockingQueue<>();
-        Signals.on("TERM", () -> orders.add(Order.LEAVE));
-        Signals.on("INT", () -> orders.add(Order.LEAVE));
-        Signals.on("HUP", () -> orders.add(Order.RELOAD));
+        onSignal("TERM", () -> orders.add(Order.LEAVE));
+        onSignal("INT", () -> orders.add(Order.LEAVE));
+        onSignal("HUP", () -> orders.add(Order.RELOAD));
         Agent agent = Agent.start(source, runDir, stateDir);
         StartCache.complaint(
                         Path.of(System.getProperty("java.library.path", "")), System.getProperty("java.vm.info", ""))
@@ -44,7 +50,7 @@ final class AgentSignalLoop {
         SystemdNotifier manager =
                 SystemdNotifier.of(System.getenv(), ProcessHandle.current().pid());
         try (SystemdWatchdog heartbeat =
-                SystemdWatchdog.start(manager, agent::isWell, () -> SystemdStatusLine.of(agent.roles()))) {
+                SystemdWatchdog.start(manager, () -> agent.status().isPresent(), () -> SystemdStatusLine.of(agent.roles()))) {
             agent.whenChanged(heartbeat::changed);
             manager.ready();
             obey(agent, orders, manager, heartbeat);
@@ -80,6 +86,36 @@ final class AgentSignalLoop {
             Runtime.getRuntime().halt(1);
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
+        }
+    }
+
+    /**
+     * Installs a handler that replaces the signal's default action. {@code sun.misc.Signal} is the JDK's only API for
+     * that. This uses reflection, because javac warns about each direct use and the warning can't be suppressed.
+     *
+     * @param name without SIG, for example HUP
+     * @param action runs on a JDK thread and must return quickly
+     */
+    static void onSignal(String name, Runnable action) {
+        try {
+            Class<?> signal = Class.forName("sun.misc.Signal");
+            Class<?> handler = Class.forName("sun.misc.SignalHandler");
+            MethodHandle run = MethodHandles.lookup()
+                    .findVirtual(Runnable.class, "run", MethodType.methodType(void.class))
+                    .bindTo(action);
+            Object proxy =
+                    MethodHandleProxies.asInterfaceInstance(handler, MethodHandles.dropArguments(run, 0, signal));
+            Object wanted = signal.getConstructor(String.class).newInstance(name);
+            Method handle = signal.getMethod("handle", signal, handler);
+            Object ignored = handler.getField("SIG_IGN").get(null);
+            if (ignored.equals(handle.invoke(null, wanted, proxy))) {
+                // The JVM keeps ignoring what nohup or a shell's background job ignores, but the agent needs HUP and
+                // INT.
+                Libc.resetSignal((int) signal.getMethod("getNumber").invoke(wanted));
+                Object _ = handle.invoke(null, wanted, proxy);
+            }
+        } catch (ReflectiveOperationException e) {
+            throw new IllegalStateException("this Java runtime can't handle SIG" + name, e);
         }
     }
 }

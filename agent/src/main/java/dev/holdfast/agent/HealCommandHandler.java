@@ -9,7 +9,6 @@ import com.fasterxml.jackson.databind.node.ObjectNode;
 import dev.holdfast.agent.control.ControlException;
 import dev.holdfast.agent.control.ControlServer;
 import dev.holdfast.agent.status.HealJson;
-import dev.holdfast.agent.status.StatusJson;
 import dev.holdfast.swarm.HealMode;
 import dev.holdfast.swarm.SwarmHealer;
 import dev.holdfast.swarm.managers.ManagersStatus;
@@ -57,7 +56,7 @@ final class HealCommandHandler {
     private JsonNode status() throws ControlException {
         Optional<SwarmHealer> running = healer.get();
         ObjectNode answer = JsonNodeFactory.instance.objectNode();
-        answer.set("swarm", StatusJson.swarm(running.map(SwarmHealer::status)));
+        answer.set("swarm", HealJson.swarm(running.map(SwarmHealer::status)));
         managers.get().ifPresent(kept -> answer.set("managers", HealJson.managers(kept)));
         ArrayNode journal = answer.putArray("journal");
         if (running.isPresent()) {
@@ -83,7 +82,7 @@ final class HealCommandHandler {
                     + String.join(", ", ORDERED.stream().map(HealMode::label).toList())
                     + "; eager can only be set in the configuration");
         }
-        return StatusJson.swarm(Optional.of(running().setPolicy(mode)));
+        return HealJson.swarm(Optional.of(running().setPolicy(mode)));
     }
 
     private SwarmHealer running() throws ControlException {

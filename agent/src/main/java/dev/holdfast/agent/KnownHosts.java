@@ -5,9 +5,10 @@ import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.JsonNodeFactory;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import dev.holdfast.swarm.StateFolder;
+import dev.holdfast.vrrp.net.IpAddress;
+import dev.holdfast.vrrp.net.IpPrefix;
 import java.io.IOException;
 import java.net.InetAddress;
-import java.net.InterfaceAddress;
 import java.net.NetworkInterface;
 import java.net.SocketException;
 import java.time.Duration;
@@ -301,23 +302,10 @@ final class KnownHosts {
         try {
             return NetworkInterface.networkInterfaces()
                     .flatMap(card -> card.getInterfaceAddresses().stream())
-                    .anyMatch(own -> isWithin(address, own));
+                    .map(own -> IpPrefix.around(IpAddress.of(own.getAddress().getAddress()), own.getNetworkPrefixLength()))
+                    .anyMatch(network -> network.contains(IpAddress.of(address.getAddress())));
         } catch (SocketException e) {
             return false;
         }
-    }
-
-    private static boolean isWithin(InetAddress address, InterfaceAddress own) {
-        byte[] one = address.getAddress();
-        byte[] other = own.getAddress().getAddress();
-        if (one.length != other.length) {
-            return false;
-        }
-        for (int bit = 0; bit < own.getNetworkPrefixLength(); bit++) {
-            if ((((one[bit / 8] ^ other[bit / 8]) >> (7 - bit % 8)) & 1) != 0) {
-                return false;
-            }
-        }
-        return true;
     }
 }

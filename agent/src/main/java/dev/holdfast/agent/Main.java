@@ -41,8 +41,6 @@ public final class Main {
             throws ConfigException, Cli.RunFailure {
         try {
             AgentSignalLoop.run(source, runDir, stateDir);
-        } catch (AgentException e) {
-            throw new Cli.RunFailure(String.valueOf(e.getMessage()));
         } finally {
             // Before the reason of a failure is printed, so that it comes last.
             LogSetup.flush();

@@ -3,35 +3,17 @@ package dev.holdfast.agent;
 import dev.holdfast.vrrp.engine.spec.RouterId;
 import dev.holdfast.vrrp.fsm.VrrpState;
 import java.util.HashSet;
+import java.util.OptionalLong;
 import java.util.Set;
+import java.util.function.Consumer;
 import java.util.function.LongSupplier;
+import org.jspecify.annotations.Nullable;
 
 /** The only input from VRRP to healing: whether this host is MASTER of any instance, and since when. */
 final class Mastership {
-    /** Receives the changes. Must not block. */
-    interface Follower {
-        /**
-         * This host is MASTER.
-         *
-         * @param nanos since when, on the clock of {@link System#nanoTime()}
-         */
-        void masterSince(long nanos);
-
-        /** This host is not MASTER. */
-        void notMaster();
-    }
-
-    private static final Follower NOBODY = new Follower() {
-        @Override
-        public void masterSince(long nanos) {}
-
-        @Override
-        public void notMaster() {}
-    };
-
     private final LongSupplier clock;
     private final Set<RouterId> masters = new HashSet<>();
-    private Follower follower = NOBODY;
+    private @Nullable Consumer<OptionalLong> follower;
     private long since;
 
     /** @param clock {@link System#nanoTime()}, or a test's */
@@ -58,22 +40,24 @@ final class Mastership {
         return !masters.isEmpty();
     }
 
-    /** Sets the follower and sends it the current state. */
-    synchronized void follow(Follower next) {
+    /**
+     * Sets the follower and sends it the current state.
+     *
+     * @param next receives since when this host is MASTER, or empty if it is not. Must not block
+     */
+    synchronized void follow(Consumer<OptionalLong> next) {
         follower = next;
         tell();
     }
 
     /** Removes the follower. */
     synchronized void unfollow() {
-        follower = NOBODY;
+        follower = null;
     }
 
     private void tell() {
-        if (masters.isEmpty()) {
-            follower.notMaster();
-        } else {
-            follower.masterSince(since);
+        if (follower != null) {
+            follower.accept(masters.isEmpty() ? OptionalLong.empty() : OptionalLong.of(since));
         }
     }
 }

@@ -5,7 +5,6 @@ import dev.holdfast.agent.config.InstanceConfig;
 import dev.holdfast.agent.peers.OwnReport;
 import dev.holdfast.agent.peers.PeerMessenger;
 import dev.holdfast.agent.peers.PeerRequestRouter;
-import dev.holdfast.agent.peers.ReportRequestHandler;
 import dev.holdfast.agent.peers.SwarmAddresses;
 import dev.holdfast.agent.status.PeersStatus;
 import dev.holdfast.peer.PinnedAgentKeys;
@@ -16,7 +15,6 @@ import dev.holdfast.swarm.SwarmHealer;
 import dev.holdfast.swarm.TcpManagerProbe;
 import dev.holdfast.swarm.peer.AgentReport;
 import dev.holdfast.swarm.peer.PeerReply;
-import dev.holdfast.swarm.peer.PeerRequest;
 import dev.holdfast.swarm.peer.PeerRequestHandler;
 import dev.holdfast.swarm.peer.Peers;
 import dev.holdfast.swarm.peer.StateVersion;
@@ -27,7 +25,6 @@ import dev.holdfast.vrrp.net.IpAddress;
 import java.net.InetAddress;
 import java.nio.file.Path;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.BooleanSupplier;
@@ -63,30 +60,13 @@ final class PeerChannelWiring implements AutoCloseable {
                 .map(SwarmHealer::answers)
                 .orElse((_, _) -> new PeerReply.Refused(Reason.DISABLED.label(), Reason.DISABLED.text()))
                 .answer(from, request);
-        PeerRequestRouter others = new PeerRequestRouter(Map.of(
-                PeerRequest.Promise.class,
-                healing,
-                PeerRequest.Release.class,
-                healing,
-                PeerRequest.Services.class,
-                healing,
-                PeerRequest.CheckServices.class,
-                healing,
-                PeerRequest.Heal.class,
-                healing,
-                PeerRequest.Standing.class,
-                managers,
-                PeerRequest.Word.class,
-                managers,
-                PeerRequest.Tokens.class,
-                managers,
-                PeerRequest.Inventory.class,
-                managers,
-                PeerRequest.Bootstrap.class,
-                managers));
         this.link = new PeerMessenger(
-                new ReportRequestHandler(
-                        this::report, () -> SwarmAddresses.managers(status(), poll()), new TcpManagerProbe(), others),
+                new PeerRequestRouter(
+                        this::report,
+                        () -> SwarmAddresses.managers(status(), poll()),
+                        new TcpManagerProbe(),
+                        healing,
+                        managers),
                 this::report,
                 LocalAddresses.ofThisHost()::current,
                 () -> nodes.of(status(), poll()),

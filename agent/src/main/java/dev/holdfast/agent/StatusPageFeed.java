@@ -4,7 +4,7 @@ import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.JsonNodeFactory;
 import com.fasterxml.jackson.databind.node.ObjectNode;
-import dev.holdfast.agent.http.Feed;
+import dev.holdfast.agent.http.ServerSentEvents.Feed;
 import dev.holdfast.agent.status.ClusterProblems;
 import dev.holdfast.swarm.StateFolder;
 import java.time.Duration;

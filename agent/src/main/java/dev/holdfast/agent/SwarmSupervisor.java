@@ -148,17 +148,7 @@ final class SwarmSupervisor implements AutoCloseable {
             fresh.watchClosely(closely);
             healer = fresh;
             running = wanted;
-            mastership.follow(new Mastership.Follower() {
-                @Override
-                public void masterSince(long nanos) {
-                    fresh.masterSince(nanos);
-                }
-
-                @Override
-                public void notMaster() {
-                    fresh.notMaster();
-                }
-            });
+            mastership.follow(since -> since.ifPresentOrElse(fresh::masterSince, fresh::notMaster));
             fresh.start();
             fresh.startNetworkRepairs(new KernelConnections(), new KernelConnections(), new KernelLinks());
             guardian.start();
@@ -198,17 +188,15 @@ final class SwarmSupervisor implements AutoCloseable {
                                 status.repairs()));
     }
 
-    /** Answers other agents' requests about the managers. */
-    PeerRequestHandler answers() {
-        return (from, request) -> {
-            PeerRequestHandler asked;
-            synchronized (this) {
-                asked = request instanceof PeerRequest.Word ? once : keepers;
-            }
-            return asked == null
-                    ? new PeerReply.Refused(Reason.NO_LEADER.label(), "the Swarm is not watched")
-                    : asked.answer(from, request);
-        };
+    /** Answers another agent's request about the managers. */
+    PeerReply answer(String from, PeerRequest request) {
+        PeerRequestHandler asked;
+        synchronized (this) {
+            asked = request instanceof PeerRequest.Word ? once : keepers;
+        }
+        return asked == null
+                ? new PeerReply.Refused(Reason.NO_LEADER.label(), "the Swarm is not watched")
+                : asked.answer(from, request);
     }
 
     @Override

@@ -1,7 +1,9 @@
 package dev.holdfast.agent;
 
 import dev.holdfast.agent.log.AsyncLogAppender;
+import dev.holdfast.agent.notify.NotifyEvent;
 import dev.holdfast.agent.status.Timeline;
+import dev.holdfast.agent.track.Trackers;
 import dev.holdfast.vrrp.engine.spec.InstanceSpec;
 import dev.holdfast.vrrp.engine.spec.RouterId;
 import dev.holdfast.vrrp.engine.status.EngineListener;
@@ -12,7 +14,7 @@ import dev.holdfast.vrrp.fsm.VrrpState;
 import dev.holdfast.vrrp.wire.RejectReason;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.function.BiConsumer;
+import java.util.function.Consumer;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -26,27 +28,21 @@ final class TransitionLog implements EngineListener {
     private final Map<RouterId, VrrpState> states = new ConcurrentHashMap<>();
     private final Map<String, VrrpState> groups = new ConcurrentHashMap<>();
     private final Timeline timeline;
-    private final BiConsumer<InstanceSpec, VrrpState> next;
-    private final BiConsumer<String, VrrpState> nextGroup;
-    private final BiConsumer<String, LinkState> links;
+    private final Mastership mastership;
+    private final Trackers trackers;
+    private final Consumer<NotifyEvent> next;
 
-    /**
-     * Creates the listener. The consumers run on the event loop and must not block.
-     *
-     * @param timeline records the events
-     * @param next takes the instance and its new state
-     * @param nextGroup takes the sync group's name and its new state
-     * @param links takes a network interface and its new state
-     */
-    TransitionLog(
-            Timeline timeline,
-            BiConsumer<InstanceSpec, VrrpState> next,
-            BiConsumer<String, VrrpState> nextGroup,
-            BiConsumer<String, LinkState> links) {
+    /** @param next takes each transition of an instance or a sync group. It runs on the event loop and must not block */
+    TransitionLog(Timeline timeline, Mastership mastership, Trackers trackers, Consumer<NotifyEvent> next) {
         this.timeline = timeline;
+        this.mastership = mastership;
+        this.trackers = trackers;
         this.next = next;
-        this.nextGroup = nextGroup;
-        this.links = links;
+    }
+
+    /** The effective priority now. */
+    int priority(InstanceSpec instance) {
+        return trackers.effective(instance.name(), instance.priority()).priority();
     }
 
     /** The state last entered. */
@@ -66,7 +62,8 @@ final class TransitionLog implements EngineListener {
                 reason.text(),
                 detail.isEmpty() ? "" : " (" + detail + ")");
         timeline.add(Timeline.Kind.INSTANCE, instance.name(), to.name(), reason.text(), detail);
-        next.accept(instance, to);
+        mastership.entered(instance.id(), to);
+        next.accept(new NotifyEvent(instance.name(), NotifyEvent.State.of(to), priority(instance)));
     }
 
     /** The state that a sync group last entered. */
@@ -79,7 +76,7 @@ final class TransitionLog implements EngineListener {
         groups.put(group, to);
         LOG.info(AsyncLogAppender.ALWAYS, "VRRP_Group({}) Syncing instances to {} state", group, to);
         timeline.add(Timeline.Kind.GROUP, group, to.name(), "", "");
-        nextGroup.accept(group, to);
+        next.accept(NotifyEvent.ofGroup(group, to));
     }
 
     @Override
@@ -102,7 +99,7 @@ final class TransitionLog implements EngineListener {
 
     @Override
     public void linkChanged(String interfaceName, LinkState state) {
-        links.accept(interfaceName, state);
+        trackers.linkChanged(interfaceName, state);
     }
 
     @Override

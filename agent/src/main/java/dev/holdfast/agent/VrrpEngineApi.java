@@ -2,6 +2,7 @@ package dev.holdfast.agent;
 
 import dev.holdfast.vrrp.engine.VrrpEngine;
 import dev.holdfast.vrrp.engine.spec.EngineSpec;
+import dev.holdfast.vrrp.engine.status.EngineException;
 import dev.holdfast.vrrp.engine.status.EngineListener;
 import dev.holdfast.vrrp.engine.status.EngineStatus;
 import dev.holdfast.vrrp.engine.status.HandOverResult;
@@ -13,6 +14,9 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
 
 /** What the agent needs of {@link VrrpEngine}; a port, so that the wiring can be tested without a kernel. */
 interface VrrpEngineApi {
@@ -37,6 +41,29 @@ interface VrrpEngineApi {
     CompletableFuture<Void> leave(Duration limit);
 
     CompletableFuture<Void> stop();
+
+    /**
+     * Waits for a request to the engine.
+     *
+     * @throws IllegalArgumentException if the engine refuses the request as invalid
+     * @throws EngineException if it fails or takes too long
+     */
+    static void await(CompletableFuture<Void> done, Duration limit) {
+        try {
+            done.get(limit.toMillis(), TimeUnit.MILLISECONDS);
+        } catch (ExecutionException e) {
+            throw switch (e.getCause()) {
+                case EngineException known -> known;
+                case IllegalArgumentException known -> known;
+                case null, default -> new EngineException("the engine failed: " + e.getCause(), e);
+            };
+        } catch (TimeoutException e) {
+            throw new EngineException("the engine did not answer within " + limit.toSeconds() + " s", e);
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+            throw new EngineException("interrupted while waiting for the engine", e);
+        }
+    }
 
     /** Opens the real engine. */
     static VrrpEngineApi open(EngineListener listener) {

@@ -2,7 +2,7 @@ package dev.holdfast.agent;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.holdfast.agent.notify.NotifyTotals;
+import dev.holdfast.agent.notify.HookCounters;
 import dev.holdfast.agent.status.AgentStatus;
 import dev.holdfast.agent.status.PeersStatus;
 import dev.holdfast.swarm.Endpoint;
@@ -65,7 +65,7 @@ class AgentDiscoveryTest {
                 new EngineStatus(List.of(), Optional.empty()),
                 Map.of(),
                 List.of(),
-                new NotifyTotals(Map.of(), Map.of(), Map.of(), List.of()),
+                new HookCounters.Totals(Map.of(), Map.of(), Map.of(), List.of()),
                 Optional.empty(),
                 Optional.empty(),
                 PeersStatus.OFF,

@@ -7,6 +7,7 @@ import static org.awaitility.Awaitility.await;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import dev.holdfast.agent.cli.Cli;
+import dev.holdfast.agent.cli.Cli.RunFailure;
 import dev.holdfast.agent.cli.ExitCode;
 import dev.holdfast.agent.config.ConfigSource;
 import dev.holdfast.agent.control.ControlClient;
@@ -306,7 +307,7 @@ class AgentTest {
     @Test
     void aSecondAgentOnTheSameRunDirIsRefused() {
         assertThatThrownBy(() -> launch(folder.resolve("run")))
-                .isInstanceOf(AgentException.class)
+                .isInstanceOf(RunFailure.class)
                 .hasMessage("another agent runs with the run-dir " + folder.resolve("run"));
     }
 
@@ -318,7 +319,7 @@ class AgentTest {
         agent.reload();
         Path state = folder.resolve("state");
         assertThatThrownBy(() -> launch(folder.resolve("other")))
-                .isInstanceOf(AgentException.class)
+                .isInstanceOf(RunFailure.class)
                 .hasMessage("another agent runs with the state-dir " + state + "; give each its own with --state-dir");
         agent.stop();
         agent = launch(folder.resolve("other"));
@@ -330,13 +331,13 @@ class AgentTest {
                         () -> ConfigSource.load(file), folder.resolve("other"), folder.resolve("state"), _ -> {
                             throw new EngineException("CAP_NET_RAW is missing");
                         }))
-                .isInstanceOf(AgentException.class)
+                .isInstanceOf(RunFailure.class)
                 .hasMessage("CAP_NET_RAW is missing");
         agent.stop();
         agent = launch(folder.resolve("other"));
     }
 
-    private Agent launch(Path runDir) throws ConfigException, AgentException {
+    private Agent launch(Path runDir) throws ConfigException, RunFailure {
         return Agent.start(() -> ConfigSource.load(file), runDir, folder.resolve("state"), listener -> {
             FakeVrrpHost fake = new FakeVrrpHost(listener);
             engine.set(fake);

@@ -7,24 +7,17 @@ import dev.holdfast.vrrp.fsm.VrrpState;
 import dev.holdfast.vrrp.net.IpFamily;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.OptionalLong;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.Consumer;
 import org.junit.jupiter.api.Test;
 
 class MastershipTest {
     private final AtomicLong clock = new AtomicLong();
     private final List<String> heard = new ArrayList<>();
     private final Mastership mastership = new Mastership(clock::get);
-    private final Mastership.Follower follower = new Mastership.Follower() {
-        @Override
-        public void masterSince(long nanos) {
-            heard.add("MASTER since " + nanos);
-        }
-
-        @Override
-        public void notMaster() {
-            heard.add("not MASTER");
-        }
-    };
+    private final Consumer<OptionalLong> follower =
+            since -> heard.add(since.isPresent() ? "MASTER since " + since.getAsLong() : "not MASTER");
 
     @Test
     void masterOfAnyInstanceCountsFromTheFirstToTheLast() {

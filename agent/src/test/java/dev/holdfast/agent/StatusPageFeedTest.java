@@ -7,7 +7,7 @@ import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import com.fasterxml.jackson.databind.node.JsonNodeFactory;
 import com.fasterxml.jackson.databind.node.ObjectNode;
-import dev.holdfast.agent.http.Feed;
+import dev.holdfast.agent.http.ServerSentEvents.Feed;
 import java.time.Duration;
 import java.util.Optional;
 import java.util.concurrent.CountDownLatch;

@@ -1,15 +1,21 @@
 package dev.holdfast.agent.control;
 
+import dev.holdfast.agent.config.InstanceConfig;
+import dev.holdfast.agent.config.VrrpConfig;
+import dev.holdfast.vrrp.engine.spec.InstanceSpec;
+import dev.holdfast.vrrp.fsm.VrrpState;
 import java.io.IOException;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
-import java.nio.file.StandardOpenOption;
 import java.time.Duration;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Function;
 import java.util.function.Supplier;
+import java.util.function.ToIntFunction;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -37,6 +43,21 @@ public final class StateFile implements AutoCloseable {
         this.content = content;
         this.retry = retry;
         this.writer = Thread.ofVirtual().name("state-file").start(this::work);
+    }
+
+    /** {@return the file's text: a line for each instance, then one for each sync group} */
+    public static String lines(
+            VrrpConfig config,
+            Function<InstanceSpec, VrrpState> state,
+            ToIntFunction<InstanceSpec> priority,
+            Function<String, VrrpState> groupState) {
+        Stream<String> instances = config.instances().stream()
+                .map(InstanceConfig::spec)
+                .map(spec ->
+                        "INSTANCE " + spec.name() + " " + state.apply(spec) + " " + priority.applyAsInt(spec) + "\n");
+        Stream<String> groups = config.groups().stream()
+                .map(group -> "GROUP " + group.name() + " " + groupState.apply(group.name()) + " 0\n");
+        return Stream.concat(instances, groups).collect(Collectors.joining());
     }
 
     /** Signals that the content may have changed. */
@@ -79,13 +100,7 @@ public final class StateFile implements AutoCloseable {
     private boolean write(boolean wellBefore) {
         Path next = file.resolveSibling("state.new");
         try {
-            Files.writeString(
-                    next,
-                    content.get(),
-                    StandardCharsets.UTF_8,
-                    StandardOpenOption.CREATE,
-                    StandardOpenOption.TRUNCATE_EXISTING,
-                    StandardOpenOption.WRITE);
+            Files.writeString(next, content.get());
             Files.move(next, file, StandardCopyOption.ATOMIC_MOVE);
             if (!wellBefore) {
                 LOG.info("{} can be written again", file);

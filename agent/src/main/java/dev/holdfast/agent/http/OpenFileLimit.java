@@ -15,7 +15,7 @@ final class OpenFileLimit {
     private OpenFileLimit() {}
 
     /** Tests by opening files, because the limit can change while the process runs. */
-    static boolean exist() {
+    static boolean hasRoom() {
         try {
             openTogether(WANTED);
             return true;

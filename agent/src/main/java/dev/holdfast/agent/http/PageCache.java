@@ -1,5 +1,6 @@
 package dev.holdfast.agent.http;
 
+import dev.holdfast.agent.http.HttpApi.Pages;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.function.Supplier;

@@ -1,5 +1,6 @@
 package dev.holdfast.agent.http;
 
+import dev.holdfast.agent.http.HttpApi.Pages;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.UncheckedIOException;
@@ -12,11 +13,10 @@ import java.util.Base64;
  * The HTML status page and its Content Security Policy. The policy allows only the page's own style and script,
  * identified by hash, and only connections to this agent. So HTML injected through a name can't run code.
  *
- * @param html the whole page
  * @param contentSecurityPolicy the header's value
  * @param answer the encoded page, shared by all clients
  */
-record StatusPage(String html, String contentSecurityPolicy, PageCache.Answer answer) {
+record StatusPage(String contentSecurityPolicy, PageCache.Answer answer) {
     private static final StatusPage PAGE = load();
 
     static StatusPage get() {
@@ -30,7 +30,6 @@ record StatusPage(String html, String contentSecurityPolicy, PageCache.Answer an
             }
             String html = new String(in.readAllBytes(), StandardCharsets.UTF_8);
             return new StatusPage(
-                    html,
                     "default-src 'none'; base-uri 'none'; form-action 'none'; frame-ancestors 'none'; connect-src 'self'; "
                             + "style-src " + hash(html, "style") + "; script-src " + hash(html, "script"),
                     new PageCache.Answer(new Pages.Page(200, "text/html; charset=utf-8", html)));

@@ -1,10 +1,9 @@
 package dev.holdfast.agent.notify;
 
+import java.time.Instant;
 import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.Optional;
-import java.util.concurrent.locks.Condition;
-import java.util.concurrent.locks.ReentrantLock;
 
 /**
  * The event queue of one reader. A full queue drops its oldest event, so the latest state always arrives. The next
@@ -20,8 +19,6 @@ final class EventBacklog {
 
     private final int capacity;
     private final Runnable lost;
-    private final ReentrantLock lock = new ReentrantLock();
-    private final Condition changed = lock.newCondition();
     private final Deque<StampedEvent> waiting = new ArrayDeque<>();
     private long missing;
     private boolean closed;
@@ -37,50 +34,38 @@ final class EventBacklog {
     }
 
     /** Returns at once. */
-    void add(StampedEvent event) {
-        lock.lock();
-        try {
-            if (closed) {
-                return;
-            }
-            if (waiting.size() >= capacity) {
-                waiting.removeFirst();
-                missing++;
-                lost.run();
-            }
-            waiting.addLast(event);
-            changed.signal();
-        } finally {
-            lock.unlock();
+    synchronized void add(StampedEvent event) {
+        if (closed) {
+            return;
         }
+        if (waiting.size() >= capacity) {
+            waiting.removeFirst();
+            missing++;
+            lost.run();
+        }
+        waiting.addLast(event);
+        notifyAll();
     }
 
     /** Waits for the next event; empty once it is closed and everything was taken. */
-    Optional<Entry> take() throws InterruptedException {
-        lock.lockInterruptibly();
-        try {
-            while (waiting.isEmpty() && !closed) {
-                changed.await();
-            }
-            if (waiting.isEmpty()) {
-                return Optional.empty();
-            }
-            Entry entry = new Entry(missing, waiting.removeFirst());
-            missing = 0;
-            return Optional.of(entry);
-        } finally {
-            lock.unlock();
+    synchronized Optional<Entry> take() throws InterruptedException {
+        while (waiting.isEmpty() && !closed) {
+            wait();
         }
+        if (waiting.isEmpty()) {
+            return Optional.empty();
+        }
+        Entry entry = new Entry(missing, waiting.removeFirst());
+        missing = 0;
+        return Optional.of(entry);
     }
 
     /** Stops accepting events. */
-    void close() {
-        lock.lock();
-        try {
-            closed = true;
-            changed.signalAll();
-        } finally {
-            lock.unlock();
-        }
+    synchronized void close() {
+        closed = true;
+        notifyAll();
     }
+
+    /** An event and its time. */
+    record StampedEvent(Instant time, NotifyEvent event) {}
 }

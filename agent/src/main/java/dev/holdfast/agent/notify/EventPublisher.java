@@ -1,5 +1,6 @@
 package dev.holdfast.agent.notify;
 
+import dev.holdfast.agent.notify.EventBacklog.StampedEvent;
 import java.nio.channels.ServerSocketChannel;
 import java.nio.file.Path;
 import java.time.Clock;

@@ -42,14 +42,14 @@ final class HookQueue {
 
     private final String subject;
     private final int capacity;
-    private final NotifyCounters counters;
+    private final HookCounters counters;
     /** The threads of waiting and running hooks, oldest first. */
     private final Set<Thread> threads = new LinkedHashSet<>();
 
     private Turn last = new Turn();
     private boolean closed;
 
-    HookQueue(String subject, int capacity, NotifyCounters counters) {
+    HookQueue(String subject, int capacity, HookCounters counters) {
         this.subject = subject;
         this.capacity = capacity;
         this.counters = counters;

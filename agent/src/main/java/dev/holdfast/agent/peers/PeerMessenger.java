@@ -23,6 +23,7 @@ import java.security.GeneralSecurityException;
 import java.time.Duration;
 import java.util.Collection;
 import java.util.Comparator;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -85,7 +86,7 @@ public final class PeerMessenger implements Peers, AutoCloseable {
     /**
      * A link that does nothing until the first {@link #apply}.
      *
-     * @param answers answers the others, see {@link ReportRequestHandler}
+     * @param answers answers the others, see {@link PeerRequestRouter}
      * @param own this agent's report
      * @param local this host's addresses
      * @param swarm where the Swarm's nodes are, see {@link SwarmAddresses}
@@ -189,7 +190,7 @@ public final class PeerMessenger implements Peers, AutoCloseable {
                 states.stream().map(PeerState::name).filter(Objects::nonNull).collect(Collectors.toSet()));
         Set<InetAddress> here = local.get();
         int port = now.config().listen().getPort();
-        Set<InetAddress> others = new java.util.HashSet<>(swarm.get());
+        Set<InetAddress> others = new HashSet<>(swarm.get());
         others.removeAll(now.virtualAddresses());
         ConfiguredPeers next = ConfiguredPeers.of(
                 now.config(),

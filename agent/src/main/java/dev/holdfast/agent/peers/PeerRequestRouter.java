@@ -1,27 +1,56 @@
 package dev.holdfast.agent.peers;
 
 import dev.holdfast.peer.PeerRefusal;
+import dev.holdfast.swarm.Endpoint;
+import dev.holdfast.swarm.ManagerProbe;
+import dev.holdfast.swarm.peer.AgentReport;
 import dev.holdfast.swarm.peer.PeerReply;
 import dev.holdfast.swarm.peer.PeerRequest;
 import dev.holdfast.swarm.peer.PeerRequestHandler;
-import java.util.Map;
+import java.util.Set;
+import java.util.function.Supplier;
 
 /**
- * Routes each request to the handler for its type, and refuses other types.
+ * Answers the requests of other agents: for this agent's report, and whether it reaches a manager. Passes the other
+ * requests to the part that they are for.
  *
- * @param parts the handlers by request type
+ * @param own this agent's report
+ * @param managers the known managers; only these are probed, so that nobody can scan ports through this agent
+ * @param probe checks whether a manager answers
+ * @param healing answers requests about promises, healing and services
+ * @param keepers answers requests about the managers of the Swarm
  */
-public record PeerRequestRouter(Map<Class<? extends PeerRequest>, PeerRequestHandler> parts)
+public record PeerRequestRouter(
+        Supplier<AgentReport> own,
+        Supplier<Set<Endpoint>> managers,
+        ManagerProbe probe,
+        PeerRequestHandler healing,
+        PeerRequestHandler keepers)
         implements PeerRequestHandler {
-    private static final PeerRequestHandler NOBODY =
-            (_, _) -> new PeerReply.Refused(PeerRefusal.UNKNOWN_REQUEST.label(), PeerRefusal.UNKNOWN_REQUEST.text());
-
-    public PeerRequestRouter {
-        parts = Map.copyOf(parts);
-    }
+    /** The refusal reason for an address that is not a known manager. */
+    static final String NOT_A_MANAGER = "not-a-manager";
 
     @Override
     public PeerReply answer(String from, PeerRequest request) {
-        return parts.getOrDefault(request.getClass(), NOBODY).answer(from, request);
+        return switch (request) {
+            case PeerRequest.Report _ -> new PeerReply.Report(own.get());
+            case PeerRequest.Reach(Endpoint manager) ->
+                managers.get().contains(manager)
+                        ? new PeerReply.Reached(probe.answers(manager))
+                        : new PeerReply.Refused(NOT_A_MANAGER, manager + " is not a known manager");
+            case PeerRequest.Promise _,
+                    PeerRequest.Release _,
+                    PeerRequest.Services _,
+                    PeerRequest.CheckServices _,
+                    PeerRequest.Heal _ -> healing.answer(from, request);
+            case PeerRequest.Standing _,
+                    PeerRequest.Word _,
+                    PeerRequest.Tokens _,
+                    PeerRequest.Inventory _,
+                    PeerRequest.Bootstrap _ -> keepers.answer(from, request);
+            // PeerMessenger answers these itself.
+            case PeerRequest.Leaving _, PeerRequest.HandedOver _ ->
+                new PeerReply.Refused(PeerRefusal.UNKNOWN_REQUEST.label(), PeerRefusal.UNKNOWN_REQUEST.text());
+        };
     }
 }

@@ -5,7 +5,9 @@ import java.time.Duration;
 /** How one run of a script ended. */
 public sealed interface ScriptResult {
     /** Whether the script exited with status 0. */
-    boolean success();
+    default boolean success() {
+        return false;
+    }
 
     /** The result in a few words, which everybody may read. */
     String describe();
@@ -27,11 +29,6 @@ public sealed interface ScriptResult {
      * @param complaint see {@link #complaint}; empty after a success
      */
     record Exited(int status, String complaint) implements ScriptResult {
-        /** An exit without error output. */
-        public Exited(int status) {
-            this(status, "");
-        }
-
         @Override
         public boolean success() {
             return status == 0;
@@ -55,11 +52,6 @@ public sealed interface ScriptResult {
      */
     record TimedOut(Duration limit, String complaint) implements ScriptResult {
         @Override
-        public boolean success() {
-            return false;
-        }
-
-        @Override
         public String describe() {
             return "killed after " + limit.toMillis() + " ms";
         }
@@ -72,11 +64,6 @@ public sealed interface ScriptResult {
      */
     record Unsafe(String reason) implements ScriptResult {
         @Override
-        public boolean success() {
-            return false;
-        }
-
-        @Override
         public String describe() {
             return "not run as root: " + reason;
         }
@@ -88,11 +75,6 @@ public sealed interface ScriptResult {
      * @param reason why not
      */
     record NotStarted(String reason) implements ScriptResult {
-        @Override
-        public boolean success() {
-            return false;
-        }
-
         @Override
         public String describe() {
             return "not started: " + reason;

@@ -1,7 +1,7 @@
 package dev.holdfast.agent.status;
 
 import dev.holdfast.agent.http.HttpRefusal;
-import dev.holdfast.agent.notify.NotifyTotals;
+import dev.holdfast.agent.notify.HookCounters;
 import dev.holdfast.agent.track.TrackerEffect;
 import dev.holdfast.agent.track.TrackerStatus;
 import dev.holdfast.config.report.ConfigWarning;
@@ -39,7 +39,7 @@ public record AgentStatus(
         EngineStatus vrrp,
         Map<String, Map<RejectReason, Long>> strayRejects,
         List<TrackerStatus> trackers,
-        NotifyTotals hooks,
+        HookCounters.Totals hooks,
         Optional<HealStatus> swarm,
         Optional<ManagersStatus> managers,
         PeersStatus peers,

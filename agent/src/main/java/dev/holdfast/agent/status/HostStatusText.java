@@ -13,7 +13,6 @@ import java.time.temporal.ChronoUnit;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.Collectors;
-import java.util.stream.StreamSupport;
 
 /** One host's status as text: a table of the instances, what is wrong with them, and the Swarm. */
 public final class HostStatusText {
@@ -344,11 +343,7 @@ public final class HostStatusText {
     }
 
     static String join(JsonNode array, String separator) {
-        return String.join(
-                separator,
-                StreamSupport.stream(array.spliterator(), false)
-                        .map(JsonNode::asText)
-                        .toList());
+        return array.valueStream().map(JsonNode::asText).collect(Collectors.joining(separator));
     }
 
     /** Lays out rows of the same number of columns. */

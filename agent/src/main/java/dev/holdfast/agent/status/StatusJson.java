@@ -6,13 +6,6 @@ import com.fasterxml.jackson.databind.node.JsonNodeFactory;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import dev.holdfast.agent.notify.NotifyEvent;
 import dev.holdfast.agent.track.TrackerEffect;
-import dev.holdfast.swarm.Diagnosis;
-import dev.holdfast.swarm.HealStatus;
-import dev.holdfast.swarm.Manager;
-import dev.holdfast.swarm.Outage;
-import dev.holdfast.swarm.Plan;
-import dev.holdfast.swarm.Reason;
-import dev.holdfast.swarm.services.ServiceHealth;
 import dev.holdfast.vrrp.engine.spec.InstanceSpec;
 import dev.holdfast.vrrp.engine.spec.Transport;
 import dev.holdfast.vrrp.engine.status.GroupStatus;
@@ -24,9 +17,7 @@ import java.util.Collection;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
-import java.util.Objects;
-import java.util.Optional;
-import java.util.Set;
+import java.util.TreeMap;
 
 /** The status as JSON: the answer of {@code /api/v1/status} and of {@code holdfast status --json}. Holds no secrets. */
 public final class StatusJson {
@@ -48,9 +39,9 @@ public final class StatusJson {
         root.put("startsAt", status.vrrp().startsAt().map(Instant::toString).orElse(null));
         ObjectNode stray = root.putObject("strayRejects");
         status.strayRejects().forEach((name, reasons) -> counts(stray.putObject(name), reasons));
-        root.set("swarm", swarm(status.swarm()));
-        status.managers().ifPresent(managers -> root.set("managers", ManagersJson.of(managers)));
-        root.set("peers", PeersJson.of(status.peers()));
+        root.set("swarm", HealJson.swarm(status.swarm()));
+        status.managers().ifPresent(managers -> root.set("managers", HealJson.managers(managers)));
+        root.set("peers", peers(status.peers()));
         root.putObject("process")
                 .put("reloads", status.process().reloads())
                 .put("reloadsRefused", status.process().reloadsRefused())
@@ -152,9 +143,7 @@ public final class StatusJson {
                         .put("address", sender.host().toString())
                         .put("reason", sender.reason().label()));
         ObjectNode transitions = node.putObject("transitions");
-        vrrp.transitions().entrySet().stream()
-                .sorted(Map.Entry.comparingByKey())
-                .forEach(entry -> transitions.put(entry.getKey().name(), entry.getValue()));
+        new TreeMap<>(vrrp.transitions()).forEach((state, count) -> transitions.put(state.name(), count));
         ArrayNode trackers = node.putArray("trackers");
         instance.trackers().forEach(tracker -> trackers.add(tracker(tracker)));
         hooks(node, status, spec.name());
@@ -189,131 +178,38 @@ public final class StatusJson {
                 .put("fault", contribution.fault());
     }
 
-    /** The state and plan of healing. Has only {@code enabled} if the Swarm is not watched. */
-    public static ObjectNode swarm(Optional<HealStatus> heal) {
-        return heal.map(StatusJson::swarm).orElseGet(() -> NODES.objectNode().put("enabled", false));
-    }
-
-    private static ObjectNode swarm(HealStatus heal) {
-        ObjectNode node = NODES.objectNode()
-                .put("enabled", true)
-                .put("state", heal.state() == null ? null : heal.state().name())
-                .put("detail", heal.stateDetail())
-                .put("fault", heal.fault() == null ? null : heal.fault().label())
-                .put(
-                        "since",
-                        heal.stateSince() == null ? null : heal.stateSince().toString())
-                .put(
-                        "observedAt",
-                        heal.observedAt() == null ? null : heal.observedAt().toString())
-                .put("policy", heal.mode().label())
-                .put("configuredPolicy", heal.configuredMode().label())
-                .put(
-                        "policySetAt",
-                        heal.modeSince() == null ? null : heal.modeSince().toString())
-                .put("master", heal.master())
-                .put("plan", heal.plan().kind())
-                .put("reason", heal.plan().reasonLabel())
-                .put("explanation", heal.plan().explanation())
-                .put(
-                        "waitingUntil",
-                        heal.waitingUntil() == null ? null : heal.waitingUntil().toString())
-                .put("attempts", heal.attempts())
-                .put("nodeId", heal.nodeId())
-                .put("clusterId", heal.clusterId());
-        node.putObject("lineage")
-                .put("epoch", heal.stateVersion().epoch())
-                .put("index", heal.stateVersion().index());
-        Set<String> running = heal.runningServices();
-        if (running != null) {
-            strings(node.putArray("runningServices"), running.stream().sorted().toList());
-        }
-        Outage outage = heal.outage();
-        if (outage != null) {
-            ObjectNode services = node.putObject("services")
-                    .put("known", outage.known())
-                    .put("running", outage.running())
-                    .put("here", outage.here() == Outage.NOT_KNOWN ? null : Integer.valueOf(outage.here()))
-                    .put("text", outage.text());
-            strings(services.putArray("missing"), outage.missing());
-            strings(services.putArray("expectedBack"), outage.expectedBack());
-        }
-        ServiceHealth health = heal.services();
-        if (health != null) {
-            ObjectNode services = node.putObject("services")
-                    .put("known", true)
-                    .put("total", health.services())
-                    .put("networkUp", health.networkUp())
-                    .put("checkedAt", Objects.toString(health.checkedAt(), null))
-                    .put("text", health.text());
-            strings(services.putArray("missing"), health.missing());
-            strings(services.putArray("notChecked"), health.notChecked());
-            strings(
-                    services.putArray("faults"),
-                    health.faults().stream().map(fault -> fault.check().text()).toList());
-            Plan cure = heal.cure();
-            if (!(cure instanceof Plan.Nothing)) {
-                services.put("cure", cure.kind() + ": " + cure.explanation());
-            }
-        }
-        Diagnosis diagnosis = heal.diagnosis();
-        if (diagnosis != null) {
-            ObjectNode told = node.putObject("diagnosis")
-                    .put("reason", diagnosis.reason().label())
-                    .put("text", diagnosis.text());
-            strings(told.putArray("steps"), diagnosis.steps());
-        }
-        ArrayNode conditions = node.putArray("conditions");
-        heal.conditions()
-                .forEach(checked -> conditions
-                        .addObject()
-                        .put("holds", checked.objection() == null)
-                        .put("text", checked.sentence())
-                        .put(
-                                "objection",
-                                checked.objection() == null
-                                        ? null
-                                        : checked.objection().explanation()));
-        HealStatus.LastForce last = heal.lastForce();
-        if (last == null) {
-            node.putNull("lastForce");
-        } else {
-            node.putObject("lastForce")
-                    .put("at", last.at().toString())
-                    .put(
-                            "result",
-                            last.result() == null ? "unknown" : last.result().label());
-        }
-        ObjectNode forces = node.putObject("forces");
-        heal.forces().entrySet().stream()
-                .sorted(Map.Entry.comparingByKey())
-                .forEach(entry -> forces.put(entry.getKey().label(), entry.getValue()));
-        ObjectNode refusals = node.putObject("refusals");
-        heal.refusals().entrySet().stream()
-                .sorted(Map.Entry.<Reason, Long>comparingByKey())
-                .forEach(entry -> refusals.put(entry.getKey().label(), entry.getValue()));
-        ArrayNode managers = node.putArray("managers");
-        heal.managers().forEach(manager -> managers.add(manager(manager)));
-        node.put("leader", heal.leader() == null ? null : heal.leader().displayName());
-        return node;
-    }
-
-    private static ObjectNode manager(Manager manager) {
-        return NODES.objectNode()
-                .put("id", manager.id())
-                .put("hostname", manager.hostname())
-                .put("endpoint", manager.endpoint() == null ? null : Objects.toString(manager.endpoint()))
-                .put("reachability", manager.reachability())
-                .put("leader", manager.leader());
-    }
-
-    private static void strings(ArrayNode array, Collection<?> values) {
+    static void strings(ArrayNode array, Collection<?> values) {
         values.forEach(value -> array.add(value.toString()));
     }
 
     private static void counts(ObjectNode node, Map<RejectReason, Long> reasons) {
-        reasons.entrySet().stream()
-                .sorted(Map.Entry.comparingByKey())
-                .forEach(entry -> node.put(entry.getKey().label(), entry.getValue()));
+        new TreeMap<>(reasons).forEach((reason, count) -> node.put(reason.label(), count));
+    }
+
+    private static ObjectNode peers(PeersStatus peers) {
+        ObjectNode node = NODES.objectNode()
+                .put("enabled", peers.on())
+                .put("detail", peers.detail())
+                .put("configured", peers.configured())
+                .put("connected", peers.connected());
+        ArrayNode agents = node.putArray("agents");
+        peers.peers()
+                .forEach(peer -> agents.addObject()
+                        .put("name", peer.name())
+                        .put("address", peer.address())
+                        .put("counts", peer.counts())
+                        .put("connected", peer.connected())
+                        .put("heardSecondsAgo", peer.heardSecondsAgo().orElse(null))
+                        .put("master", peer.master())
+                        .put("swarmState", peer.swarmState())
+                        .put("reason", peer.reason()));
+        ObjectNode requests = node.putObject("requests");
+        new TreeMap<>(peers.requests()).forEach((type, results) -> {
+            ObjectNode counts = requests.putObject(type);
+            new TreeMap<>(results).forEach(counts::put);
+        });
+        ObjectNode refused = node.putObject("refused");
+        new TreeMap<>(peers.refused()).forEach((reason, count) -> refused.put(reason.label(), count));
+        return node;
     }
 }

@@ -1,6 +1,8 @@
 package dev.holdfast.agent.track;
 
 import dev.holdfast.agent.config.FileConfig;
+import dev.holdfast.agent.config.TrackerReference;
+import dev.holdfast.vrrp.policy.TrackerState;
 import java.io.IOException;
 import java.io.InputStream;
 import java.math.BigInteger;
@@ -19,12 +21,15 @@ import org.slf4j.LoggerFactory;
  * Reads the number in a file. It polls, because inotify misses writes from another host, a directory that is created
  * later, and a changed symbolic link in the path. Reading a few bytes takes microseconds.
  */
-record FileProbe(FileConfig config) implements ConfiguredProbe {
+record FileProbe(FileConfig config) implements Probe.Configured {
     private static final Logger LOG = LoggerFactory.getLogger(FileProbe.class);
     private static final int MAX_BYTES = 256;
     private static final Pattern NUMBER = Pattern.compile("\\s*([+-]?\\d+)\\s.*", Pattern.DOTALL);
     private static final BigInteger MIN = BigInteger.valueOf(Integer.MIN_VALUE);
     private static final BigInteger MAX = BigInteger.valueOf(Integer.MAX_VALUE);
+
+    /** A number times weight of this or less is a fault. */
+    private static final int FAULT = -TrackerState.MAX_WEIGHT;
 
     @Override
     public void prepare() {
@@ -66,5 +71,19 @@ record FileProbe(FileConfig config) implements ConfiguredProbe {
     private static ProbeResult value(String digits) {
         int value = new BigInteger(digits).max(MIN).min(MAX).intValueExact();
         return new ProbeResult(true, value, "value " + value);
+    }
+
+    /**
+     * What the number in a file means for an instance, by keepalived.conf(5), "Track files".
+     * With weight 0, every number except 0 is a fault (with reverse: only 0). Otherwise number times weight counts.
+     */
+    static TrackerState state(String name, TrackerReference tracked, int value) {
+        if (tracked.weight() == 0) {
+            return new TrackerState(name, 0, tracked.reverse(), value == 0);
+        }
+        long product = (long) value * tracked.weight() * (tracked.reverse() ? -1 : 1);
+        int cut = Math.clamp(product, FAULT, -FAULT - 1);
+        // A weight counts while up if positive, while down if negative; a weight of 0 is a fault while down.
+        return cut == FAULT ? new TrackerState(name, 0, false, false) : new TrackerState(name, cut, false, cut >= 0);
     }
 }

@@ -3,6 +3,8 @@ package dev.holdfast.agent.track;
 import dev.holdfast.agent.config.TrackerKind;
 import dev.holdfast.vrrp.engine.status.LinkState;
 import java.time.Duration;
+import java.util.HashMap;
+import java.util.Map;
 import java.util.Objects;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
@@ -10,10 +12,10 @@ import org.jspecify.annotations.Nullable;
 /** Checks whether an interface is up and has a carrier. Each check blocks until the state changes. */
 final class InterfaceProbe implements Probe {
     private final String name;
-    private final Interfaces interfaces;
+    private final Links interfaces;
     private @Nullable LinkState last;
 
-    InterfaceProbe(String name, Interfaces interfaces) {
+    InterfaceProbe(String name, Links interfaces) {
         this.name = name;
         this.interfaces = interfaces;
     }
@@ -48,5 +50,30 @@ final class InterfaceProbe implements Probe {
     @Override
     public int hashCode() {
         return Objects.hash(name);
+    }
+
+    /** The states of this host's interfaces, from the engine's netlink events, so that no tracker has to poll. */
+    static final class Links {
+        private final Map<String, LinkState> states = new HashMap<>();
+
+        /** Records the new state of an interface. Never blocks for long. */
+        synchronized void changed(String name, LinkState state) {
+            states.put(name, state);
+            notifyAll();
+        }
+
+        /** Waits until the state of an interface differs from the given one. */
+        synchronized LinkState awaitOther(String name, @Nullable LinkState than) throws InterruptedException {
+            LinkState now = state(name);
+            while (now == than) {
+                wait();
+                now = state(name);
+            }
+            return now;
+        }
+
+        private LinkState state(String name) {
+            return states.getOrDefault(name, LinkState.ABSENT);
+        }
     }
 }

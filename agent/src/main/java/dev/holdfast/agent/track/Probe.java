@@ -12,7 +12,7 @@ import java.time.Duration;
 import java.util.function.Consumer;
 
 /** A check that runs repeatedly. Equal probes check the same thing in the same way. */
-sealed interface Probe permits ConfiguredProbe, InterfaceProbe, SwarmProbe {
+sealed interface Probe permits Probe.Configured, InterfaceProbe, SwarmProbe {
     /** Shown in status and as the reason of a fault. */
     String name();
 
@@ -51,9 +51,39 @@ sealed interface Probe permits ConfiguredProbe, InterfaceProbe, SwarmProbe {
     static Probe of(TrackerConfig config) {
         return switch (config.withoutWeight()) {
             case ScriptConfig script -> new ScriptProbe(script);
-            case CheckConfig check -> new PortProbe(check);
+            case CheckConfig check -> new TcpHttpProbe(check);
             case FileConfig file -> new FileProbe(file);
             case ProcessConfig process -> new ProcessProbe(process);
         };
+    }
+
+    /** A probe that takes its name and timing from a {@link TrackerConfig}. */
+    sealed interface Configured extends Probe permits ScriptProbe, TcpHttpProbe, FileProbe, ProcessProbe {
+        TrackerConfig config();
+
+        @Override
+        default String name() {
+            return config().name();
+        }
+
+        @Override
+        default TrackerKind kind() {
+            return config().kind();
+        }
+
+        @Override
+        default Duration interval() {
+            return config().interval();
+        }
+
+        @Override
+        default int rise() {
+            return config().rise();
+        }
+
+        @Override
+        default int fall() {
+            return config().fall();
+        }
     }
 }

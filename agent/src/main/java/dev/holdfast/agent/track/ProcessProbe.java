@@ -14,7 +14,7 @@ import java.util.Optional;
 import java.util.function.Consumer;
 
 /** Counts the matching processes of this host, using proc(5). */
-record ProcessProbe(ProcessConfig config) implements ConfiguredProbe {
+record ProcessProbe(ProcessConfig config) implements Probe.Configured {
     private static final Path PROC = Path.of("/proc");
 
     /** The kernel keeps TASK_COMM_LEN - 1 bytes of a process's name. */

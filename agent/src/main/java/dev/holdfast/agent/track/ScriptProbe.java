@@ -10,7 +10,7 @@ import java.util.function.Consumer;
  * Runs a script. Reports a result at the timeout even if the kernel can't kill the script, but starts no second copy
  * then.
  */
-record ScriptProbe(ScriptConfig config) implements ConfiguredProbe {
+record ScriptProbe(ScriptConfig config) implements Probe.Configured {
     @Override
     public RiseFall.State initialState() {
         return switch (config.init()) {

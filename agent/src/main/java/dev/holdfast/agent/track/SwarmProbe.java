@@ -1,7 +1,12 @@
 package dev.holdfast.agent.track;
 
 import dev.holdfast.agent.config.SwarmTracking;
+import dev.holdfast.agent.config.SwarmTracking.Condition;
 import dev.holdfast.agent.config.TrackerKind;
+import dev.holdfast.swarm.EngineFault;
+import dev.holdfast.swarm.SwarmNode;
+import dev.holdfast.swarm.SwarmSnapshot;
+import dev.holdfast.swarm.SwarmState;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
@@ -10,11 +15,20 @@ import java.time.Duration;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.function.Consumer;
+import java.util.function.IntPredicate;
 import org.jspecify.annotations.Nullable;
 
 /**
  * Checks whether this Swarm node is healthy, or whether it is the leader. Each check waits for the healer's next
  * snapshot.
+ *
+ * <p><b>It never blocks healing.</b> Only a MASTER heals, so the effects of a lost quorum must not put all hosts into
+ * FAULT. Examples are a node that the last leader marked as down, and a port whose service can't be moved. So while the
+ * engine reports no leader, only Docker itself can cause a fault, and earlier failures no longer count. Bootstrap also
+ * needs a MASTER, so a host that waits for its first Swarm is healthy.
+ *
+ * <p><b>An unknown state changes nothing.</b> Examples are an election, a starting manager, and a socket that this
+ * process may not use.
  */
 final class SwarmProbe implements Probe {
     private static final int PORT_LIMIT_MILLIS = 1000;
@@ -61,9 +75,92 @@ final class SwarmProbe implements Probe {
         LatestSwarmSnapshot.Poll seen = polls.awaitOther(last);
         last = seen;
         Optional<ProbeResult> reading = name.equals(SwarmTracking.LEADER)
-                ? SwarmHealth.leader(seen.snapshot())
-                : SwarmHealth.health(seen, tracking, SwarmProbe::answers);
+                ? leader(seen.snapshot())
+                : health(seen, tracking, SwarmProbe::answers);
         reading.ifPresent(outcome);
+    }
+
+    /**
+     * Checks whether this Swarm node is healthy.
+     *
+     * @param answers whether a port of this host accepts a connection; called only when needed
+     * @return empty if unknown
+     */
+    static Optional<ProbeResult> health(LatestSwarmSnapshot.Poll poll, SwarmTracking tracking, IntPredicate answers) {
+        SwarmSnapshot seen = poll.snapshot();
+        if (poll.beforeFirstSwarm()) {
+            return good("waiting for the MASTER to create the first Swarm");
+        }
+        return switch (seen.state()) {
+            case STARTING, ELECTING -> Optional.empty();
+            case DOCKER_DOWN -> {
+                EngineFault fault = seen.fault();
+                // A refusal or an unreadable response shows that the engine is running.
+                boolean down = fault == EngineFault.NOT_RUNNING || fault == EngineFault.NO_ANSWER;
+                yield down && tracking.require().contains(Condition.DOCKER) ? bad(seen.detail()) : Optional.empty();
+            }
+            case INACTIVE, LOCKED, BROKEN ->
+                tracking.require().contains(Condition.READY) ? bad(seen.detail()) : Optional.empty();
+            case NO_LEADER ->
+                tracking.require().contains(Condition.MANAGER)
+                        ? bad("the Swarm has no leader")
+                        : good("no leader: only Docker itself counts");
+            case WORKER ->
+                tracking.require().contains(Condition.MANAGER)
+                        ? bad("this node is not a manager")
+                        : ports(tracking, answers, "worker");
+            case HAS_LEADER -> withLeader(seen, tracking, answers);
+        };
+    }
+
+    private static Optional<ProbeResult> withLeader(SwarmSnapshot seen, SwarmTracking tracking, IntPredicate answers) {
+        Optional<SwarmNode> self = seen.self();
+        if (self.isEmpty()) {
+            return tracking.require().contains(Condition.READY)
+                    ? bad("the leader does not know this node")
+                    : ports(tracking, answers, "no node");
+        }
+        SwarmNode node = self.get();
+        // After a change of leader every node is "unknown" for a while. That does not mean down.
+        boolean lost = node.state().equals("down") || node.state().equals("disconnected");
+        if (lost && tracking.require().contains(Condition.READY)) {
+            return bad("node " + node.state());
+        }
+        if (node.availability().equals("drain") && tracking.require().contains(Condition.NOT_DRAINED)) {
+            return bad("node drained");
+        }
+        return ports(tracking, answers, "node " + node.state() + ", " + node.availability());
+    }
+
+    private static Optional<ProbeResult> ports(SwarmTracking tracking, IntPredicate answers, String detail) {
+        for (int port : tracking.ports()) {
+            if (!answers.test(port)) {
+                return bad("tcp:" + port + " does not answer");
+            }
+        }
+        return good(detail);
+    }
+
+    /** Whether this host leads the Swarm; empty if unknown. */
+    static Optional<ProbeResult> leader(SwarmSnapshot seen) {
+        return switch (seen.state()) {
+            // The last leader keeps its weight until there is a new leader.
+            case STARTING, ELECTING, NO_LEADER -> Optional.empty();
+            case DOCKER_DOWN, INACTIVE, LOCKED, WORKER, BROKEN, HAS_LEADER ->
+                seen.state() == SwarmState.HAS_LEADER && seen.leader().isEmpty()
+                        ? Optional.empty()
+                        : Optional.of(ProbeResult.of(
+                                seen.selfIsLeader(),
+                                seen.selfIsLeader() ? "leads the Swarm" : "does not lead the Swarm"));
+        };
+    }
+
+    private static Optional<ProbeResult> good(String detail) {
+        return Optional.of(ProbeResult.of(true, detail));
+    }
+
+    private static Optional<ProbeResult> bad(String detail) {
+        return Optional.of(ProbeResult.of(false, detail));
     }
 
     /**

@@ -27,7 +27,7 @@ public record TrackerEffect(TrackerStatus tracker, int weight, int points, boole
     static TrackerState state(TrackerReference tracked, TrackerStatus tracker) {
         String name = tracker.kind().label() + " " + tracked.name();
         return tracker.kind() == TrackerKind.FILE
-                ? FileWeight.state(name, tracked, tracker.value())
+                ? FileProbe.state(name, tracked, tracker.value())
                 : new TrackerState(name, tracked.weight(), tracked.reverse(), tracker.state() == RiseFall.State.UP);
     }
 }

@@ -4,6 +4,7 @@ import dev.holdfast.agent.config.InstanceConfig;
 import dev.holdfast.agent.config.TrackerKind;
 import dev.holdfast.agent.config.TrackerReference;
 import dev.holdfast.agent.config.VrrpConfig;
+import dev.holdfast.vrrp.engine.status.LinkState;
 import dev.holdfast.vrrp.policy.EffectivePriority;
 import dev.holdfast.vrrp.policy.RiseFall;
 import dev.holdfast.vrrp.policy.TrackerState;
@@ -38,10 +39,10 @@ public final class Trackers implements AutoCloseable {
     private static final Duration FIRST_RESULTS = Duration.ofMinutes(2);
 
     private final BiConsumer<String, EffectivePriority> outcome;
-    private final Interfaces interfaces;
+    private final InterfaceProbe.Links interfaces = new InterfaceProbe.Links();
     private final LatestSwarmSnapshot swarm;
     private final Map<String, EffectivePriority> told = new ConcurrentHashMap<>();
-    private Map<Probe, Tracker> running = Map.of();
+    private Map<Probe, TrackerThread> running = Map.of();
     private List<InstanceConfig> instances = List.of();
     /** New instances that still wait for the first result of a tracker. */
     private final Set<String> beginning = new HashSet<>();
@@ -61,17 +62,16 @@ public final class Trackers implements AutoCloseable {
      *
      * @param outcome receives an instance's name and effective priority on each change. Called under a lock to keep the
      *     order, so it must return at once
-     * @param interfaces the states of the network interfaces
      * @param swarm the latest Swarm snapshot
      */
-    public Trackers(BiConsumer<String, EffectivePriority> outcome, Interfaces interfaces, LatestSwarmSnapshot swarm) {
+    public Trackers(BiConsumer<String, EffectivePriority> outcome, LatestSwarmSnapshot swarm) {
         this.outcome = outcome;
-        this.interfaces = interfaces;
         this.swarm = swarm;
     }
 
-    Trackers(BiConsumer<String, EffectivePriority> outcome, Interfaces interfaces) {
-        this(outcome, interfaces, new LatestSwarmSnapshot());
+    /** Records the new state of a network interface. Never blocks for long; may be called on the event loop. */
+    public void linkChanged(String name, LinkState state) {
+        interfaces.changed(name, state);
     }
 
     /** Starts and stops trackers to match the configuration. Unchanged trackers keep running and keep their state. */
@@ -86,24 +86,24 @@ public final class Trackers implements AutoCloseable {
                 .map(InstanceConfig::name)
                 .filter(name -> !before.contains(name))
                 .forEach(this::begin);
-        Map<Probe, Tracker> old = new HashMap<>(running);
+        Map<Probe, TrackerThread> old = new HashMap<>(running);
         Map<Thing, TrackerStatus> known = byThing(old.values());
-        Map<Probe, Tracker> now = new HashMap<>();
-        List<Tracker> fresh = new ArrayList<>();
+        Map<Probe, TrackerThread> now = new HashMap<>();
+        List<TrackerThread> fresh = new ArrayList<>();
         instances.stream().flatMap(this::probes).distinct().forEach(probe -> {
-            Tracker tracker = old.remove(probe);
+            TrackerThread tracker = old.remove(probe);
             if (tracker == null) {
-                tracker = new Tracker(probe, known.get(Thing.of(probe)), this::tell);
+                tracker = new TrackerThread(probe, known.get(Thing.of(probe)), this::tell);
                 fresh.add(tracker);
             }
             now.put(probe, tracker);
         });
         running = now;
-        old.values().forEach(Tracker::close);
+        old.values().forEach(TrackerThread::close);
         told.keySet().retainAll(instances.stream().map(InstanceConfig::name).toList());
         // Report to all instances: one that the reload recreated does not know its effective priority.
         tell(true);
-        fresh.forEach(Tracker::start);
+        fresh.forEach(TrackerThread::start);
     }
 
     /** Returns the effective priority of an instance, or the base priority if the instance is unknown. Never blocks. */
@@ -128,32 +128,28 @@ public final class Trackers implements AutoCloseable {
                                 tracked, tracker(probe(instance, kind, tracked)).status())));
     }
 
-    List<TrackerStatus> of(String instance) {
-        return contributions(instance).stream().map(TrackerEffect::tracker).toList();
-    }
-
     /** Every running tracker. */
     public synchronized List<TrackerStatus> all() {
         return List.copyOf(byThing(running.values()).values());
     }
 
     /** If instances track the Swarm with different settings, a DOWN status wins. */
-    private static Map<Thing, TrackerStatus> byThing(Collection<Tracker> trackers) {
+    private static Map<Thing, TrackerStatus> byThing(Collection<TrackerThread> trackers) {
         return trackers.stream()
                 .collect(Collectors.toMap(
                         tracker -> Thing.of(tracker.probe()),
-                        Tracker::status,
+                        TrackerThread::status,
                         (one, other) -> one.state() == RiseFall.State.DOWN ? one : other));
     }
 
     /** Stops all trackers and waits briefly for their scripts to end. */
     @Override
     public void close() {
-        List<Tracker> ended;
+        List<TrackerThread> ended;
         synchronized (this) {
             closed = true;
             ended = List.copyOf(running.values());
-            ended.forEach(Tracker::close);
+            ended.forEach(TrackerThread::close);
             running = Map.of();
             instances = List.of();
         }
@@ -227,8 +223,8 @@ public final class Trackers implements AutoCloseable {
         return probe;
     }
 
-    private Tracker tracker(Probe probe) {
-        @Nullable Tracker tracker = running.get(probe);
+    private TrackerThread tracker(Probe probe) {
+        @Nullable TrackerThread tracker = running.get(probe);
         if (tracker == null) {
             throw new IllegalStateException("no tracker runs for " + probe.name());
         }

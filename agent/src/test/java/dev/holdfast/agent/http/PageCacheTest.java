@@ -2,6 +2,7 @@ package dev.holdfast.agent.http;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.holdfast.agent.http.HttpApi.Pages;
 import java.util.Collections;
 import java.util.IdentityHashMap;
 import java.util.Set;

@@ -3,6 +3,8 @@ package dev.holdfast.agent.http;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import dev.holdfast.agent.http.HttpApi.Pages;
+import dev.holdfast.agent.http.ServerSentEvents.Feed;
 import java.io.BufferedReader;
 import java.io.IOException;
 import java.io.InputStreamReader;

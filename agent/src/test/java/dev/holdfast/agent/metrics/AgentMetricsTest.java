@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.holdfast.agent.Fixtures;
 import dev.holdfast.agent.config.TrackerKind;
 import dev.holdfast.agent.http.HttpRefusal;
-import dev.holdfast.agent.notify.NotifyTotals;
+import dev.holdfast.agent.notify.HookCounters;
 import dev.holdfast.agent.status.AgentStatus;
 import dev.holdfast.agent.status.PeersStatus;
 import dev.holdfast.agent.track.TrackerEffect;
@@ -256,7 +256,7 @@ class AgentMetricsTest {
                         Optional.empty()),
                 Map.of("eth1", Map.of(RejectReason.UNKNOWN_VRID, 6L)),
                 List.of(down, unknown),
-                new NotifyTotals(Map.of("VI_1", 2L, "group G1", 4L), Map.of("VI_1", 1L), Map.of("VI_1", 9L), List.of()),
+                new HookCounters.Totals(Map.of("VI_1", 2L, "group G1", 4L), Map.of("VI_1", 1L), Map.of("VI_1", 9L), List.of()),
                 Optional.of(heal),
                 Optional.of(new ManagersStatus(
                         MaintenanceMode.ON, 3, List.of(), Map.of(Action.PROMOTE, new ManagersStatus.Count(2, 1)))),

@@ -13,6 +13,7 @@ import dev.holdfast.swarm.SwarmState;
 import dev.holdfast.swarm.peer.AgentReport;
 import dev.holdfast.swarm.peer.PeerReply;
 import dev.holdfast.swarm.peer.PeerRequest;
+import dev.holdfast.swarm.peer.PeerRequestHandler;
 import dev.holdfast.swarm.peer.StateVersion;
 import java.io.IOException;
 import java.net.InetAddress;
@@ -79,12 +80,15 @@ class PeerMessengerTest {
     }
 
     private static PeerMessenger link(String name) {
+        PeerRequestHandler unknown = (_, _) ->
+                new PeerReply.Refused(PeerRefusal.UNKNOWN_REQUEST.label(), PeerRefusal.UNKNOWN_REQUEST.text());
         return new PeerMessenger(
-                new ReportRequestHandler(
+                new PeerRequestRouter(
                         () -> report(name),
                         () -> Set.of(MANAGER),
                         manager -> name.equals("b"),
-                        new PeerRequestRouter(Map.of())),
+                        unknown,
+                        unknown),
                 () -> report(name),
                 () -> Set.of(HERE),
                 Set::of,
@@ -144,7 +148,7 @@ class PeerMessengerTest {
         assertThat(a.ask("b", new PeerRequest.Reach(new Endpoint("10.0.0.1", 22)), SOON))
                 .isInstanceOfSatisfying(
                         PeerReply.Refused.class,
-                        refused -> assertThat(refused.reason()).isEqualTo(ReportRequestHandler.NOT_A_MANAGER));
+                        refused -> assertThat(refused.reason()).isEqualTo(PeerRequestRouter.NOT_A_MANAGER));
         assertThat(a.ask("nobody", new PeerRequest.Reach(MANAGER), SOON)).isInstanceOf(PeerReply.NoAnswer.class);
         assertThat(a.status().requests().get("reach"))
                 .isEqualTo(Map.of("answered", 2L, "refused", 1L, "no-answer", 1L));

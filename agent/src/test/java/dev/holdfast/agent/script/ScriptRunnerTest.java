@@ -33,7 +33,7 @@ class ScriptRunnerTest {
     @ValueSource(ints = {0, 1, 2, 42, 126, 127, 255})
     void theExitStatusIsTheResult(int status) throws InterruptedException {
         ScriptResult result = run(sh("exit " + status), LONG);
-        assertThat(result).isEqualTo(new ScriptResult.Exited(status));
+        assertThat(result).isEqualTo(new ScriptResult.Exited(status, ""));
         assertThat(result.success()).isEqualTo(status == 0);
     }
 
@@ -91,7 +91,7 @@ class ScriptRunnerTest {
                 ScriptWritePolicy.GROUP,
                 LONG,
                 result::set);
-        assertThat(result.get()).isEqualTo(new ScriptResult.Exited(0));
+        assertThat(result.get()).isEqualTo(new ScriptResult.Exited(0, ""));
     }
 
     @Test
@@ -123,7 +123,7 @@ class ScriptRunnerTest {
     @Test
     void neitherStatusNorASuccessHasWhatAScriptSays() throws InterruptedException {
         assertThat(run(sh("echo s3cret >&2; exit 1"), LONG).describe()).isEqualTo("exit status 1");
-        assertThat(run(sh("echo s3cret >&2"), LONG)).isEqualTo(new ScriptResult.Exited(0));
+        assertThat(run(sh("echo s3cret >&2"), LONG)).isEqualTo(new ScriptResult.Exited(0, ""));
     }
 
     @Test
@@ -165,9 +165,9 @@ class ScriptRunnerTest {
         assertThat(run(sh(script + " >/dev/null"), LONG)).isInstanceOf(ScriptResult.Unsafe.class);
         AtomicReference<ScriptResult> result = new AtomicReference<>();
         ScriptRunner.run(command, Optional.of("nobody"), ScriptWritePolicy.ROOT, LONG, result::set);
-        assertThat(result.get()).isEqualTo(new ScriptResult.Exited(0));
+        assertThat(result.get()).isEqualTo(new ScriptResult.Exited(0, ""));
         ScriptRunner.run(command, Optional.empty(), ScriptWritePolicy.EVERYBODY, LONG, result::set);
-        assertThat(result.get()).isEqualTo(new ScriptResult.Exited(0));
+        assertThat(result.get()).isEqualTo(new ScriptResult.Exited(0, ""));
     }
 
     private static ScriptResult run(Command command, Duration limit) throws InterruptedException {

@@ -2,7 +2,7 @@ package dev.holdfast.agent.status;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.holdfast.agent.notify.NotifyTotals;
+import dev.holdfast.agent.notify.HookCounters;
 import dev.holdfast.config.report.ConfigWarning;
 import dev.holdfast.config.report.Position;
 import dev.holdfast.config.report.WarningReason;
@@ -15,7 +15,7 @@ import org.junit.jupiter.api.Test;
 /** What an agent calls wrong with its own host; the engine's part is in the tests on hosts. */
 class HostProblemsTest {
     private static AgentStatus status(
-            AgentStatus.Configuration configuration, List<NotifyTotals.Failing> failing, boolean httpOpen) {
+            AgentStatus.Configuration configuration, List<HookCounters.Totals.Failing> failing, boolean httpOpen) {
         return new AgentStatus(
                 "a",
                 "1",
@@ -24,7 +24,7 @@ class HostProblemsTest {
                 new EngineStatus(List.of(), Optional.empty()),
                 Map.of(),
                 List.of(),
-                new NotifyTotals(Map.of(), Map.of(), Map.of(), failing),
+                new HookCounters.Totals(Map.of(), Map.of(), Map.of(), failing),
                 Optional.empty(),
                 Optional.empty(),
                 PeersStatus.OFF,
@@ -42,7 +42,7 @@ class HostProblemsTest {
         assertThat(HostProblems.of(status(
                         new AgentStatus.Configuration(
                                 "h.conf", List.of(note, forces), Optional.of("h.conf:3: priority = 300")),
-                        List.of(new NotifyTotals.Failing("VI_1", "hook /x for MASTER failed: exit status 1")),
+                        List.of(new HookCounters.Totals.Failing("VI_1", "hook /x for MASTER failed: exit status 1")),
                         false)))
                 .extracting(Problem::kind)
                 .containsExactly(

@@ -48,7 +48,7 @@ class CheckTest {
     private static final Duration SHORT = Duration.ofMillis(300);
 
     private final Map<String, EffectivePriority> outcomes = new ConcurrentHashMap<>();
-    private final Trackers trackers = new Trackers(outcomes::put, new Interfaces());
+    private final Trackers trackers = new Trackers(outcomes::put, new LatestSwarmSnapshot());
 
     @AfterEach
     void end() {
@@ -239,7 +239,7 @@ class CheckTest {
     }
 
     private TrackerStatus status() {
-        return trackers.of("VI_1").getFirst();
+        return trackers.contributions("VI_1").getFirst().tracker();
     }
 
     private void awaitState(RiseFall.State state) {

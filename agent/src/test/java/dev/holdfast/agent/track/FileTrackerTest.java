@@ -35,7 +35,7 @@ class FileTrackerTest {
     private Path folder;
 
     private final Map<String, EffectivePriority> outcomes = new ConcurrentHashMap<>();
-    private final Trackers trackers = new Trackers(outcomes::put, new Interfaces());
+    private final Trackers trackers = new Trackers(outcomes::put, new LatestSwarmSnapshot());
 
     @AfterEach
     void end() {
@@ -169,7 +169,7 @@ class FileTrackerTest {
     }
 
     private TrackerStatus status() {
-        return trackers.of("VI_1").getFirst();
+        return trackers.contributions("VI_1").getFirst().tracker();
     }
 
     private void awaitOutcome(EffectivePriority expected) {

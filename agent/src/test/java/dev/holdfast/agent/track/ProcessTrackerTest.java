@@ -36,7 +36,7 @@ class ProcessTrackerTest {
     private Path folder;
 
     private final Map<String, EffectivePriority> outcomes = new ConcurrentHashMap<>();
-    private final Trackers trackers = new Trackers(outcomes::put, new Interfaces());
+    private final Trackers trackers = new Trackers(outcomes::put, new LatestSwarmSnapshot());
     private final List<Process> started = new ArrayList<>();
     private String name = "";
     private Path program = Path.of("/");
@@ -201,7 +201,7 @@ class ProcessTrackerTest {
     }
 
     private TrackerStatus status() {
-        return trackers.of("VI_1").getFirst();
+        return trackers.contributions("VI_1").getFirst().tracker();
     }
 
     private void awaitState(RiseFall.State state) {

@@ -38,8 +38,7 @@ class TrackersTest {
     private Path folder;
 
     private final Map<String, EffectivePriority> outcomes = new ConcurrentHashMap<>();
-    private final Interfaces interfaces = new Interfaces();
-    private final Trackers trackers = new Trackers(outcomes::put, interfaces);
+    private final Trackers trackers = new Trackers(outcomes::put, new LatestSwarmSnapshot());
 
     @AfterEach
     void end() {
@@ -89,7 +88,7 @@ class TrackersTest {
                 Optional.empty());
         trackers.apply(config(endless, new TrackerReference("endless", 0, false)));
         awaitOutcome(new EffectivePriority(100, List.of(), false));
-        assertThat(trackers.of("VI_1"))
+        assertThat(statuses("VI_1"))
                 .containsExactly(new TrackerStatus("endless", TrackerKind.SCRIPT, RiseFall.State.UNKNOWN, 0, ""));
     }
 
@@ -111,7 +110,7 @@ class TrackersTest {
                 script("hung", "/bin/sh", "-c", "echo $$ >>" + starts + "; sleep 600"),
                 new TrackerReference("hung", 0, false)));
         awaitOutcome(new EffectivePriority(100, List.of("script hung")));
-        assertThat(trackers.of("VI_1").getFirst().detail()).isEqualTo("killed after 300 ms");
+        assertThat(trackers.contributions("VI_1").getFirst().tracker().detail()).isEqualTo("killed after 300 ms");
         await().until(() -> read(starts).lines().count() >= 3);
         List<String> pids = read(starts).lines().toList();
         pids.subList(0, 2).forEach(pid -> assertThat(Path.of("/proc", pid)).doesNotExist());
@@ -157,7 +156,7 @@ class TrackersTest {
                 Optional.of("nobody-of-that-name"));
         trackers.apply(config(foreign, new TrackerReference("s", 0, false)));
         awaitState("s", RiseFall.State.DOWN);
-        assertThat(trackers.of("VI_1").getFirst().detail()).contains("no user \"nobody-of-that-name\"");
+        assertThat(trackers.contributions("VI_1").getFirst().tracker().detail()).contains("no user \"nobody-of-that-name\"");
     }
 
     /** As in keepalived: a fault on all hosts would leave the address nowhere. */
@@ -171,12 +170,12 @@ class TrackersTest {
         Files.setPosixFilePermissions(program, PosixFilePermissions.fromString("rwxrwxrwx"));
         awaitOutcome(new EffectivePriority(100, List.of()));
         awaitState("s", RiseFall.State.UNKNOWN);
-        assertThat(trackers.of("VI_1").getFirst().detail()).contains("any user can change " + program);
+        assertThat(trackers.contributions("VI_1").getFirst().tracker().detail()).contains("any user can change " + program);
     }
 
     @Test
     void anInterfaceThatIsMissingIsAFaultAndOneThatIsUpIsNone() {
-        interfaces.changed("eth1", LinkState.UP);
+        trackers.linkChanged("eth1", LinkState.UP);
         InstanceConfig missing = new InstanceConfig(
                 spec("VI_1", 51, 100),
                 new TrackConfig(List.of(), List.of(new TrackerReference("nowhere0", 0, false))),
@@ -187,13 +186,13 @@ class TrackersTest {
                 NotifyConfig.NONE);
         trackers.apply(new VrrpConfig(List.of(missing, loopback), List.of()));
         awaitOutcome(new EffectivePriority(100, List.of("interface nowhere0")));
-        await().until(() -> trackers.of("VI_2").getFirst().state() == RiseFall.State.UP);
+        await().until(() -> trackers.contributions("VI_2").getFirst().tracker().state() == RiseFall.State.UP);
         assertThat(outcomes).containsEntry("VI_2", new EffectivePriority(100, List.of()));
 
-        interfaces.changed("eth1", LinkState.NO_CARRIER);
+        trackers.linkChanged("eth1", LinkState.NO_CARRIER);
         await().until(() -> new EffectivePriority(100, List.of("interface eth1")).equals(outcomes.get("VI_2")));
-        assertThat(trackers.of("VI_2").getFirst().detail()).isEqualTo("no carrier");
-        interfaces.changed("nowhere0", LinkState.UP);
+        assertThat(trackers.contributions("VI_2").getFirst().tracker().detail()).isEqualTo("no carrier");
+        trackers.linkChanged("nowhere0", LinkState.UP);
         awaitOutcome(new EffectivePriority(100, List.of()));
     }
 
@@ -233,7 +232,7 @@ class TrackersTest {
                 init,
                 Optional.empty());
         trackers.apply(config(endless, new TrackerReference("s", 0, false)));
-        assertThat(trackers.of("VI_1").getFirst().state()).isEqualTo(expected);
+        assertThat(trackers.contributions("VI_1").getFirst().tracker().state()).isEqualTo(expected);
         assertThat(outcomes.get("VI_1").isFault()).isEqualTo(expected == RiseFall.State.DOWN);
     }
 
@@ -321,6 +320,10 @@ class TrackersTest {
 
     private void awaitState(String name, RiseFall.State state) {
         await().until(() ->
-                trackers.of("VI_1").stream().anyMatch(status -> status.name().equals(name) && status.state() == state));
+                statuses("VI_1").stream().anyMatch(status -> status.name().equals(name) && status.state() == state));
+    }
+
+    private List<TrackerStatus> statuses(String instance) {
+        return trackers.contributions(instance).stream().map(TrackerEffect::tracker).toList();
     }
 }

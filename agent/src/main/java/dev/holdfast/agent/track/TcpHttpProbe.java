@@ -4,30 +4,84 @@ import dev.holdfast.agent.config.CheckConfig;
 import java.io.IOException;
 import java.io.InputStream;
 import java.net.HttpURLConnection;
+import java.net.InetSocketAddress;
 import java.net.Proxy;
 import java.net.Socket;
 import java.net.URI;
+import java.net.UnknownHostException;
 import java.security.GeneralSecurityException;
 import java.security.cert.X509Certificate;
+import java.util.Objects;
+import java.util.concurrent.Callable;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.FutureTask;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
+import java.util.function.Consumer;
 import javax.net.ssl.HttpsURLConnection;
 import javax.net.ssl.SSLContext;
 import javax.net.ssl.SSLEngine;
 import javax.net.ssl.TrustManager;
 import javax.net.ssl.X509ExtendedTrustManager;
 
-/** Sends one GET on a new connection. A reused connection would not show whether the service still accepts new ones. */
-final class HttpCheck {
+/**
+ * Checks a service by TCP or HTTP. The timeout covers everything from the DNS lookup to the last byte of the response.
+ * The probe reports a result by then, but the next check starts only after this one has ended.
+ */
+record TcpHttpProbe(CheckConfig config) implements Probe.Configured {
     /** A health page is small. A larger response comes from the wrong service. */
     private static final long MAX_BODY = 1 << 20;
 
-    private HttpCheck() {}
+    @Override
+    public void look(Consumer<ProbeResult> outcome) throws InterruptedException {
+        Callable<ProbeResult> attempt = switch (config.target()) {
+            case CheckConfig.Http http -> () -> get(http);
+            case CheckConfig.Tcp tcp -> () -> connect(tcp.endpoint());
+        };
+        FutureTask<ProbeResult> task = new FutureTask<>(attempt);
+        // Use a separate thread: a DNS lookup can't be interrupted, and must not delay the result.
+        Thread worker = Thread.ofVirtual().name("check-" + config.name()).start(task);
+        try {
+            outcome.accept(task.get(config.timeout().toNanos(), TimeUnit.NANOSECONDS));
+        } catch (TimeoutException e) {
+            worker.interrupt();
+            outcome.accept(
+                    ProbeResult.of(false, "no answer within " + config.timeout().toMillis() + " ms"));
+        } catch (ExecutionException e) {
+            outcome.accept(ProbeResult.of(false, describe(Objects.requireNonNullElse(e.getCause(), e))));
+        } catch (InterruptedException e) {
+            worker.interrupt();
+            throw e;
+        }
+        worker.join();
+    }
+
+    private static ProbeResult connect(InetSocketAddress endpoint) throws IOException {
+        InetSocketAddress resolved = new InetSocketAddress(endpoint.getHostString(), endpoint.getPort());
+        if (resolved.isUnresolved()) {
+            throw new UnknownHostException(endpoint.getHostString());
+        }
+        // An interrupt at the deadline closes the socket of a virtual thread: it needs no time-out of its own.
+        try (Socket socket = new Socket()) {
+            socket.connect(resolved);
+            return ProbeResult.of(true, "connected");
+        }
+    }
+
+    private static String describe(Throwable thrown) {
+        return thrown instanceof UnknownHostException
+                ? "unknown host"
+                : Objects.requireNonNullElse(
+                        thrown.getMessage(), thrown.getClass().getSimpleName());
+    }
 
     /**
-     * Sends the request and reads the whole response. On a virtual thread, an interrupt cancels it.
+     * Sends one GET on a new connection and reads the whole response. A reused connection would not show whether the
+     * service still accepts new ones. On a virtual thread, an interrupt cancels it.
      *
      * @throws IOException if there is no connection, no valid certificate, or no complete answer
      */
-    static ProbeResult get(CheckConfig.Http check) throws IOException, GeneralSecurityException {
+    private static ProbeResult get(CheckConfig.Http check) throws IOException, GeneralSecurityException {
         HttpURLConnection http = (HttpURLConnection)
                 URI.create(check.url().toASCIIString()).toURL().openConnection(Proxy.NO_PROXY);
         http.setInstanceFollowRedirects(false);

@@ -24,19 +24,19 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
-class NotifierTest {
+class NotifyHooksTest {
     private static final Duration LIMIT = Duration.ofSeconds(20);
 
     @TempDir
     private Path folder;
 
     private Path log;
-    private Notifier notifier;
+    private NotifyHooks notifier;
 
     @BeforeEach
     void start() {
         log = folder.resolve("log");
-        notifier = new Notifier(20);
+        notifier = new NotifyHooks(20);
     }
 
     @AfterEach
@@ -231,7 +231,7 @@ class NotifierTest {
 
     @Test
     void whenTooManyHooksHangTheOldestIsEndedSoThatTheLastStateArrives() throws Exception {
-        notifier = new Notifier(2);
+        notifier = new NotifyHooks(2);
         notifier.replaceHooks(Map.of(
                 "VI_1",
                 new NotifyConfig(

@@ -1,5 +1,5 @@
 /** Notifications to a service manager such as systemd. */
 @NullMarked
-package dev.holdfast.agent.service;
+package dev.holdfast.agent.systemd;
 
 import org.jspecify.annotations.NullMarked;

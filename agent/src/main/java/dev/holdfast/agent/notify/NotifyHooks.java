@@ -1,5 +1,6 @@
 package dev.holdfast.agent.notify;
 
+import dev.holdfast.agent.config.HoldfastConfig;
 import dev.holdfast.agent.config.Hook;
 import dev.holdfast.agent.config.NotifyConfig;
 import java.time.Duration;
@@ -10,21 +11,21 @@ import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 
 /** Turns transitions into runs of the configured hooks. {@link #transition} never blocks and may be called on the event loop. */
-public final class Notifier {
+public final class NotifyHooks {
     /** How many hooks of an instance may wait or run. */
     public static final int MOST_HOOKS = 64;
 
     private final int capacity;
-    private final NotifyCounters counters = new NotifyCounters();
+    private final HookCounters counters = new HookCounters();
     private final Map<String, HookQueue> queues = new ConcurrentHashMap<>();
     private volatile Map<String, NotifyConfig> hooks = Map.of();
 
     /** Uses the default limit. */
-    public Notifier() {
+    public NotifyHooks() {
         this(MOST_HOOKS);
     }
 
-    Notifier(int capacity) {
+    NotifyHooks(int capacity) {
         this.capacity = capacity;
     }
 
@@ -45,6 +46,14 @@ public final class Notifier {
         Map<String, NotifyConfig> all = new HashMap<>(hooks);
         all.putAll(bySubject);
         hooks = Map.copyOf(all);
+    }
+
+    /** {@return the hooks of all instances and sync groups, by {@link NotifyEvent#subject}} */
+    public static Map<String, NotifyConfig> bySubject(HoldfastConfig config) {
+        Map<String, NotifyConfig> all = new HashMap<>();
+        config.vrrp().instances().forEach(instance -> all.put(instance.name(), instance.hooks()));
+        config.vrrp().groups().forEach(group -> all.put(NotifyEvent.groupSubject(group.name()), group.hooks()));
+        return all;
     }
 
     /** Queues the configured hooks for this transition. */
@@ -73,7 +82,7 @@ public final class Notifier {
     }
 
     /** The hook results so far. */
-    public NotifyTotals totals() {
+    public HookCounters.Totals totals() {
         return counters.totals(hooks);
     }
 

@@ -29,7 +29,7 @@ import org.junit.jupiter.params.provider.EnumSource;
 
 /** What a look at the Swarm makes of a virtual router. */
 @Timeout(60)
-class SwarmHealthTest {
+class SwarmProbeTest {
     private static final Set<Condition> ALL = EnumSet.allOf(Condition.class);
 
     private static SwarmTracking tracking(Set<Condition> require, int weight, int leaderWeight, Integer... ports) {
@@ -69,12 +69,12 @@ class SwarmHealthTest {
     })
     void theLeadersWordOnThisNodeCounts(String state, String availability, String on, String all) {
         SwarmSnapshot seen = poll(1, SwarmState.HAS_LEADER, null, me(state, availability, false), other(true));
-        assertThat(verdict(SwarmHealth.health(new LatestSwarmSnapshot.Poll(seen, false), SwarmTracking.ON, _ -> false)))
+        assertThat(verdict(SwarmProbe.health(new LatestSwarmSnapshot.Poll(seen, false), SwarmTracking.ON, _ -> false)))
                 .isEqualTo(on);
-        assertThat(verdict(SwarmHealth.health(
+        assertThat(verdict(SwarmProbe.health(
                         new LatestSwarmSnapshot.Poll(seen, false), tracking(ALL, -50, 0), _ -> false)))
                 .isEqualTo(all);
-        assertThat(verdict(SwarmHealth.health(
+        assertThat(verdict(SwarmProbe.health(
                         new LatestSwarmSnapshot.Poll(seen, false),
                         tracking(Set.of(Condition.DOCKER), 0, 0),
                         _ -> false)))
@@ -99,9 +99,9 @@ class SwarmHealthTest {
     void theStateCounts(SwarmState state, @Nullable EngineFault fault, String on, String all) {
         // With a leader that names no node at all: this one was removed.
         SwarmSnapshot seen = poll(1, state, fault);
-        assertThat(verdict(SwarmHealth.health(new LatestSwarmSnapshot.Poll(seen, false), SwarmTracking.ON, _ -> true)))
+        assertThat(verdict(SwarmProbe.health(new LatestSwarmSnapshot.Poll(seen, false), SwarmTracking.ON, _ -> true)))
                 .isEqualTo(on);
-        assertThat(verdict(SwarmHealth.health(
+        assertThat(verdict(SwarmProbe.health(
                         new LatestSwarmSnapshot.Poll(seen, false), tracking(ALL, -50, 0), _ -> true)))
                 .isEqualTo(all);
     }
@@ -109,7 +109,7 @@ class SwarmHealthTest {
     @Test
     void beforeItsFirstSwarmAHostIsWellForElseNobodyCouldMakeIt() {
         SwarmSnapshot seen = poll(1, SwarmState.INACTIVE, null);
-        assertThat(verdict(SwarmHealth.health(
+        assertThat(verdict(SwarmProbe.health(
                         new LatestSwarmSnapshot.Poll(seen, true), tracking(ALL, -50, 0, 80), _ -> false)))
                 .isEqualTo("well");
     }
@@ -120,7 +120,7 @@ class SwarmHealthTest {
         SwarmSnapshot seen = poll(1, state, null, me("ready", "active", false), other(true));
         SwarmTracking tracking = tracking(Set.of(Condition.DOCKER), 0, 0, 80, 443);
         String verdict =
-                verdict(SwarmHealth.health(new LatestSwarmSnapshot.Poll(seen, false), tracking, port -> port == 80));
+                verdict(SwarmProbe.health(new LatestSwarmSnapshot.Poll(seen, false), tracking, port -> port == 80));
         assertThat(verdict)
                 .isEqualTo(
                         switch (state) {
@@ -132,24 +132,24 @@ class SwarmHealthTest {
 
     @Test
     void theLeaderIsToldFromTheOthersAndTheLastOneStaysItWithoutAnother() {
-        assertThat(verdict(SwarmHealth.leader(
+        assertThat(verdict(SwarmProbe.leader(
                         poll(1, SwarmState.HAS_LEADER, null, me("ready", "active", true), other(false)))))
                 .isEqualTo("well");
-        assertThat(verdict(SwarmHealth.leader(
+        assertThat(verdict(SwarmProbe.leader(
                         poll(1, SwarmState.HAS_LEADER, null, me("ready", "active", false), other(true)))))
                 .isEqualTo("ill");
-        assertThat(verdict(SwarmHealth.leader(poll(1, SwarmState.NO_LEADER, null))))
+        assertThat(verdict(SwarmProbe.leader(poll(1, SwarmState.NO_LEADER, null))))
                 .isEqualTo("unknown");
-        assertThat(verdict(SwarmHealth.leader(poll(1, SwarmState.ELECTING, null))))
+        assertThat(verdict(SwarmProbe.leader(poll(1, SwarmState.ELECTING, null))))
                 .isEqualTo("unknown");
-        assertThat(verdict(SwarmHealth.leader(poll(1, SwarmState.WORKER, null))))
+        assertThat(verdict(SwarmProbe.leader(poll(1, SwarmState.WORKER, null))))
                 .isEqualTo("ill");
     }
 
     /** An instance of priority 100 that follows a Swarm. */
     private static final class Followed implements AutoCloseable {
         private final LatestSwarmSnapshot polls = new LatestSwarmSnapshot();
-        private final Trackers trackers = new Trackers((_, _) -> {}, new Interfaces(), polls);
+        private final Trackers trackers = new Trackers((_, _) -> {}, polls);
         private long nanos;
 
         Followed(SwarmTracking tracking) {

@@ -11,8 +11,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /** Runs one {@link Probe} at a fixed rate on its own virtual thread. Checks never overlap. */
-final class Tracker implements AutoCloseable {
-    private static final Logger LOG = LoggerFactory.getLogger(Tracker.class);
+final class TrackerThread implements AutoCloseable {
+    private static final Logger LOG = LoggerFactory.getLogger(TrackerThread.class);
 
     private final Probe probe;
     private final Runnable changed;
@@ -27,7 +27,7 @@ final class Tracker implements AutoCloseable {
      * @param before the status of the tracker that this one replaces, kept until there is a new result; or null
      * @param changed called on the tracker's thread after its state or value changed
      */
-    Tracker(Probe probe, @Nullable TrackerStatus before, Runnable changed) {
+    TrackerThread(Probe probe, @Nullable TrackerStatus before, Runnable changed) {
         this.probe = probe;
         this.changed = changed;
         this.riseFall = new RiseFall(probe.rise(), probe.fall());

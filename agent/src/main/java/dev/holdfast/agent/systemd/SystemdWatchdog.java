@@ -1,4 +1,4 @@
-package dev.holdfast.agent.service;
+package dev.holdfast.agent.systemd;
 
 import java.time.Duration;
 import java.util.concurrent.Semaphore;

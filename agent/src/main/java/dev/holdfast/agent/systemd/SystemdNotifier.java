@@ -1,4 +1,4 @@
-package dev.holdfast.agent.service;
+package dev.holdfast.agent.systemd;
 
 import dev.holdfast.vrrp.engine.ffi.SystemCallException;
 import dev.holdfast.vrrp.engine.ffi.UnixDatagram;
@@ -6,7 +6,6 @@ import java.time.Duration;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.atomic.AtomicBoolean;
-import java.util.function.Consumer;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -21,14 +20,14 @@ public final class SystemdNotifier {
     private static final String WATCHDOG = "WATCHDOG_USEC";
     private static final String WATCHDOG_PROCESS = "WATCHDOG_PID";
 
-    private final Consumer<String> sender;
+    /** Empty if there is no service manager. */
+    private final String socket;
+
     private final Optional<Duration> watchdog;
-    private final boolean present;
     private final AtomicBoolean complained = new AtomicBoolean();
 
-    private SystemdNotifier(Consumer<String> sender, boolean present, Optional<Duration> watchdog) {
-        this.sender = sender;
-        this.present = present;
+    private SystemdNotifier(String socket, Optional<Duration> watchdog) {
+        this.socket = socket;
         this.watchdog = watchdog;
     }
 
@@ -39,9 +38,7 @@ public final class SystemdNotifier {
      */
     public static SystemdNotifier of(Map<String, String> environment, long pid) {
         String socket = environment.getOrDefault(SOCKET, "");
-        return socket.isEmpty()
-                ? new SystemdNotifier(_ -> {}, false, Optional.empty())
-                : new SystemdNotifier(text -> UnixDatagram.send(socket, text), true, watchdog(environment, pid));
+        return new SystemdNotifier(socket, socket.isEmpty() ? Optional.empty() : watchdog(environment, pid));
     }
 
     private static Optional<Duration> watchdog(Map<String, String> environment, long pid) {
@@ -59,7 +56,7 @@ public final class SystemdNotifier {
 
     /** Whether there is a service manager to notify. */
     public boolean isPresent() {
-        return present;
+        return !socket.isEmpty();
     }
 
     /** The time without {@link #alive} after which the service manager kills and restarts the agent. */
@@ -98,8 +95,11 @@ public final class SystemdNotifier {
     }
 
     private void send(String text) {
+        if (!isPresent()) {
+            return;
+        }
         try {
-            sender.accept(text);
+            UnixDatagram.send(socket, text);
             complained.set(false);
         } catch (SystemCallException | IllegalArgumentException e) {
             if (!complained.getAndSet(true)) {

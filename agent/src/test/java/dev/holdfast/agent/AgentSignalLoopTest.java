@@ -1,4 +1,4 @@
-package dev.holdfast.agent.signals;
+package dev.holdfast.agent;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -12,14 +12,14 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 @Timeout(30)
-class SignalsTest {
+class AgentSignalLoopTest {
     /** Runs in a process of its own: says what it hears, for a while. */
     static final class Listener {
         private Listener() {}
 
         public static void main(String[] args) throws InterruptedException {
             for (String name : List.of("HUP", "INT", "TERM")) {
-                Signals.on(name, () -> System.out.println(name));
+                AgentSignalLoop.onSignal(name, () -> System.out.println(name));
             }
             System.out.println("ready");
             Thread.sleep(Duration.ofSeconds(20));

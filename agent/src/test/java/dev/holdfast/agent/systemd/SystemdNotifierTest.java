@@ -1,4 +1,4 @@
-package dev.holdfast.agent.service;
+package dev.holdfast.agent.systemd;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatCode;

@@ -1,0 +1,88 @@
+package dev.holdfast.agent;
+
+import com.fasterxml.jackson.databind.node.JsonNodeFactory;
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import dev.holdfast.agent.config.HoldfastConfig;
+import dev.holdfast.agent.control.ControlException;
+import dev.holdfast.agent.control.ControlServer;
+import dev.holdfast.agent.doctor.FirewallProbes;
+import dev.holdfast.agent.track.LatestSwarmSnapshot;
+import dev.holdfast.agent.whatif.WhatIf;
+import dev.holdfast.swarm.ApiReply;
+import dev.holdfast.swarm.SwarmState;
+import dev.holdfast.swarm.docker.DockerPlacements;
+import dev.holdfast.swarm.services.Placements;
+import java.io.IOException;
+import java.net.InetAddress;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.function.Supplier;
+
+/** The commands of the control socket, and what the agent does for each. */
+final class ControlCommands {
+    private ControlCommands() {}
+
+    /** {@return the handlers by command name} */
+    static Map<String, ControlServer.Handler> handlers(
+            StatusViews views,
+            Supplier<HoldfastConfig> config,
+            VrrpEngineApi engine,
+            SwarmSupervisor swarm,
+            LatestSwarmSnapshot swarmPolls,
+            PeerChannelWiring peers,
+            FirewallProbes probes) {
+        Map<String, ControlServer.Handler> commands =
+                new HashMap<>(new HealCommandHandler(swarm::healer, swarm::managers).handlers());
+        commands.put("status", _ -> required(views.own()));
+        commands.put("status-all", _ -> required(views.all()));
+        commands.put(
+                "test",
+                _ -> TestCommandHandler.run(
+                        () -> views.forHealing(List.of()),
+                        swarmPolls.latest(),
+                        config.get().swarm().dockerHost(),
+                        peers.peers()));
+        commands.put(
+                "forget",
+                request -> JsonNodeFactory.instance
+                        .objectNode()
+                        .put("known", views.hosts().forget(request.path("host").asText())));
+        commands.put(
+                "probe",
+                _ -> probes.measure(
+                        required(views.all()),
+                        (local, remote, request) -> askToProbe(config.get(), local, remote, request)));
+        commands.put("whatif", request -> whatIf(request.path("lose").asText(), views, config.get(), swarm));
+        commands.put("handover", new HandoverHandler(engine::handOver, peers::announceHandOver)::handle);
+        return commands;
+    }
+
+    private static ObjectNode required(Optional<ObjectNode> status) throws ControlException {
+        return status.orElseThrow(() -> new ControlException("the agent's event loop does not answer"));
+    }
+
+    private static ObjectNode whatIf(String lost, StatusViews views, HoldfastConfig config, SwarmSupervisor swarm)
+            throws ControlException, InterruptedException {
+        Placements placements = swarm.status()
+                                .filter(seen -> seen.state() == SwarmState.HAS_LEADER)
+                                .isPresent()
+                        && DockerPlacements.read(config.swarm().dockerHost())
+                                instanceof ApiReply.Ok<Placements>(Placements read)
+                ? read
+                : null;
+        try {
+            return WhatIf.forecast(List.of(lost.split(",", -1)), required(views.all()), placements);
+        } catch (IllegalArgumentException e) {
+            throw new ControlException(String.valueOf(e.getMessage()));
+        }
+    }
+
+    private static ObjectNode askToProbe(HoldfastConfig config, InetAddress local, InetAddress remote, String request)
+            throws IOException {
+        return new AgentHttpClient(StatusViews.PEER_LIMIT, 16 << 10, 1)
+                .get(local, remote, config.http().listen().getPort(), "/api/v1/probe", "Holdfast-Probe: " + request)
+                .body();
+    }
+}

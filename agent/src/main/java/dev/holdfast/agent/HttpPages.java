@@ -1,0 +1,98 @@
+package dev.holdfast.agent;
+
+import dev.holdfast.agent.config.HoldfastConfig;
+import dev.holdfast.agent.doctor.FirewallProbes;
+import dev.holdfast.agent.http.HttpApi.Pages;
+import dev.holdfast.agent.metrics.AgentMetrics;
+import dev.holdfast.agent.status.StatusJson;
+import java.net.InetAddress;
+import java.util.function.BooleanSupplier;
+import java.util.function.Supplier;
+
+/** What the agent answers over HTTP: health, readiness, metrics, and the status as JSON. */
+final class HttpPages implements Pages {
+    private static final String TEXT = "text/plain; charset=utf-8";
+    private static final String SILENT = "the event loop does not answer";
+
+    private final StatusViews views;
+    private final StatusPageFeed cluster;
+    private final FirewallProbes probes;
+    private final Supplier<HoldfastConfig> config;
+    private final BooleanSupplier ready;
+    private final Lazy<AgentMetrics> metrics;
+
+    /** @param ready whether the engine runs what is configured */
+    HttpPages(
+            StatusViews views,
+            StatusPageFeed cluster,
+            FirewallProbes probes,
+            Supplier<HoldfastConfig> config,
+            BooleanSupplier ready) {
+        this.views = views;
+        this.cluster = cluster;
+        this.probes = probes;
+        this.config = config;
+        this.ready = ready;
+        this.metrics = new Lazy<>(() -> new AgentMetrics(
+                views::snapshot,
+                new RecentProblems(() -> views.all().orElseThrow()),
+                () -> config.get().http().keepalivedMetrics()));
+    }
+
+    @Override
+    public Page metrics() {
+        return new Page(
+                200, "text/plain; version=0.0.4; charset=utf-8", metrics.get().scrape());
+    }
+
+    @Override
+    public Page health() {
+        return views.snapshot().isPresent() ? new Page(200, TEXT, "ok\n") : new Page(503, TEXT, SILENT + "\n");
+    }
+
+    @Override
+    public Page readiness() {
+        return ready.getAsBoolean() ? new Page(200, TEXT, "ready\n") : new Page(503, TEXT, "not ready\n");
+    }
+
+    @Override
+    public Page status() {
+        return views.own().map(HttpPages::json).orElseGet(() -> unavailable(SILENT));
+    }
+
+    @Override
+    public Page minimalStatus() {
+        return views.own().map(StatusJson::minimal).map(HttpPages::json).orElseGet(() -> unavailable(SILENT));
+    }
+
+    @Override
+    public Page hosts(InetAddress from, String node) {
+        views.hosts().heard(from, node);
+        return json(views.hosts().tell(config.get().node()));
+    }
+
+    @Override
+    public Page probe(InetAddress local, InetAddress from, String request) {
+        return json(probes.answer(local, from, request));
+    }
+
+    @Override
+    public Page cluster() {
+        try {
+            return cluster.complete(StatusViews.PEER_LIMIT.multipliedBy(2))
+                    .map(version -> json(version.json()))
+                    .orElseGet(() -> unavailable("not known yet"));
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+            return unavailable("the agent is leaving");
+        }
+    }
+
+    private static Page json(Object body) {
+        return new Page(200, "application/json", body + "\n");
+    }
+
+    private static Page unavailable(String why) {
+        return new Page(503, "application/json", "{\"error\":\"" + why + "\"}\n");
+    }
+}

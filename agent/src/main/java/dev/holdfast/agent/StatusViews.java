@@ -1,0 +1,137 @@
+package dev.holdfast.agent;
+
+import com.fasterxml.jackson.databind.node.ArrayNode;
+import com.fasterxml.jackson.databind.node.JsonNodeFactory;
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import dev.holdfast.agent.config.HoldfastConfig;
+import dev.holdfast.agent.status.AgentStatus;
+import dev.holdfast.agent.status.ClusterProblems;
+import dev.holdfast.agent.status.StatusJson;
+import dev.holdfast.agent.track.LatestSwarmSnapshot;
+import dev.holdfast.swarm.LocalAddresses;
+import dev.holdfast.swarm.StateFolder;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.function.Supplier;
+
+/** The views of the status that commands, pages and healing read: of this agent alone, or together with the other agents. */
+final class StatusViews implements StatusPageFeed.Source, AutoCloseable {
+    /** The timeout for another agent's answer. */
+    static final Duration PEER_LIMIT = Duration.ofSeconds(2);
+
+    /** How often other agents are asked for the hosts that they know. */
+    private static final Duration HOST_NEWS = Duration.ofSeconds(10);
+
+    /** The interval while no other host is known. */
+    private static final Duration FIRST_HOST_NEWS = Duration.ofSeconds(2);
+
+    private final Supplier<Optional<AgentStatus>> snapshots;
+    private final Supplier<HoldfastConfig> config;
+    private final LatestSwarmSnapshot swarmPolls;
+    private final AgentDiscovery others;
+    private final Lazy<KnownHosts> hosts;
+    private final WhatIfFacts facts = new WhatIfFacts();
+    private final Thread hostNews = Thread.ofVirtual().name("host-news").unstarted(this::askForHosts);
+
+    /** @param snapshots this agent's status; empty if its event loop does not answer */
+    StatusViews(
+            Supplier<Optional<AgentStatus>> snapshots,
+            Supplier<HoldfastConfig> config,
+            LatestSwarmSnapshot swarmPolls,
+            Path stateDir) {
+        this.snapshots = snapshots;
+        this.config = config;
+        this.swarmPolls = swarmPolls;
+        this.others = new AgentDiscovery(
+                LocalAddresses.ofThisHost()::current,
+                swarmPolls::latest,
+                () -> config.get().peers().agents().stream()
+                        .map(InetSocketAddress::getAddress)
+                        .toList());
+        this.hosts = new Lazy<>(() -> new KnownHosts(StateFolder.in(stateDir), KnownHosts::isInOwnNetwork));
+    }
+
+    /** Keeps the {@link KnownHosts} and the {@link WhatIfFacts} up to date, until {@link #close}. */
+    void start() {
+        hostNews.start();
+    }
+
+    @Override
+    public void close() {
+        hostNews.interrupt();
+    }
+
+    KnownHosts hosts() {
+        return hosts.get();
+    }
+
+    /** This agent's status; empty if its event loop does not answer. */
+    Optional<AgentStatus> snapshot() {
+        return snapshots.get();
+    }
+
+    @Override
+    public Optional<ObjectNode> own() {
+        return snapshot().map(this::json);
+    }
+
+    /** For display: includes all hosts that were ever known. */
+    @Override
+    public Optional<ObjectNode> all() throws InterruptedException {
+        AgentStatus status = snapshot().orElse(null);
+        if (status == null) {
+            return Optional.empty();
+        }
+        Set<InetAddress> known = new LinkedHashSet<>(others.addresses(status, List.of()));
+        known.addAll(hosts().addresses());
+        known.removeAll(others.local(status));
+        ObjectNode all = new ClusterStatusCollector(PEER_LIMIT).gather(json(status), List.copyOf(known), port());
+        hosts().describeSilent(all, config.get().vrrp().nodes());
+        return Optional.of(ClusterProblems.addTo(all, Instant.now()));
+    }
+
+    /** Does not use {@link KnownHosts}. An empty object if the event loop does not answer. */
+    ObjectNode forHealing(List<InetAddress> more) throws InterruptedException {
+        AgentStatus status = snapshot().orElse(null);
+        return status == null
+                ? JsonNodeFactory.instance.objectNode()
+                : new ClusterStatusCollector(PEER_LIMIT, ClusterStatusCollector.BUDGET_TO_READ)
+                        .gather(json(status), others.addresses(status, more), port());
+    }
+
+    /** The status as everybody may read it, with the addresses at which this agent can be asked. */
+    private ObjectNode json(AgentStatus status) {
+        ObjectNode node = StatusJson.of(status);
+        ArrayNode addresses = node.putArray("addresses");
+        List<InetAddress> own = others.own(status);
+        own.forEach(address -> addresses.add(address.getHostAddress()));
+        facts.addTo(node, config.get(), own);
+        return node;
+    }
+
+    private void askForHosts() {
+        try {
+            while (true) {
+                Thread.sleep(hosts().addresses().isEmpty() ? FIRST_HOST_NEWS : HOST_NEWS);
+                facts.refresh(config.get().swarm(), swarmPolls.latest().orElse(null));
+                others.swarmNodes().forEach(hosts()::mention);
+                snapshot()
+                        .map(status -> others.addresses(status, AgentDiscovery.refusedSenders(status)))
+                        .ifPresent(agents -> hosts().ask(agents, config.get().node(), port()));
+            }
+        } catch (InterruptedException e) {
+            // The agent is stopping.
+        }
+    }
+
+    private int port() {
+        return config.get().http().listen().getPort();
+    }
+}
