@@ -238,7 +238,8 @@ final class AddressSection {
             Map<String, String> options = new LinkedHashMap<>(entry.options());
             options.remove("scope", "global");
             if (!options.containsKey("device") && options.remove("track") != null) {
-                diagnostics.notCarried(entry.source(),
+                diagnostics.notCarried(
+                        entry.source(),
                         "no_track without dev is not supported: an address that vanishes is always put back");
             }
             // A repeated address is advertised again, with the options of its first line.

@@ -16,7 +16,11 @@ import java.util.Map;
  * @param sources where the keys of the HOCON come from
  */
 public record ConversionResult(
-        String file, String hocon, List<ConfigFault> faults, List<ConfigWarning> warnings, Map<String, Source> sources) {
+        String file,
+        String hocon,
+        List<ConfigFault> faults,
+        List<ConfigWarning> warnings,
+        Map<String, Source> sources) {
     private static final Map<String, String> KEYWORDS = Map.of(
             "interface", "interface",
             "virtual-router-id", "virtual_router_id",

@@ -120,14 +120,13 @@ final class Converter implements Definitions {
             }
         }
         HoconWriter writer = write();
-        return new ConversionResult(file, writer.toString(), diagnostics.faults(), diagnostics.warnings(), writer.sources());
+        return new ConversionResult(
+                file, writer.toString(), diagnostics.faults(), diagnostics.warnings(), writer.sources());
     }
 
     /** keepalived removes these when it stops, so the user must know before switching. */
     private void leaveOutStatic(Statement block) {
-        List<String> entries = block.inner().stream()
-                .map(Statement::text)
-                .toList();
+        List<String> entries = block.inner().stream().map(Statement::text).toList();
         omissions.put(block.at(), block.keyword());
         diagnostics.meaning(
                 new Source(block.at(), block.keyword()),
@@ -356,7 +355,7 @@ final class Converter implements Definitions {
         priorityChanges.ifPresent(flag -> writer.put("notify-priority-changes", flag));
         garp.write(writer);
         String general = version.map(Item::rendered).orElse("2");
-            writer.putSections("instances", instances, section -> section.write(writer, general, protocol, garpGroups));
+        writer.putSections("instances", instances, section -> section.write(writer, general, protocol, garpGroups));
         writer.putSections("groups", groups, section -> section.write(writer));
         writer.putSections("scripts", scripts, section -> section.write(writer));
         writer.putSections("files", files, section -> section.write(writer));

@@ -76,7 +76,8 @@ final class GarpOptions {
     private void setting(String key, Statement statement, String label) {
         Source source = new Source(statement.at(), label);
         if (key.endsWith("repeat")) {
-            values.number(statement, label).ifPresent(item -> diagnostics.putOnce(settings, key, atLeastOnce(key, capped(item))));
+            values.number(statement, label)
+                    .ifPresent(item -> diagnostics.putOnce(settings, key, atLeastOnce(key, capped(item))));
         } else {
             Duration max = INTERVALS.contains(key) ? AnnounceSpec.MAX_INTERVAL : AnnounceSpec.MAX_DELAY;
             values.seconds(statement, label)
@@ -184,7 +185,8 @@ final class GarpOptions {
                             interfaces.add(entry.keyword());
                             entry.words().forEach(interfaces::add);
                         }
-                        diagnostics.notCarried(statement.at(), label, "the intervals apply to each interface separately");
+                        diagnostics.notCarried(
+                                statement.at(), label, "the intervals apply to each interface separately");
                     }
                     case "garp_interval", "gna_interval" -> intervals.read(statement.keyword(), statement, label);
                     default ->

@@ -76,8 +76,7 @@ final class HmacSection {
         if (settings.containsKey("active-key")) {
             return true;
         }
-        diagnostics.notCarried(source,
-                "without an active_key keepalived ignores it; adverts are not signed");
+        diagnostics.notCarried(source, "without an active_key keepalived ignores it; adverts are not signed");
         return false;
     }
 

@@ -40,7 +40,12 @@ final class IncludeFiles {
      * @param file the name of the main file
      * @param reader takes the name and the text of each included file
      */
-    IncludeFiles(String file, ImportContext context, Diagnostics diagnostics, WorkLimit limit, BiConsumer<String, String> reader) {
+    IncludeFiles(
+            String file,
+            ImportContext context,
+            Diagnostics diagnostics,
+            WorkLimit limit,
+            BiConsumer<String, String> reader) {
         this.file = file;
         this.context = context;
         this.diagnostics = diagnostics;

@@ -431,21 +431,19 @@ final class InstanceSection {
     private void obeyStrict(ProtocolOptions globalProtocol) {
         protocol.obeyStrict(globalProtocol, new Source(at, label()));
         if (authentication != null && hmac == null) {
-            diagnostics.notCarried(authentication,
-                    "strict mode has no authentication, and keepalived ignores it too");
+            diagnostics.notCarried(authentication, "strict mode has no authentication, and keepalived ignores it too");
         }
         Item delay = settings.remove("preempt-delay");
         if (delay != null) {
-            diagnostics.notCarried(delay.source(),
-                    "strict mode has no preemption delay, and keepalived resets it too");
+            diagnostics.notCarried(delay.source(), "strict mode has no preemption delay, and keepalived resets it too");
         }
         Item state = settings.get("initial-state");
         Item priority = settings.get("priority");
         if (state != null
                 && isMaster()
                 && (priority == null || !priority.rendered().equals("255"))) {
-            diagnostics.notCarried(state.source(),
-                    "in strict mode only the owner (priority 255) starts as MASTER, as in keepalived");
+            diagnostics.notCarried(
+                    state.source(), "in strict mode only the owner (priority 255) starts as MASTER, as in keepalived");
             settings.put("initial-state", new Item("backup", state.source()));
         }
     }
@@ -459,8 +457,7 @@ final class InstanceSection {
             return false;
         }
         if (three) {
-            diagnostics.notCarried(authentication,
-                    "VRRPv3 has no authentication, and keepalived ignores it too");
+            diagnostics.notCarried(authentication, "VRRPv3 has no authentication, and keepalived ignores it too");
             return false;
         }
         String type = authType.orElse("none");

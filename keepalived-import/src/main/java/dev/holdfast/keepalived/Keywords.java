@@ -562,7 +562,6 @@ public final class Keywords {
             return "does not belong here and is left out; its place is "
                     + String.join(" or ", homes.stream().map(Block::title).toList());
         }
-        return "is not a known keyword and is left out"
-                + Suggestions.didYouMean(name, names);
+        return "is not a known keyword and is left out" + Suggestions.didYouMean(name, names);
     }
 }

@@ -164,7 +164,8 @@ final class Preprocessor {
             }
             Matcher include = INCLUDE.matcher(next.text());
             if (include.matches()) {
-                includes.include(name, next.at(), include.group(1), include.group(2).strip());
+                includes.include(
+                        name, next.at(), include.group(1), include.group(2).strip());
                 if (limit.isSpent()) {
                     tooMuch(next.at());
                 }

@@ -102,8 +102,8 @@ final class ProtocolOptions {
         Item said = settings.getOrDefault(key, general.settings.get(key));
         if (said != null && !said.rendered().equals(value)) {
             Source source = settings.containsKey(key) ? said.source() : instance;
-            diagnostics.notCarried(source,
-                    "strict mode allows no " + key.replace('-', '_') + ", and keepalived resets it too");
+            diagnostics.notCarried(
+                    source, "strict mode allows no " + key.replace('-', '_') + ", and keepalived resets it too");
             settings.put(key, new Item(value, source));
         }
     }

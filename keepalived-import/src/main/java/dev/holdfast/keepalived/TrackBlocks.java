@@ -96,7 +96,8 @@ final class TrackBlocks {
         interfaces.removeIf(reference -> {
             boolean own = HoconWriter.string(reference.name()).equals(ownInterface);
             if (own) {
-                diagnostics.notCarried(reference.source(),
+                diagnostics.notCarried(
+                        reference.source(),
                         "the instance's own interface is always tracked, without a weight, as in keepalived");
             }
             return own;

@@ -40,8 +40,7 @@ final class TrackFileSection extends TrackerSection {
 
     /** {@code init_file [VALUE] [overwrite]}; the value is 0 if none is given. */
     private void initial(Statement statement, Source source) {
-        List<String> words =
-                new ArrayList<>(statement.words());
+        List<String> words = new ArrayList<>(statement.words());
         if (words.remove("overwrite")) {
             setIfAbsent("overwrite", new Item("true", source));
         }

@@ -35,8 +35,8 @@ final class VirtualMacSection {
             if (word.equals("netlink_notify_msg")) {
                 diagnostics.notCarried(source, "the option " + word + " is not needed");
             } else if (word.equals("group") && !words.isEmpty()) {
-                diagnostics.notCarried(source,
-                        "the option group " + words.removeFirst().text() + " is not supported");
+                diagnostics.notCarried(
+                        source, "the option group " + words.removeFirst().text() + " is not supported");
             } else if (word.indexOf(':') >= 0) {
                 address = Optional.of(word);
             } else {

@@ -10,7 +10,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Limits connections. Unauthenticated ones wait in a pool ({@code Room}): one for each expected peer address, and one
- * for all other addresses. A connection that sends the {@linkplain Authority#knock knock} moves on to a second pool. A
+ * for all other addresses. A connection that sends the {@linkplain CertificateAuthority#knock knock} moves on to a second pool. A
  * full pool drops a random connection. So a flood does not lock out a peer, which leaves the first pool quickly.
  *
  * <p>A handshake costs the server more CPU than the client, so each pool also limits the handshake rate.

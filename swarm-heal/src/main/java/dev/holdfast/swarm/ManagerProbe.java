@@ -98,7 +98,8 @@ public interface ManagerProbe {
                         connect(manager, TIMEOUT);
                         return Outcome.ANSWERS;
                     } catch (ConnectException e) {
-                        // A stopped engine refuses with a reset, a firewall with ICMP. Only the kernel's counters tell them
+                        // A stopped engine refuses with a reset, a firewall with ICMP. Only the kernel's counters tell
+                        // them
                         // apart.
                         if (unreachablesReceived().equals(before)) {
                             return Outcome.SILENT;
@@ -117,7 +118,8 @@ public interface ManagerProbe {
 
         /** {@return the counters of received ICMP "destination unreachable" messages, of both families} */
         private static String unreachablesReceived() {
-            List<String> words = List.of((DefaultGateway.read("snmp") + DefaultGateway.read("snmp6")).split("\\s+", -1));
+            List<String> words =
+                    List.of((DefaultGateway.read("snmp") + DefaultGateway.read("snmp6")).split("\\s+", -1));
             // IPv4 has a line of names and a line of values; IPv6 has pairs.
             int ipv4 = words.indexOf("InDestUnreachs") + words.lastIndexOf("Icmp:") - words.indexOf("Icmp:");
             return words.get(Math.max(0, ipv4)) + " " + words.get(words.indexOf("Icmp6InDestUnreachs") + 1);

@@ -188,7 +188,10 @@ public interface StateFolder {
             Files.createDirectories(directory);
             Path temporary = directory.resolve(name + ".tmp");
             try (FileChannel channel = FileChannel.open(
-                    temporary, StandardOpenOption.CREATE, StandardOpenOption.WRITE, StandardOpenOption.TRUNCATE_EXISTING)) {
+                    temporary,
+                    StandardOpenOption.CREATE,
+                    StandardOpenOption.WRITE,
+                    StandardOpenOption.TRUNCATE_EXISTING)) {
                 write(channel, content);
             }
             rename(temporary.getFileName().toString(), name);

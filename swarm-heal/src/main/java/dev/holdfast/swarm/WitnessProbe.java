@@ -90,7 +90,9 @@ public interface WitnessProbe {
         public static @Nullable InetAddress addressOf(Witness witness, @Nullable InetAddress swarmAddress) {
             return switch (witness) {
                 case Witness.Gateway _ ->
-                    (swarmAddress == null ? DefaultGateway.defaultRoute() : DefaultGateway.defaultRouteFor(swarmAddress))
+                    (swarmAddress == null
+                                    ? DefaultGateway.defaultRoute()
+                                    : DefaultGateway.defaultRouteFor(swarmAddress))
                             .map(DefaultGateway.DefaultRoute::gateway)
                             .orElse(null);
                 case Witness.Host host -> host.address();

@@ -39,7 +39,7 @@ class ArchitectureTest {
         classes()
                 .that()
                 .haveNameMatching(
-                        ".*\\.(condition\\.\\w+|SwarmClassifier|Membership|Attempts|AdvertiseAddress)(\\$.*)?")
+                        ".*\\.(condition\\.\\w+|SwarmClassifier|Membership|ForceAttempts|AdvertiseAddress)(\\$.*)?")
                 .and()
                 .haveSimpleNameNotEndingWith("Test")
                 .should()
@@ -58,7 +58,7 @@ class ArchitectureTest {
                 .check(CLASSES);
         noClasses()
                 .that()
-                .haveNameMatching(".*\\.(condition\\.\\w+|SwarmClassifier|Membership|Attempts)(\\$.*)?")
+                .haveNameMatching(".*\\.(condition\\.\\w+|SwarmClassifier|Membership|ForceAttempts)(\\$.*)?")
                 .should()
                 .callMethod(System.class, "nanoTime")
                 .orShould()
@@ -72,7 +72,7 @@ class ArchitectureTest {
     void whatIsPromisedIsDecidedWithoutClockFileAndNetwork() {
         classes()
                 .that()
-                .haveNameMatching(".*\\.promise\\.(PromiseState|Ballot|View)(\\$.*)?")
+                .haveNameMatching(".*\\.promise\\.(PromiseState|Ballot|LocalSwarmView)(\\$.*)?")
                 .should()
                 .onlyDependOnClassesThat()
                 .resideInAnyPackage(

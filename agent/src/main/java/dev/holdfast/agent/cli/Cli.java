@@ -170,8 +170,7 @@ public final class Cli {
                 throw new ParameterException(
                         command,
                         elsewhere == null
-                                ? "there is no command " + word
-                                        + Suggestions.didYouMean(word, known.keySet())
+                                ? "there is no command " + word + Suggestions.didYouMean(word, known.keySet())
                                 : "the service manager does that: " + elsewhere);
             }
             command = next;

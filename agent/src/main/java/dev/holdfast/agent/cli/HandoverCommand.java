@@ -18,7 +18,8 @@ record HandoverCommand(Output output) implements Subcommand {
         return CommonOptions.command(
                         "handover",
                         "Moves the addresses to another host without a gap. This host stays BACKUP, even with a higher priority.")
-                .addPositional(CommonOptions.argument("INSTANCE", "0..1", "the instance (default: all that are MASTER here)"))
+                .addPositional(
+                        CommonOptions.argument("INSTANCE", "0..1", "the instance (default: all that are MASTER here)"))
                 .addOption(CommonOptions.runDir());
     }
 

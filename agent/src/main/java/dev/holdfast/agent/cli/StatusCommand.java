@@ -22,7 +22,8 @@ record StatusCommand(Output output) implements Subcommand {
     @Override
     public CommandSpec spec() {
         return CommonOptions.command("status", "Shows who holds each address, who is next, and the state of each host.")
-                .addPositional(CommonOptions.argument("HOST", "0..1", "details of one host: its name, its address, or " + THIS_HOST))
+                .addPositional(CommonOptions.argument(
+                        "HOST", "0..1", "details of one host: its name, its address, or " + THIS_HOST))
                 .addOption(CommonOptions.flag(
                         "--all", "all hosts (the default for text); with --json, the status of each"))
                 .addOption(CommonOptions.flag("--json", "the same as /api/v1/status"))

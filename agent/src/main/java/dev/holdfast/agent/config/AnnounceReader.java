@@ -19,7 +19,10 @@ final class AnnounceReader {
         Duration delay = delay(section, "delay", usual.delay());
         AnnounceSpec announcements = read(section, usual, repeat, delay, repeat, delay);
         int perSecond = section.integer(
-                "per-second", AnnounceRateLimiter.MIN_PER_SECOND, AnnounceRateLimiter.MAX_PER_SECOND, AnnounceRateLimiter.DEFAULT_PER_SECOND);
+                "per-second",
+                AnnounceRateLimiter.MIN_PER_SECOND,
+                AnnounceRateLimiter.MAX_PER_SECOND,
+                AnnounceRateLimiter.DEFAULT_PER_SECOND);
         section.finish();
         return new General(announcements, perSecond);
     }

@@ -165,7 +165,8 @@ final class AuthenticationReader {
         }
         String key = file.isPresent() ? "file" : credential.isPresent() ? "credential" : "secret";
         try {
-            return secret.or(() -> store.text(SecretFileReader.location(section, file, credential), Optional.of(STAND_IN)))
+            return secret.or(() ->
+                            store.text(SecretFileReader.location(section, file, credential), Optional.of(STAND_IN)))
                     .map(text -> HmacKey.parse(id, text))
                     .orElse(null);
         } catch (IllegalArgumentException e) {

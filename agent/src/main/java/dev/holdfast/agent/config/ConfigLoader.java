@@ -172,8 +172,7 @@ public final class ConfigLoader {
         SwarmReader swarmReader = new SwarmReader(report, keys, environment);
         ManagersConfig managers = swarmReader.managers(watched, healing);
         SwarmConfig swarm = swarmReader.swarm(watched, healing, reader.virtualAddresses());
-        PeersConfig peers =
-                new PeersReader(report, keys).read(holdfast.section("peers"), reader.virtualAddresses());
+        PeersConfig peers = new PeersReader(report, keys).read(holdfast.section("peers"), reader.virtualAddresses());
         holdfast.finish();
         if (!swarm.enabled() && vrrpConfig.tracksSwarm()) {
             report.fault(

@@ -95,7 +95,14 @@ final class InstanceReader {
         Optional<Path> fifo = notify.scalar("fifo", "the absolute path of a FIFO", TrackerReader::path);
         notify.finish();
         return new VrrpConfig(
-                instances, trackers.defined(), groups, startupDelay, fifo, realTime, announce.perSecond(), priorities.nodes());
+                instances,
+                trackers.defined(),
+                groups,
+                startupDelay,
+                fifo,
+                realTime,
+                announce.perSecond(),
+                priorities.nodes());
     }
 
     /** The addresses of all instances read so far. */

@@ -78,8 +78,8 @@ public final class KeepalivedImporter {
 
     /** Like {@link #importFile}, for a text that does not come from a file. It can't include files. */
     public static Imported importText(String name, String text) throws ConfigException {
-        return imported(
-                ConversionResult.of(name, text, new ImportContext(Optional.empty(), defaultConfigId(), Optional.empty())));
+        return imported(ConversionResult.of(
+                name, text, new ImportContext(Optional.empty(), defaultConfigId(), Optional.empty())));
     }
 
     /** Converts a file and its includes for this host. Like keepalived, ignores scripts that the host can't run. */
@@ -100,7 +100,8 @@ public final class KeepalivedImporter {
         return ConversionResult.of(
                 file.toString(),
                 text,
-                new ImportContext(Optional.of(ConfigFileReader::read), configId, scriptUser, cannotRun, System.getenv()));
+                new ImportContext(
+                        Optional.of(ConfigFileReader::read), configId, scriptUser, cannotRun, System.getenv()));
     }
 
     /** Converts the text of a file for this host. */
@@ -178,6 +179,8 @@ public final class KeepalivedImporter {
     }
 
     private static List<ConfigFault> sorted(List<ConfigFault> faults) {
-        return faults.stream().sorted(Comparator.comparing(ConfigFault::position)).toList();
+        return faults.stream()
+                .sorted(Comparator.comparing(ConfigFault::position))
+                .toList();
     }
 }

@@ -29,7 +29,8 @@ public record NotifyConfig(
     public static final Duration USUAL_WAIT = Duration.ofSeconds(2);
 
     /** Starts nothing. */
-    public static final NotifyConfig NONE = new NotifyConfig(List.of(), List.of(), List.of(), List.of(), List.of(), USUAL_WAIT, false);
+    public static final NotifyConfig NONE =
+            new NotifyConfig(List.of(), List.of(), List.of(), List.of(), List.of(), USUAL_WAIT, false);
 
     public NotifyConfig {
         any = List.copyOf(any);

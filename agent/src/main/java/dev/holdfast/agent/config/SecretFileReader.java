@@ -109,10 +109,10 @@ final class SecretFileReader {
 
     /** The text of a file without the line break at its end. */
     private static String file(String path) throws UnreadableException {
-        Path file = Path.of(path);
-        if (!file.isAbsolute()) {
+        if (!path.startsWith("/") || path.indexOf('\0') >= 0) {
             throw new UnreadableException(FILE_FORM);
         }
+        Path file = Path.of(path);
         try {
             if (Files.getPosixFilePermissions(file).stream().anyMatch(OF_OTHERS::contains)) {
                 throw new UnreadableException("a file that only its owner can read: chmod 600 " + path);

@@ -9,8 +9,8 @@ import dev.holdfast.swarm.HealMode;
 import dev.holdfast.swarm.Secret;
 import dev.holdfast.swarm.SwarmConfig;
 import dev.holdfast.swarm.Witness;
-import dev.holdfast.swarm.managers.ManagersConfig.MaintenanceMode;
 import dev.holdfast.swarm.managers.ManagersConfig;
+import dev.holdfast.swarm.managers.ManagersConfig.MaintenanceMode;
 import dev.holdfast.swarm.managers.ManagersConfig.RejoinMode;
 import dev.holdfast.vrrp.net.IpAddress;
 import java.net.InetAddress;
@@ -65,7 +65,8 @@ final class SwarmReader {
 
     private @Nullable Secret unlockKey(HoconSection swarm) {
         HoconSection section = swarm.secretSection("unlock-key");
-        SecretFileReader.Location at = swarm.has("unlock-key") ? store.locate(section).orElse(null) : null;
+        SecretFileReader.Location at =
+                swarm.has("unlock-key") ? store.locate(section).orElse(null) : null;
         if (at == null) {
             return null;
         }

@@ -269,8 +269,7 @@ final class TrackerReader {
                         + Suggestions.didYouMean(reference.name(), names);
                 report.fault(FaultReason.DANGLING_REFERENCE, entry.path(), reference.name(), accepted);
             } else if (!seen.add(reference.name())) {
-                report.fault(
-                        FaultReason.DUPLICATE, entry.path(), reference.name(), "each " + kind.label() + " once");
+                report.fault(FaultReason.DUPLICATE, entry.path(), reference.name(), "each " + kind.label() + " once");
             } else {
                 used.add(found.get());
                 tracked.add(new TrackerReference(

@@ -1,7 +1,6 @@
 package dev.holdfast.agent.config;
 
 import dev.holdfast.agent.config.TrackerConfig.ScriptConfig;
-import dev.holdfast.vrrp.engine.neighbours.AnnounceRateLimiter;
 import dev.holdfast.vrrp.engine.spec.EngineSpec;
 import dev.holdfast.vrrp.engine.spec.EngineSpec.GroupSpec;
 import dev.holdfast.vrrp.engine.spec.InstanceSpec;

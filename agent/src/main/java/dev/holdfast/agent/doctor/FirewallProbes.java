@@ -228,7 +228,8 @@ public final class FirewallProbes {
                 all.path("agents")
                         .valueStream()
                         .skip(1)
-                        .forEach(agent -> threads.execute(() -> host(SharedAddresses.hostName(agent), addresses(agent))));
+                        .forEach(agent ->
+                                threads.execute(() -> host(SharedAddresses.hostName(agent), addresses(agent))));
                 // The status lists no link-local addresses.
                 specs.stream()
                         .flatMap(spec -> FirewallProbePlan.peers(spec).stream()
@@ -240,8 +241,8 @@ public final class FirewallProbes {
             }
             if (unmeasured.isEmpty()) {
                 specs.stream()
-                        .filter(spec ->
-                                !measured.contains(key(RequiredTraffic.adverts(spec), plan.ifindex(spec), spec.family())))
+                        .filter(spec -> !measured.contains(
+                                key(RequiredTraffic.adverts(spec), plan.ifindex(spec), spec.family())))
                         .forEach(spec -> unmeasured.add(RequiredTraffic.adverts(spec)
                                         .text() + " on " + spec.interfaceName() + ": no other agent is known there"));
                 if (!plan.swarmTraffic().stream().allMatch(traffic -> measured.contains(traffic.id()))) {
@@ -257,8 +258,8 @@ public final class FirewallProbes {
                             Stream.of(agent.path("address")),
                             agent.at("/status/addresses").valueStream())
                     // A scope names an interface of the other host.
-                    .flatMap(text ->
-                            Stream.ofNullable(AdvertiseAddress.literal(text.asText().replaceFirst("%.*", ""))))
+                    .flatMap(text -> Stream.ofNullable(
+                            AdvertiseAddress.literal(text.asText().replaceFirst("%.*", ""))))
                     .filter(plan::allows)
                     .limit(MOST_ADDRESSES)
                     .toList();
@@ -287,9 +288,9 @@ public final class FirewallProbes {
                         exchange(local, remote, packets);
                     }
                 } catch (IOException | SystemCallException e) {
-                    unmeasured.add(
-                            "packets to and from " + name + ": that needs an agent at " + FirewallProbePlan.ip(remote)
-                                    + ", port " + plan.config().http().listen().getPort() + " (" + e.getMessage() + ")");
+                    unmeasured.add("packets to and from " + name + ": that needs an agent at "
+                            + FirewallProbePlan.ip(remote) + ", port "
+                            + plan.config().http().listen().getPort() + " (" + e.getMessage() + ")");
                 } catch (InterruptedException e) {
                     Thread.currentThread().interrupt();
                     return;
@@ -305,7 +306,8 @@ public final class FirewallProbes {
             try (Session session = new Session(token, packets)) {
                 for (int round = 0; ; round++) {
                     JsonNode ours = session.report();
-                    String wanted = ids.stream().filter(id -> !arrived(ours, id)).collect(Collectors.joining(","));
+                    String wanted =
+                            ids.stream().filter(id -> !arrived(ours, id)).collect(Collectors.joining(","));
                     JsonNode answer = client.ask(local, remote, token + " " + round + " " + wanted);
                     JsonNode theirs = answer.path("packets");
                     if (!theirs.isObject()) {
@@ -330,7 +332,11 @@ public final class FirewallProbes {
         }
 
         private void compare(
-                String other, String address, Map<RequiredTraffic, ProbePacket> packets, JsonNode ours, JsonNode theirs) {
+                String other,
+                String address,
+                Map<RequiredTraffic, ProbePacket> packets,
+                JsonNode ours,
+                JsonNode theirs) {
             packets.forEach((traffic, packet) -> {
                 if (!theirs.has(traffic.id())) {
                     unmeasured.add(traffic.text() + ": " + other + " does not expect them at " + address);
@@ -343,7 +349,8 @@ public final class FirewallProbes {
                     JsonNode receiver = inbound ? ours : theirs;
                     // A large packet tells nothing if the small one is lost too.
                     if (arrived(receiver, traffic.id())
-                            || (traffic.large() && !arrived(receiver, traffic.id().replace("large", "")))) {
+                            || (traffic.large()
+                                    && !arrived(receiver, traffic.id().replace("large", "")))) {
                         continue;
                     }
                     int error = (inbound ? theirs : ours)

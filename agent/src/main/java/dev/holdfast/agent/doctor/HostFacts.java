@@ -139,7 +139,10 @@ final class HostFacts {
         }
         for (Path file : files) {
             try {
-                specs.addAll(ConfigSource.judgeKeepalived(file, KeepalivedImporter.defaultConfigId()).config().vrrp().specs());
+                specs.addAll(ConfigSource.judgeKeepalived(file, KeepalivedImporter.defaultConfigId())
+                        .config()
+                        .vrrp()
+                        .specs());
             } catch (ConfigException e) {
                 unseen.add("the keepalived that runs here: its configuration " + file + " can't be read");
             }

@@ -65,7 +65,10 @@ final class ScriptCheck {
 
     private static List<Problem> user(String name, String user, Host asked) throws InterruptedException {
         // getent also finds users from LDAP and similar sources.
-        if (asked.hasUser(user) || new HostFacts(new ArrayList<>()).tool("getent", "passwd", user).isPresent()) {
+        if (asked.hasUser(user)
+                || new HostFacts(new ArrayList<>())
+                        .tool("getent", "passwd", user)
+                        .isPresent()) {
             return List.of();
         }
         return List.of(new Problem(

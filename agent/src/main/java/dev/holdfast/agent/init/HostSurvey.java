@@ -4,8 +4,8 @@ import dev.holdfast.agent.config.ConfigLoader;
 import dev.holdfast.agent.init.InitRefusedException.InitRefusal;
 import dev.holdfast.swarm.ApiReply;
 import dev.holdfast.swarm.DefaultGateway;
-import dev.holdfast.swarm.EngineReplies.EngineInfo;
 import dev.holdfast.swarm.EngineReplies;
+import dev.holdfast.swarm.EngineReplies.EngineInfo;
 import dev.holdfast.swarm.SwarmNode;
 import dev.holdfast.swarm.docker.DockerSwarmGateway;
 import dev.holdfast.vrrp.engine.advert.NetworkScan;
@@ -126,8 +126,7 @@ public record HostSurvey(
      *
      * @throws InitRefusedException if this process may not listen
      */
-    public VipUsage find(IpAddress vip, NetworkCard card)
-            throws InitRefusedException, InterruptedException {
+    public VipUsage find(IpAddress vip, NetworkCard card) throws InitRefusedException, InterruptedException {
         if (has(Set.of(vip))) {
             return new VipUsage(holder(vip), Set.of(), false);
         }

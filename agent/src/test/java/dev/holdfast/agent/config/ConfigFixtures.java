@@ -18,7 +18,14 @@ public final class ConfigFixtures {
 
     public static VrrpConfig vrrp(List<InstanceConfig> instances, List<TrackerConfig> trackers) {
         return new VrrpConfig(
-                instances, trackers, List.of(), Duration.ZERO, Optional.empty(), true, AnnounceRateLimiter.DEFAULT_PER_SECOND, Set.of());
+                instances,
+                trackers,
+                List.of(),
+                Duration.ZERO,
+                Optional.empty(),
+                true,
+                AnnounceRateLimiter.DEFAULT_PER_SECOND,
+                Set.of());
     }
 
     public static TrackConfig track(List<TrackerReference> scripts, List<TrackerReference> interfaces) {
@@ -45,10 +52,12 @@ public final class ConfigFixtures {
             boolean reverse,
             ScriptConfig.Init init,
             Optional<String> user) {
-        return new ScriptConfig(name, command, interval, timeout, rise, fall, weight, reverse, init, user, ScriptWritePolicy.GROUP);
+        return new ScriptConfig(
+                name, command, interval, timeout, rise, fall, weight, reverse, init, user, ScriptWritePolicy.GROUP);
     }
 
-    public static NotifyConfig hooks(List<Hook> any, List<Hook> master, List<Hook> backup, List<Hook> fault, List<Hook> stop) {
+    public static NotifyConfig hooks(
+            List<Hook> any, List<Hook> master, List<Hook> backup, List<Hook> fault, List<Hook> stop) {
         return new NotifyConfig(any, master, backup, fault, stop, NotifyConfig.USUAL_WAIT, false);
     }
 

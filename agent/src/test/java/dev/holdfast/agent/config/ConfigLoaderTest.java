@@ -124,7 +124,9 @@ class ConfigLoaderTest {
                                         List.of(logger),
                                         List.of(ConfigFixtures.hook("/usr/bin/logger", "now backup")),
                                         List.of(),
-                                        List.of(ConfigFixtures.hook("/bin/true"), ConfigFixtures.hook("/bin/true", "again")))),
+                                        List.of(
+                                                ConfigFixtures.hook("/bin/true"),
+                                                ConfigFixtures.hook("/bin/true", "again")))),
                         new InstanceConfig(six, ConfigFixtures.NO_TRACKERS, NotifyConfig.NONE)),
                 List.of(
                         ConfigFixtures.script(
@@ -226,7 +228,9 @@ class ConfigLoaderTest {
                 """;
 
         assertThat(load(gateways.formatted("eth1")).config().vrrp().instances()).hasSize(2);
-        assertThat(faults(gateways.formatted("eth0"))).extracting(ConfigFault::reason).containsExactly(FaultReason.DUPLICATE);
+        assertThat(faults(gateways.formatted("eth0")))
+                .extracting(ConfigFault::reason)
+                .containsExactly(FaultReason.DUPLICATE);
     }
 
     /** keepalived runs them too: neither hears what is meant for the other. */
@@ -669,7 +673,10 @@ class ConfigLoaderTest {
 
         ConfigException e = catchThrowableOfType(ConfigException.class, () -> LOADER.load(main));
 
-        assertThat(e.faults()).singleElement().extracting(ConfigFault::position).isEqualTo(new Position(two.toString(), 2));
+        assertThat(e.faults())
+                .singleElement()
+                .extracting(ConfigFault::position)
+                .isEqualTo(new Position(two.toString(), 2));
     }
 
     @Test
@@ -679,7 +686,10 @@ class ConfigLoaderTest {
 
         ConfigException e = catchThrowableOfType(ConfigException.class, () -> LOADER.load(main));
 
-        assertThat(e.faults()).singleElement().extracting(ConfigFault::position).isEqualTo(new Position(more.toString(), 2));
+        assertThat(e.faults())
+                .singleElement()
+                .extracting(ConfigFault::position)
+                .isEqualTo(new Position(more.toString(), 2));
         assertThat(e).hasMessageNotContaining("geheim");
     }
 

@@ -198,8 +198,8 @@ class ImporterSlipsTest {
         ImportContext setting = new ImportContext(
                 Optional.empty(), "h", Optional.empty(), (_, _) -> Optional.empty(), Map.of("PRIO", "120"));
 
-        ConversionResult conversion =
-                ConversionResult.of("k.conf", BEGIN + "priority ${_ENV PRIO}\nmcast_src_ip 10.0.0.1${_ENV NO}\n}", setting);
+        ConversionResult conversion = ConversionResult.of(
+                "k.conf", BEGIN + "priority ${_ENV PRIO}\nmcast_src_ip 10.0.0.1${_ENV NO}\n}", setting);
 
         assertThat(conversion.hocon()).contains("priority = 120", "10.0.0.1\"");
         assertThat(conversion.warnings())
@@ -214,8 +214,8 @@ class ImporterSlipsTest {
         ImportContext host = new ImportContext(
                 Optional.empty(), "h", Optional.empty(), (_, _) -> Optional.empty(), Map.of("KEYS", "/run/keys"));
 
-        ConversionResult conversion =
-                ConversionResult.of("k.conf", BEGIN + "auth_hmac {\nkey 1 file:${_ENV KEYS}/one\nactive_key 1\n}\n}", host);
+        ConversionResult conversion = ConversionResult.of(
+                "k.conf", BEGIN + "auth_hmac {\nkey 1 file:${_ENV KEYS}/one\nactive_key 1\n}\n}", host);
 
         assertThat(conversion.faults()).isEmpty();
         assertThat(conversion.hocon()).contains("{ file = \"/run/keys/one\" }");

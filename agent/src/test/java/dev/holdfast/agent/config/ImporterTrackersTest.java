@@ -181,7 +181,8 @@ class ImporterTrackersTest {
                         nobody -> assertThat(nobody).endsWith("this host has no user no-such-user"),
                         bare -> assertThat(bare)
                                 .endsWith("true has no path; only scripts that run as root may omit it"));
-        assertThat(load(KeepalivedImporter.importFile(file, KeepalivedImporter.defaultConfigId())).scripts())
+        assertThat(load(KeepalivedImporter.importFile(file, KeepalivedImporter.defaultConfigId()))
+                        .scripts())
                 .as("an import is for any host")
                 .extracting(ScriptConfig::name)
                 .containsExactlyInAnyOrder("good", "plain", "gone", "nobody", "bare");

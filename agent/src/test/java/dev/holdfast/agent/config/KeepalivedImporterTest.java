@@ -83,12 +83,15 @@ class KeepalivedImporterTest {
     @ParameterizedTest
     @MethodSource("fixtures")
     void whatIsImportedLoadsToTheSameAsTheOriginal(Path file) throws ConfigException {
-        KeepalivedImporter.Imported imported = KeepalivedImporter.importFile(file, KeepalivedImporter.defaultConfigId());
+        KeepalivedImporter.Imported imported =
+                KeepalivedImporter.importFile(file, KeepalivedImporter.defaultConfigId());
 
         assertThat(LOADER.load("imported", imported.hocon()).config())
-                .isEqualTo(
-                        LOADER.load("again", KeepalivedImporter.importFile(file, KeepalivedImporter.defaultConfigId()).hocon())
-                                .config());
+                .isEqualTo(LOADER.load(
+                                "again",
+                                KeepalivedImporter.importFile(file, KeepalivedImporter.defaultConfigId())
+                                        .hocon())
+                        .config());
         LoadedConfig direct = asItRuns(file);
         assertThat(direct.config().vrrp())
                 .isEqualTo(LOADER.load("imported", imported.hocon()).config().vrrp());
@@ -604,9 +607,13 @@ class KeepalivedImporterTest {
     void aFileThatIsNotThereIsAFault() {
         Path missing = Path.of("no-such.conf");
 
-        assertThat(catchThrowableOfType(ConfigException.class, () -> KeepalivedImporter.importFile(missing, KeepalivedImporter.defaultConfigId())))
+        assertThat(catchThrowableOfType(
+                        ConfigException.class,
+                        () -> KeepalivedImporter.importFile(missing, KeepalivedImporter.defaultConfigId())))
                 .hasMessage("no-such.conf: can't be read; accepted: a file that exists");
-        assertThat(catchThrowableOfType(ConfigException.class, () -> ConfigSource.loadKeepalived(missing, KeepalivedImporter.defaultConfigId())))
+        assertThat(catchThrowableOfType(
+                        ConfigException.class,
+                        () -> ConfigSource.loadKeepalived(missing, KeepalivedImporter.defaultConfigId())))
                 .hasMessageContaining("no-such.conf");
         assertThat(catchThrowableOfType(ConfigException.class, () -> ConfigSource.load(missing)))
                 .hasMessageContaining("no-such.conf");

@@ -66,10 +66,9 @@ class DoctorChecksTest {
 
     @Test
     void anInterfaceThatIsAPortOfABridge() {
-        assertThat(InterfaceCheck.port(SPEC, _ -> Optional.empty(), SETTING))
-                .isEmpty();
-        List<Problem> port = InterfaceCheck.port(
-                SPEC, name -> name.equals("eth0") ? Optional.of("br0") : Optional.empty(), SETTING);
+        assertThat(InterfaceCheck.port(SPEC, _ -> Optional.empty(), SETTING)).isEmpty();
+        List<Problem> port =
+                InterfaceCheck.port(SPEC, name -> name.equals("eth0") ? Optional.of("br0") : Optional.empty(), SETTING);
         assertThat(labels(port)).containsExactly("interface-is-port");
         assertThat(port.getFirst().remedy()).contains("write br0 as interface of VI_1");
     }
@@ -94,8 +93,8 @@ class DoctorChecksTest {
     @Test
     void twoWhoAdvertiseTheSameAddressesAreTwoMastersUnlessOneResigns() {
         ObservedAdvert one = advert("10.0.0.61", 51, 90, "10.0.0.70");
-        assertThat(labels(OtherRoutersCheck.wire(
-                        SPEC, List.of(one, advert("10.0.0.62", 51, 80, "10.0.0.70")), SETTING)))
+        assertThat(labels(
+                        OtherRoutersCheck.wire(SPEC, List.of(one, advert("10.0.0.62", 51, 80, "10.0.0.70")), SETTING)))
                 .containsExactly("two-masters");
         assertThat(OtherRoutersCheck.wire(SPEC, List.of(one, advert("10.0.0.62", 51, 0, "10.0.0.70")), SETTING))
                 .isEmpty();

@@ -22,7 +22,9 @@ public final class Suggestions {
 
     /** The end of a message that names the {@link #closest} word; empty if there is none. */
     public static String didYouMean(String word, Collection<String> known) {
-        return closest(word, known).map(meant -> "; did you mean " + meant + "?").orElse("");
+        return closest(word, known)
+                .map(meant -> "; did you mean " + meant + "?")
+                .orElse("");
     }
 
     private static int allowed(String word, String candidate) {

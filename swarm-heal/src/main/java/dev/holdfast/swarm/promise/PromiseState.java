@@ -287,5 +287,6 @@ public record PromiseState(
      * @param clusterId of its own copy, empty if not known
      * @param stateVersion how new its own copy is
      */
-    public record LocalSwarmView(@Nullable SwarmState state, String nodeId, String clusterId, StateVersion stateVersion) {}
+    public record LocalSwarmView(
+            @Nullable SwarmState state, String nodeId, String clusterId, StateVersion stateVersion) {}
 }

@@ -61,7 +61,8 @@ final class Looks {
         Manager raft = new Manager(
                 "n" + number, "host" + number, new Endpoint("10.0.0." + number, 2377), reachability, leader);
         String state = reachability.equals("reachable") ? "ready" : "down";
-        return new SwarmNode("n" + number, "host" + number, "manager", "active", state, "10.0.0." + number, 10, Set.of(), raft);
+        return new SwarmNode(
+                "n" + number, "host" + number, "manager", "active", state, "10.0.0." + number, 10, Set.of(), raft);
     }
 
     static SwarmNode manager(int number) {
@@ -74,7 +75,8 @@ final class Looks {
 
     /** A manager by role that raft does not have. */
     static SwarmNode outside(int number, String state) {
-        return new SwarmNode("n" + number, "host" + number, "manager", "active", state, "10.0.0." + number, 10, Set.of(), null);
+        return new SwarmNode(
+                "n" + number, "host" + number, "manager", "active", state, "10.0.0." + number, 10, Set.of(), null);
     }
 
     static SwarmNode worker(int number, String availability, String state) {

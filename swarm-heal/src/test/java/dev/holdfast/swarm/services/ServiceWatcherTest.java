@@ -75,7 +75,15 @@ class ServiceWatcherTest {
         for (int i = 1; i <= 3; i++) {
             String id = "n" + i;
             nodes.add(new SwarmNode(
-                    id, id, "worker", id.equals(node) ? availability : "active", "ready", "10.0.0." + i, 1, Set.of(), null));
+                    id,
+                    id,
+                    "worker",
+                    id.equals(node) ? availability : "active",
+                    "ready",
+                    "10.0.0." + i,
+                    1,
+                    Set.of(),
+                    null));
         }
         return new SwarmSnapshot(
                 state, "", null, "n1", "10.0.0.1", List.of(), nodes, new ClusterFacts("c", false, 0, null), 0);

@@ -36,7 +36,9 @@ public final class AdvertisementReader {
      * @return 0..255, or -1 if the message is too short to be an advertisement
      */
     public static int peekVirtualRouterId(ByteBuffer message) {
-        return message.remaining() < AdvertisementWriter.HEADER_LENGTH ? -1 : message.get(message.position() + 1) & 0xFF;
+        return message.remaining() < AdvertisementWriter.HEADER_LENGTH
+                ? -1
+                : message.get(message.position() + 1) & 0xFF;
     }
 
     /**

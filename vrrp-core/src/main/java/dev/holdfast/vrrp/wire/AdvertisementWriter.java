@@ -123,7 +123,13 @@ public final class AdvertisementWriter {
         long sum = InternetChecksum.sum(message, 0, length);
         if (version == VrrpVersion.V3 && (pseudoHeader || family == IpFamily.IPV6)) {
             sum += InternetChecksum.pseudoHeader(
-                    family, source.high(), source.low(), destination.high(), destination.low(), Advertisement.IP_PROTOCOL, length);
+                    family,
+                    source.high(),
+                    source.low(),
+                    destination.high(),
+                    destination.low(),
+                    Advertisement.IP_PROTOCOL,
+                    length);
         }
         message.putShort(CHECKSUM_OFFSET, (short) ~InternetChecksum.fold(sum));
         out.position(out.position() + length);

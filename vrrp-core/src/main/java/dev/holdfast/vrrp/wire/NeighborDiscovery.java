@@ -105,7 +105,8 @@ public final class NeighborDiscovery {
             if (source.family() != IpFamily.IPV6 || target.family() != IpFamily.IPV6) {
                 throw new IllegalArgumentException("neighbor solicitations are for IPv6, not for " + target);
             }
-            IpAddress group = new IpAddress(IpFamily.IPV6, SOLICITED_NODE.high(), SOLICITED_NODE.low() | (target.low() & LAST_BITS));
+            IpAddress group = new IpAddress(
+                    IpFamily.IPV6, SOLICITED_NODE.high(), SOLICITED_NODE.low() | (target.low() & LAST_BITS));
             return frame(mac, source, group, SOLICITATION, 0, target);
         }
     }
@@ -125,7 +126,8 @@ public final class NeighborDiscovery {
         out.put((byte) type).put((byte) 0).putShort((short) 0);
         out.putInt(flags);
         target.writeTo(out);
-        out.put((byte) (type == SOLICITATION ? SOURCE_LINK_ADDRESS : TARGET_LINK_ADDRESS)).put((byte) 1);
+        out.put((byte) (type == SOLICITATION ? SOURCE_LINK_ADDRESS : TARGET_LINK_ADDRESS))
+                .put((byte) 1);
         MacAddress.put(out, sender);
 
         long sum = InternetChecksum.sum(out, ICMP_AT, ICMP_LENGTH)

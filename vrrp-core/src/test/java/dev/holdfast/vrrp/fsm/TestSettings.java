@@ -42,6 +42,16 @@ public final class TestSettings {
             boolean preempt,
             long preemptDelayNanos,
             VrrpState initialState) {
-        return of(version, source, priority, advertIntervalNanos, preempt, preemptDelayNanos, initialState, false, true, 0);
+        return of(
+                version,
+                source,
+                priority,
+                advertIntervalNanos,
+                preempt,
+                preemptDelayNanos,
+                initialState,
+                false,
+                true,
+                0);
     }
 }

@@ -74,10 +74,8 @@ class VirtualRouterTableTest {
     private static final RouterSettings SETTINGS =
             TestSettings.of(VrrpVersion.V3, OWN, 100, SECOND, true, 0, BACKUP, false, true, T0 + MASTER_DOWN_TIME);
 
-    private static final RouterSettings SLOWER =
-            TestSettings.of(VrrpVersion.V3, OWN, 100, 2 * SECOND, true, 0, BACKUP);
-    private static final RouterSettings STRONGER =
-            TestSettings.of(VrrpVersion.V3, OWN, 200, SECOND, true, 0, BACKUP);
+    private static final RouterSettings SLOWER = TestSettings.of(VrrpVersion.V3, OWN, 100, 2 * SECOND, true, 0, BACKUP);
+    private static final RouterSettings STRONGER = TestSettings.of(VrrpVersion.V3, OWN, 200, SECOND, true, 0, BACKUP);
     private static final RouterSettings OWNER = TestSettings.of(VrrpVersion.V3, OWN, 255, SECOND, true, 0, BACKUP);
 
     /**

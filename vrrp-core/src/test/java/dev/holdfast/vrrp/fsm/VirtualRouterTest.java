@@ -124,8 +124,7 @@ class VirtualRouterTest {
 
     @Test
     void withoutPreemptionALivingMasterKeepsTheRole() {
-        VirtualRouter router =
-                started(TestSettings.of(VrrpVersion.V3, OWN, 150, SECOND, false, 0, VrrpState.BACKUP));
+        VirtualRouter router = started(TestSettings.of(VrrpVersion.V3, OWN, 150, SECOND, false, 0, VrrpState.BACKUP));
         for (int i = 1; i <= 20; i++) {
             advert(router, T0 + i * SECOND, 100, SECOND);
             router.timerExpired(T0 + i * SECOND + SECOND / 2);
@@ -137,8 +136,7 @@ class VirtualRouterTest {
 
     @Test
     void withoutPreemptionASilentMasterIsReplaced() {
-        VirtualRouter router =
-                started(TestSettings.of(VrrpVersion.V3, OWN, 150, SECOND, false, 0, VrrpState.BACKUP));
+        VirtualRouter router = started(TestSettings.of(VrrpVersion.V3, OWN, 150, SECOND, false, 0, VrrpState.BACKUP));
         advert(router, T0, 100, SECOND);
 
         router.timerExpired(T0 + 4 * SECOND);
@@ -241,8 +239,7 @@ class VirtualRouterTest {
         advert(router, T0 + 1, 255, SECOND);
         assertThat(lastChange().reason()).isEqualTo(TransitionReason.HIGHER_ADDRESS);
 
-        router.reconfigure(
-                T0 + 2, TestSettings.of(VrrpVersion.V3, OWN, 255, SECOND, true, SECOND, VrrpState.BACKUP));
+        router.reconfigure(T0 + 2, TestSettings.of(VrrpVersion.V3, OWN, 255, SECOND, true, SECOND, VrrpState.BACKUP));
 
         assertThat(router.state()).isEqualTo(VrrpState.BACKUP);
     }
@@ -338,8 +335,7 @@ class VirtualRouterTest {
 
     @Test
     void aMasterThatSleptObeysItsSuccessorWithoutAWord() {
-        VirtualRouter router =
-                started(TestSettings.of(VrrpVersion.V3, OWN, 100, SECOND, false, 0, VrrpState.BACKUP));
+        VirtualRouter router = started(TestSettings.of(VrrpVersion.V3, OWN, 100, SECOND, false, 0, VrrpState.BACKUP));
         router.timerExpired(T0 + 4 * SECOND);
         actions.clear();
 
@@ -402,8 +398,8 @@ class VirtualRouterTest {
         "true,  true,   99, 'Announce'"
     })
     void aMasterAnswersOtherMastersAsItIsTold(boolean noAdvert, boolean sendAdvert, int priority, String expected) {
-        VirtualRouter router = started(TestSettings.of(
-                VrrpVersion.V3, OWN, 100, SECOND, true, 0, VrrpState.BACKUP, noAdvert, sendAdvert, 0));
+        VirtualRouter router = started(
+                TestSettings.of(VrrpVersion.V3, OWN, 100, SECOND, true, 0, VrrpState.BACKUP, noAdvert, sendAdvert, 0));
         router.timerExpired(router.deadlineNanos());
         actions.clear();
 
@@ -460,8 +456,7 @@ class VirtualRouterTest {
         VirtualRouter router = started(v3(100));
         advert(router, T0, 200, 2 * SECOND);
 
-        router.reconfigure(
-                T0 + 1, TestSettings.of(VrrpVersion.V3, OWN, 100, SECOND / 10, true, 0, VrrpState.BACKUP));
+        router.reconfigure(T0 + 1, TestSettings.of(VrrpVersion.V3, OWN, 100, SECOND / 10, true, 0, VrrpState.BACKUP));
 
         assertThat(router.deadlineNanos() - (T0 + 1)).isEqualTo(2 * 3_609_375_000L);
     }

@@ -61,8 +61,7 @@ class AdvertisementWriterTest {
         ByteBuffer out = ByteBuffer.allocate(256);
 
         assertThatIllegalArgumentException()
-                .isThrownBy(
-                        () -> AdvertisementWriter.encode(ipv4, Captures.SENDER_IPV6, Advertisement.GROUP_IPV6, out))
+                .isThrownBy(() -> AdvertisementWriter.encode(ipv4, Captures.SENDER_IPV6, Advertisement.GROUP_IPV6, out))
                 .withMessageContaining("one family");
         assertThatIllegalArgumentException()
                 .isThrownBy(() -> AdvertisementWriter.encode(ipv4, Captures.SENDER, Advertisement.GROUP_IPV6, out));

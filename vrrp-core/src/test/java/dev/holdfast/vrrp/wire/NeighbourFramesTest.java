@@ -63,7 +63,8 @@ class NeighbourFramesTest {
 
     @Test
     void theSolicitationAsksTheGroupOfTheAddress() {
-        byte[] frame = NeighborDiscovery.Solicitation.request(MAC, IpAddress.parse("fe80::1"), IpAddress.parse("fd00::1:2:3456"));
+        byte[] frame = NeighborDiscovery.Solicitation.request(
+                MAC, IpAddress.parse("fe80::1"), IpAddress.parse("fd00::1:2:3456"));
 
         // The destination of RFC 2464 and RFC 4291, the source, type 135, the target and the sender's own MAC.
         assertThat(hex(frame))
@@ -98,8 +99,8 @@ class NeighbourFramesTest {
     @ParameterizedTest
     @CsvSource({"0, 135", "1, 1", "24, 1", "25, 0", "25, 2"})
     void whatNamesNoEthernetAddressIsNoClaim(int offset, int value) {
-        byte[] icmp =
-                Arrays.copyOfRange(NeighborDiscovery.unsolicitedAdvertisement(MAC, IpAddress.parse("fd00::54"), false), 54, 86);
+        byte[] icmp = Arrays.copyOfRange(
+                NeighborDiscovery.unsolicitedAdvertisement(MAC, IpAddress.parse("fd00::54"), false), 54, 86);
         icmp[offset] = (byte) value;
 
         assertThat(NeighborDiscovery.parseAdvertisement(ByteBuffer.wrap(icmp))).isEmpty();
@@ -114,7 +115,8 @@ class NeighbourFramesTest {
             if (bytes.length > 0) {
                 bytes[0] = (byte) 136;
             }
-            assertThat(NeighborDiscovery.parseAdvertisement(ByteBuffer.wrap(bytes))).isNotNull();
+            assertThat(NeighborDiscovery.parseAdvertisement(ByteBuffer.wrap(bytes)))
+                    .isNotNull();
         }
     }
 
@@ -163,7 +165,8 @@ class NeighbourFramesTest {
         IpAddress ipv6 = IpAddress.parse("fd00::54");
 
         assertThatIllegalArgumentException().isThrownBy(() -> ArpFrame.gratuitousRequest(MAC, ipv6));
-        assertThatIllegalArgumentException().isThrownBy(() -> NeighborDiscovery.unsolicitedAdvertisement(MAC, VIP, false));
+        assertThatIllegalArgumentException()
+                .isThrownBy(() -> NeighborDiscovery.unsolicitedAdvertisement(MAC, VIP, false));
         assertThatIllegalArgumentException().isThrownBy(() -> NeighborDiscovery.Solicitation.request(MAC, ipv6, VIP));
         assertThatIllegalArgumentException()
                 .isThrownBy(() -> ArpFrame.probe(new byte[5], VIP))

@@ -102,8 +102,10 @@ final class SyncGroupManager {
             boolean torn = members.stream()
                     .anyMatch(member -> member.router().state() == VrrpState.BACKUP
                             && (before == null || !before.members.contains(member)));
-            List<VirtualRouter> routers =
-                    members.stream().sorted(SAME_ON_ALL_HOSTS).map(Instance::router).toList();
+            List<VirtualRouter> routers = members.stream()
+                    .sorted(SAME_ON_ALL_HOSTS)
+                    .map(Instance::router)
+                    .toList();
             this.sync = new SyncGroup(name, routers, torn);
             this.told = before == null ? VrrpState.INIT : before.told;
             this.since = before == null ? EventTime.now() : before.since;

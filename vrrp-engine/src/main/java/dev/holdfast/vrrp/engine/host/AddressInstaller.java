@@ -241,7 +241,9 @@ public final class AddressInstaller {
 
     private boolean hasPrefix(int ifindex, VipAddress vip) {
         return network.addresses(ifindex, vip.address().family()).stream()
-                .anyMatch(other -> !other.isOurs() && other.prefixLength() == vip.prefixLength() && vip.networkContains(other.address()));
+                .anyMatch(other -> !other.isOurs()
+                        && other.prefixLength() == vip.prefixLength()
+                        && vip.networkContains(other.address()));
     }
 
     private boolean isOnlyOne(HostAddress entry) {

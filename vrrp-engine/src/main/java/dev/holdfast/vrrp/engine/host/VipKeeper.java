@@ -44,8 +44,7 @@ public final class VipKeeper implements AddressInstaller.Devices {
     private int placedOn;
 
     /** Uses {@code defaultIfindex} for addresses that name no other device. */
-    public VipKeeper(
-            HostServices host, IntSupplier defaultIfindex, InstanceErrorLog troubles, InstanceSpec spec) {
+    public VipKeeper(HostServices host, IntSupplier defaultIfindex, InstanceErrorLog troubles, InstanceSpec spec) {
         this.host = host;
         this.defaultIfindex = defaultIfindex;
         this.troubles = troubles;

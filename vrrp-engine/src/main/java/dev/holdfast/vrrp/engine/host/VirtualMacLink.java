@@ -362,7 +362,8 @@ public final class VirtualMacLink {
         boolean isAnothers() {
             return process != ProcessHandle.current().pid()
                     && ProcessHandle.of(process)
-                            .filter(other -> other.info().command().orElse("java").endsWith("java"))
+                            .filter(other ->
+                                    other.info().command().orElse("java").endsWith("java"))
                             .isPresent();
         }
 

@@ -58,7 +58,8 @@ public final class EngineLoop implements DescriptorWatcher {
         // Netty also uses the JDK's linker, whose classes two threads should not initialise at once.
         Libc.load();
         if (!Epoll.isAvailable()) {
-            throw new EngineException("epoll is not available: Linux on x86-64 or aarch64 is needed", Epoll.unavailabilityCause());
+            throw new EngineException(
+                    "epoll is not available: Linux on x86-64 or aarch64 is needed", Epoll.unavailabilityCause());
         }
         this.group = new MultiThreadIoEventLoopGroup(1, threads, EpollIoHandler.newFactory());
         this.loop = group.next();

@@ -43,7 +43,8 @@ public final class ArpListener extends AddressClaimSocket {
 
     @Override
     public void listenFor(Collection<IpAddress> addresses) {
-        int[] senders = addresses.stream().mapToInt(address -> (int) address.low()).toArray();
+        int[] senders =
+                addresses.stream().mapToInt(address -> (int) address.low()).toArray();
         SystemCallException.check(
                 "the packet socket for ARP cannot be given a filter", Bpf.attach(libc, fd, filter(senders)));
     }

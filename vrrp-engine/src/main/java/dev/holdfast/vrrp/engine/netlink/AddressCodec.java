@@ -38,7 +38,8 @@ public final class AddressCodec {
 
     /** Appends the request for all addresses of both families. */
     public static void getAddresses(ByteBuffer out, int sequence) {
-        int start = NetlinkCodec.header(out, RTM_GETADDR, NetlinkCodec.NLM_F_REQUEST | NetlinkCodec.NLM_F_DUMP, sequence);
+        int start =
+                NetlinkCodec.header(out, RTM_GETADDR, NetlinkCodec.NLM_F_REQUEST | NetlinkCodec.NLM_F_DUMP, sequence);
         out.put((byte) Linux.AF_UNSPEC).put((byte) 0).put((byte) 0).put((byte) 0);
         out.putInt(0);
         NetlinkCodec.finish(out, start);
@@ -46,14 +47,25 @@ public final class AddressCodec {
 
     /** Appends the request to add an address, marked if it is ours; an IPv6 one without duplicate address detection. */
     public static void addAddress(ByteBuffer out, int sequence, AddressRequest address) {
-        int start = NetlinkCodec.header(out, RTM_NEWADDR, NetlinkCodec.NLM_F_REQUEST | NetlinkCodec.NLM_F_ACK | NetlinkCodec.NLM_F_CREATE | NetlinkCodec.NLM_F_EXCL, sequence);
+        int start = NetlinkCodec.header(
+                out,
+                RTM_NEWADDR,
+                NetlinkCodec.NLM_F_REQUEST
+                        | NetlinkCodec.NLM_F_ACK
+                        | NetlinkCodec.NLM_F_CREATE
+                        | NetlinkCodec.NLM_F_EXCL,
+                sequence);
         markedBody(out, address);
         NetlinkCodec.finish(out, start);
     }
 
     /** Appends the request to give an address that is there this lifetime, counted from now; the rest as it was added. */
     public static void renewAddress(ByteBuffer out, int sequence, AddressRequest address) {
-        int start = NetlinkCodec.header(out, RTM_NEWADDR, NetlinkCodec.NLM_F_REQUEST | NetlinkCodec.NLM_F_ACK | NetlinkCodec.NLM_F_REPLACE, sequence);
+        int start = NetlinkCodec.header(
+                out,
+                RTM_NEWADDR,
+                NetlinkCodec.NLM_F_REQUEST | NetlinkCodec.NLM_F_ACK | NetlinkCodec.NLM_F_REPLACE,
+                sequence);
         markedBody(out, address);
         NetlinkCodec.finish(out, start);
     }
@@ -88,7 +100,8 @@ public final class AddressCodec {
 
     /** Appends the request to remove an address. */
     public static void removeAddress(ByteBuffer out, int sequence, int ifindex, IpAddress address, int prefixLength) {
-        int start = NetlinkCodec.header(out, RTM_DELADDR, NetlinkCodec.NLM_F_REQUEST | NetlinkCodec.NLM_F_ACK, sequence);
+        int start =
+                NetlinkCodec.header(out, RTM_DELADDR, NetlinkCodec.NLM_F_REQUEST | NetlinkCodec.NLM_F_ACK, sequence);
         addressBody(out, ifindex, address, prefixLength, 0);
         NetlinkCodec.finish(out, start);
     }
@@ -157,6 +170,8 @@ public final class AddressCodec {
 
     private static int number(ByteBuffer in, int body, int end, int attribute, int otherwise) {
         int at = NetlinkCodec.findAttribute(in, body + IFADDRMSG, end, attribute);
-        return at >= 0 && NetlinkCodec.valueLength(in, at) == Integer.BYTES ? in.getInt(at + NetlinkCodec.RTATTR) : otherwise;
+        return at >= 0 && NetlinkCodec.valueLength(in, at) == Integer.BYTES
+                ? in.getInt(at + NetlinkCodec.RTATTR)
+                : otherwise;
     }
 }

@@ -46,7 +46,8 @@ final class LinkCodec {
 
     /** Appends the request for all links. */
     static void getLinks(ByteBuffer out, int sequence) {
-        int start = NetlinkCodec.header(out, RTM_GETLINK, NetlinkCodec.NLM_F_REQUEST | NetlinkCodec.NLM_F_DUMP, sequence);
+        int start =
+                NetlinkCodec.header(out, RTM_GETLINK, NetlinkCodec.NLM_F_REQUEST | NetlinkCodec.NLM_F_DUMP, sequence);
         out.put((byte) Linux.AF_UNSPEC).put((byte) 0).putShort((short) 0);
         out.putInt(0).putInt(0).putInt(0);
         NetlinkCodec.finish(out, start);
@@ -170,10 +171,13 @@ final class LinkCodec {
         if (data >= 0) {
             int dataEnd = data + NetlinkCodec.RTATTR + NetlinkCodec.valueLength(in, data);
             int at = NetlinkCodec.findAttribute(in, data + NetlinkCodec.RTATTR, dataEnd, IFLA_MACVLAN_MODE);
-            mode = at >= 0 && NetlinkCodec.valueLength(in, at) == Integer.BYTES ? in.getInt(at + NetlinkCodec.RTATTR) : 0;
+            mode = at >= 0 && NetlinkCodec.valueLength(in, at) == Integer.BYTES
+                    ? in.getInt(at + NetlinkCodec.RTATTR)
+                    : 0;
         }
         int alias = NetlinkCodec.findAttribute(in, from, end, IFLA_IFALIAS);
-        return new Link.Macvlan(in.getInt(base + NetlinkCodec.RTATTR), mode, alias < 0 ? "" : NetlinkCodec.readString(in, alias));
+        return new Link.Macvlan(
+                in.getInt(base + NetlinkCodec.RTATTR), mode, alias < 0 ? "" : NetlinkCodec.readString(in, alias));
     }
 
     private static int begin(

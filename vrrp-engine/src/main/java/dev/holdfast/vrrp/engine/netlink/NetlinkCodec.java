@@ -113,7 +113,12 @@ public final class NetlinkCodec {
             int sequence = in.getInt(start + 8);
             int body = start + HEADER;
             boolean known = switch (type) {
-                case NLMSG_ERROR, NLMSG_DONE, LinkCodec.RTM_NEWLINK, LinkCodec.RTM_DELLINK, AddressCodec.RTM_NEWADDR, AddressCodec.RTM_DELADDR -> true;
+                case NLMSG_ERROR,
+                        NLMSG_DONE,
+                        LinkCodec.RTM_NEWLINK,
+                        LinkCodec.RTM_DELLINK,
+                        AddressCodec.RTM_NEWADDR,
+                        AddressCodec.RTM_DELADDR -> true;
                 case RoutingCodec.RTM_NEWROUTE, RoutingCodec.RTM_NEWRULE -> true;
                 default -> false;
             };
@@ -135,12 +140,14 @@ public final class NetlinkCodec {
         return switch (type) {
             case NLMSG_ERROR -> readAnswer(in, flags, sequence, body, end);
             case NLMSG_DONE -> new NetlinkMessage.Done(sequence, (flags & NLM_F_DUMP_INTR) == 0);
-            case LinkCodec.RTM_NEWLINK -> LinkCodec.isOfWireless(in, body, end) ? null : LinkCodec.readLink(in, body, end);
+            case LinkCodec.RTM_NEWLINK ->
+                LinkCodec.isOfWireless(in, body, end) ? null : LinkCodec.readLink(in, body, end);
             case LinkCodec.RTM_DELLINK ->
                 end - body < LinkCodec.IFINFOMSG || LinkCodec.isOfBridge(in, body)
                         ? null
                         : new NetlinkMessage.LinkGone(in.getInt(body + 4));
-            case AddressCodec.RTM_NEWADDR, AddressCodec.RTM_DELADDR -> AddressCodec.readAddressChange(in, type, body, end);
+            case AddressCodec.RTM_NEWADDR, AddressCodec.RTM_DELADDR ->
+                AddressCodec.readAddressChange(in, type, body, end);
             case RoutingCodec.RTM_NEWROUTE, RoutingCodec.RTM_NEWRULE ->
                 RoutingCodec.isCut(body, end) ? null : RoutingCodec.readOurs(in, type, body, end);
             default -> null;
@@ -161,7 +168,8 @@ public final class NetlinkCodec {
         if (type == LinkCodec.RTM_NEWLINK) {
             return LinkCodec.isOfWireless(in, body, end);
         }
-        if ((type != AddressCodec.RTM_NEWADDR && type != AddressCodec.RTM_DELADDR) || end - body < AddressCodec.IFADDRMSG) {
+        if ((type != AddressCodec.RTM_NEWADDR && type != AddressCodec.RTM_DELADDR)
+                || end - body < AddressCodec.IFADDRMSG) {
             return false;
         }
         int family = in.get(body) & 0xFF;

@@ -27,7 +27,7 @@ public sealed interface NetlinkMessage {
      *
      * @param body the message without its header
      */
-    record OursIs( ByteBuffer body) implements NetlinkMessage {}
+    record OursIs(ByteBuffer body) implements NetlinkMessage {}
 
     /**
      * NLMSG_ERROR: the answer to a request.

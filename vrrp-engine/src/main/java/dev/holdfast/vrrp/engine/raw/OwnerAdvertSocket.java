@@ -31,8 +31,7 @@ final class OwnerAdvertSocket extends Ipv4Socket {
     @Override
     void configure() {
         SystemCallException.check(
-                "the packet socket for adverts cannot be given a filter",
-                Bpf.attach(libc, fd, program(sources)));
+                "the packet socket for adverts cannot be given a filter", Bpf.attach(libc, fd, program(sources)));
         SystemCallException.check(
                 "the packet socket for adverts cannot be bound",
                 libc.bind(fd, Layouts.sockaddrLl(arena, Linux.ETH_P_IP, ifindex, ANY)));

@@ -286,8 +286,8 @@ public record VirtualRoute(
                     case "weight" -> weight = words.number(option, 1, MAX_WEIGHT);
                     case "onlink" -> onlink = true;
                     default ->
-                        throw words.wrong(
-                                option + " is not an option of nexthop; put the route's options before the first nexthop");
+                        throw words.wrong(option
+                                + " is not an option of nexthop; put the route's options before the first nexthop");
                 }
             }
             if (gateway.isEmpty() && device.isEmpty()) {

@@ -82,7 +82,9 @@ public record InstanceStatus(
         @Override
         public String toString() {
             return "the clock of " + host + " is " + Math.abs((long) secondsAhead) + " s "
-                    + (secondsAhead > 0 ? "ahead of this host's" : "behind this host's, or somebody replays old adverts");
+                    + (secondsAhead > 0
+                            ? "ahead of this host's"
+                            : "behind this host's, or somebody replays old adverts");
         }
     }
 }

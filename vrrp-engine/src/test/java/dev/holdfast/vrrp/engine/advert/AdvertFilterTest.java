@@ -70,8 +70,7 @@ class AdvertFilterTest {
             String name, SpecBuilder receiver, SpecBuilder sender, RejectReason expected) {
         AdvertisementReader reader = new AdvertisementReader();
         ByteBuffer bytes = ByteBuffer.allocate(64);
-        AdvertisementWriter.encode(
-                sender.build().advertisement(100), SENDER, Advertisement.GROUP_IPV4, bytes);
+        AdvertisementWriter.encode(sender.build().advertisement(100), SENDER, Advertisement.GROUP_IPV4, bytes);
         assertThat(reader.read(bytes.flip(), IpFamily.IPV4, 0, SENDER.low(), 0, Advertisement.GROUP_IPV4.low()))
                 .isNull();
         AdvertFilter filter = new AdvertFilter(receiver.build());

@@ -99,7 +99,8 @@ class AddressInstallerTest {
     void tellsWhatTheKernelRefuses() {
         answer = -Errno.EPERM.number();
         assertThat(keeper.hold(_ -> ETH0, VIP, LIFETIME).failed())
-                .containsExactly(new AddressInstaller.Failure(VIP.getFirst(), AddressInstaller.Change.ADD, -Errno.EPERM.number()));
+                .containsExactly(new AddressInstaller.Failure(
+                        VIP.getFirst(), AddressInstaller.Change.ADD, -Errno.EPERM.number()));
         assertThat(has("10.77.0.100")).isFalse();
     }
 
@@ -185,7 +186,8 @@ class AddressInstallerTest {
         answer = -Errno.ENODEV.number();
         keeper.renew(_ -> ETH0, VIP, LIFETIME, refused::add);
         assertThat(refused)
-                .containsExactly(new AddressInstaller.Failure(VIP.getFirst(), AddressInstaller.Change.RENEW, -Errno.ENODEV.number()));
+                .containsExactly(new AddressInstaller.Failure(
+                        VIP.getFirst(), AddressInstaller.Change.RENEW, -Errno.ENODEV.number()));
     }
 
     @Test
@@ -224,7 +226,8 @@ class AddressInstallerTest {
         AddressInstaller.Outcome outcome =
                 keeper.hold(vip -> vip.equals(elsewhere) ? 0 : ETH0, List.of(elsewhere, VIP.getFirst()), LIFETIME);
         assertThat(outcome.failed())
-                .containsExactly(new AddressInstaller.Failure(elsewhere, AddressInstaller.Change.ADD, -Errno.ENODEV.number()));
+                .containsExactly(
+                        new AddressInstaller.Failure(elsewhere, AddressInstaller.Change.ADD, -Errno.ENODEV.number()));
         assertThat(calls).containsExactly("add 10.77.0.100/24");
     }
 

@@ -25,19 +25,19 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
-class NotifierTest {
+class NotifyHooksTest {
     private static final Duration LIMIT = Duration.ofSeconds(20);
 
     @TempDir
     private Path folder;
 
     private Path log;
-    private Notifier notifier;
+    private NotifyHooks notifier;
 
     @BeforeEach
     void start() {
         log = folder.resolve("log");
-        notifier = new Notifier(20);
+        notifier = new NotifyHooks(20);
     }
 
     @AfterEach
@@ -122,7 +122,8 @@ class NotifierTest {
         Path planted = Files.writeString(sticky.resolve("hook"), "#!/bin/sh\necho ran >" + log + "\n");
         Files.setAttribute(planted, "unix:mode", 0755);
         Files.setAttribute(planted, "unix:uid", 65534);
-        notifier.replaceHooks(Map.of("VI_1", onlyAny(ConfigFixtures.hook(planted.toString()), ConfigFixtures.hook(sticky.toString()))));
+        notifier.replaceHooks(Map.of(
+                "VI_1", onlyAny(ConfigFixtures.hook(planted.toString()), ConfigFixtures.hook(sticky.toString()))));
         notifier.transition(new NotifyEvent("VI_1", State.MASTER, 1));
         notifier.close(LIMIT);
         assertThat(log).doesNotExist();
@@ -139,7 +140,8 @@ class NotifierTest {
             program.toFile().setExecutable(!name.equals("data"));
         }
         Files.createDirectory(directory.resolve("00-folder"));
-        notifier.replaceHooks(Map.of("VI_1", onlyAny(ConfigFixtures.hook(directory.toString(), "mine"), writing("after"))));
+        notifier.replaceHooks(
+                Map.of("VI_1", onlyAny(ConfigFixtures.hook(directory.toString(), "mine"), writing("after"))));
         notifier.transition(new NotifyEvent("VI_1", State.MASTER, 100));
         notifier.close(LIMIT);
         assertThat(read(log).lines())
@@ -155,8 +157,8 @@ class NotifierTest {
     @Test
     void whatIsNewDoesNotWaitForALongHookWhichGoesOnToItsEnd() throws Exception {
         Path gate = folder.resolve("gate");
-        Hook slow =
-                ConfigFixtures.hook(sh("while [ ! -e $1 ]; do sleep 0.02; done; echo late >>$2", gate.toString(), log.toString()));
+        Hook slow = ConfigFixtures.hook(
+                sh("while [ ! -e $1 ]; do sleep 0.02; done; echo late >>$2", gate.toString(), log.toString()));
         notifier.replaceHooks(Map.of(
                 "VI_1",
                 new NotifyConfig(
@@ -224,7 +226,8 @@ class NotifierTest {
 
     @Test
     void aHookThatHangsDoesNotHoldUpAnotherInstance() {
-        notifier.replaceHooks(Map.of("VI_1", onlyAny(ConfigFixtures.hook(sh("sleep 600"))), "VI_2", onlyAny(writing("free"))));
+        notifier.replaceHooks(
+                Map.of("VI_1", onlyAny(ConfigFixtures.hook(sh("sleep 600"))), "VI_2", onlyAny(writing("free"))));
         notifier.transition(new NotifyEvent("VI_1", State.MASTER, 100));
         notifier.transition(new NotifyEvent("VI_2", State.MASTER, 90));
         await().until(() -> read(log).equals("free: INSTANCE VI_2 MASTER 90\n"));
@@ -232,7 +235,7 @@ class NotifierTest {
 
     @Test
     void whenTooManyHooksHangTheOldestIsEndedSoThatTheLastStateArrives() throws Exception {
-        notifier = new Notifier(2);
+        notifier = new NotifyHooks(2);
         notifier.replaceHooks(Map.of(
                 "VI_1",
                 new NotifyConfig(
@@ -254,7 +257,8 @@ class NotifierTest {
 
     @Test
     void closingKillsWhatDoesNotEnd() throws InterruptedException {
-        notifier.replaceHooks(Map.of("VI_1", onlyAny(ConfigFixtures.hook(sh("echo begun >>$1; sleep 600", log.toString())))));
+        notifier.replaceHooks(
+                Map.of("VI_1", onlyAny(ConfigFixtures.hook(sh("echo begun >>$1; sleep 600", log.toString())))));
         notifier.transition(new NotifyEvent("VI_1", State.STOP, 100));
         await().until(() -> read(log).equals("begun\n"));
         long before = System.nanoTime();

@@ -11,7 +11,6 @@ import dev.holdfast.agent.config.TrackConfig;
 import dev.holdfast.agent.config.TrackConfig.SwarmTracking;
 import dev.holdfast.agent.config.TrackConfig.SwarmTracking.Condition;
 import dev.holdfast.swarm.ApiReply.EngineFault;
-import dev.holdfast.agent.config.VrrpConfig;
 import dev.holdfast.swarm.Manager;
 import dev.holdfast.swarm.SwarmNode;
 import dev.holdfast.swarm.SwarmSnapshot;
@@ -30,7 +29,7 @@ import org.junit.jupiter.params.provider.EnumSource;
 
 /** What a look at the Swarm makes of a virtual router. */
 @Timeout(60)
-class SwarmHealthTest {
+class SwarmProbeTest {
     private static final Set<Condition> ALL = EnumSet.allOf(Condition.class);
 
     private static SwarmTracking tracking(Set<Condition> require, int weight, int leaderWeight, Integer... ports) {
@@ -47,12 +46,28 @@ class SwarmHealthTest {
 
     private static SwarmNode me(String state, String availability, boolean leader) {
         return new SwarmNode(
-                "me", "a", "manager", availability, state, "10.0.0.1", 7, Set.of(), new Manager("me", "a", null, "", leader));
+                "me",
+                "a",
+                "manager",
+                availability,
+                state,
+                "10.0.0.1",
+                7,
+                Set.of(),
+                new Manager("me", "a", null, "", leader));
     }
 
     private static SwarmNode other(boolean leader) {
         return new SwarmNode(
-                "other", "b", "manager", "active", "ready", "10.0.0.2", 7, Set.of(), new Manager("other", "b", null, "", leader));
+                "other",
+                "b",
+                "manager",
+                "active",
+                "ready",
+                "10.0.0.2",
+                7,
+                Set.of(),
+                new Manager("other", "b", null, "", leader));
     }
 
     private static String verdict(Optional<ProbeResult> reading) {
@@ -70,12 +85,12 @@ class SwarmHealthTest {
     })
     void theLeadersWordOnThisNodeCounts(String state, String availability, String on, String all) {
         SwarmSnapshot seen = poll(1, SwarmState.HAS_LEADER, null, me(state, availability, false), other(true));
-        assertThat(verdict(SwarmHealth.health(new LatestSwarmSnapshot.Poll(seen, false), SwarmTracking.ON, _ -> false)))
+        assertThat(verdict(SwarmProbe.health(new LatestSwarmSnapshot.Poll(seen, false), SwarmTracking.ON, _ -> false)))
                 .isEqualTo(on);
-        assertThat(verdict(SwarmHealth.health(
+        assertThat(verdict(SwarmProbe.health(
                         new LatestSwarmSnapshot.Poll(seen, false), tracking(ALL, -50, 0), _ -> false)))
                 .isEqualTo(all);
-        assertThat(verdict(SwarmHealth.health(
+        assertThat(verdict(SwarmProbe.health(
                         new LatestSwarmSnapshot.Poll(seen, false),
                         tracking(Set.of(Condition.DOCKER), 0, 0),
                         _ -> false)))
@@ -100,17 +115,17 @@ class SwarmHealthTest {
     void theStateCounts(SwarmState state, @Nullable EngineFault fault, String on, String all) {
         // With a leader that names no node at all: this one was removed.
         SwarmSnapshot seen = poll(1, state, fault);
-        assertThat(verdict(SwarmHealth.health(new LatestSwarmSnapshot.Poll(seen, false), SwarmTracking.ON, _ -> true)))
+        assertThat(verdict(SwarmProbe.health(new LatestSwarmSnapshot.Poll(seen, false), SwarmTracking.ON, _ -> true)))
                 .isEqualTo(on);
-        assertThat(verdict(SwarmHealth.health(
-                        new LatestSwarmSnapshot.Poll(seen, false), tracking(ALL, -50, 0), _ -> true)))
+        assertThat(verdict(
+                        SwarmProbe.health(new LatestSwarmSnapshot.Poll(seen, false), tracking(ALL, -50, 0), _ -> true)))
                 .isEqualTo(all);
     }
 
     @Test
     void beforeItsFirstSwarmAHostIsWellForElseNobodyCouldMakeIt() {
         SwarmSnapshot seen = poll(1, SwarmState.INACTIVE, null);
-        assertThat(verdict(SwarmHealth.health(
+        assertThat(verdict(SwarmProbe.health(
                         new LatestSwarmSnapshot.Poll(seen, true), tracking(ALL, -50, 0, 80), _ -> false)))
                 .isEqualTo("well");
     }
@@ -121,7 +136,7 @@ class SwarmHealthTest {
         SwarmSnapshot seen = poll(1, state, null, me("ready", "active", false), other(true));
         SwarmTracking tracking = tracking(Set.of(Condition.DOCKER), 0, 0, 80, 443);
         String verdict =
-                verdict(SwarmHealth.health(new LatestSwarmSnapshot.Poll(seen, false), tracking, port -> port == 80));
+                verdict(SwarmProbe.health(new LatestSwarmSnapshot.Poll(seen, false), tracking, port -> port == 80));
         assertThat(verdict)
                 .isEqualTo(
                         switch (state) {
@@ -133,24 +148,23 @@ class SwarmHealthTest {
 
     @Test
     void theLeaderIsToldFromTheOthersAndTheLastOneStaysItWithoutAnother() {
-        assertThat(verdict(SwarmHealth.leader(
+        assertThat(verdict(SwarmProbe.leader(
                         poll(1, SwarmState.HAS_LEADER, null, me("ready", "active", true), other(false)))))
                 .isEqualTo("well");
-        assertThat(verdict(SwarmHealth.leader(
+        assertThat(verdict(SwarmProbe.leader(
                         poll(1, SwarmState.HAS_LEADER, null, me("ready", "active", false), other(true)))))
                 .isEqualTo("ill");
-        assertThat(verdict(SwarmHealth.leader(poll(1, SwarmState.NO_LEADER, null))))
+        assertThat(verdict(SwarmProbe.leader(poll(1, SwarmState.NO_LEADER, null))))
                 .isEqualTo("unknown");
-        assertThat(verdict(SwarmHealth.leader(poll(1, SwarmState.ELECTING, null))))
+        assertThat(verdict(SwarmProbe.leader(poll(1, SwarmState.ELECTING, null))))
                 .isEqualTo("unknown");
-        assertThat(verdict(SwarmHealth.leader(poll(1, SwarmState.WORKER, null))))
-                .isEqualTo("ill");
+        assertThat(verdict(SwarmProbe.leader(poll(1, SwarmState.WORKER, null)))).isEqualTo("ill");
     }
 
     /** An instance of priority 100 that follows a Swarm. */
     private static final class Followed implements AutoCloseable {
         private final LatestSwarmSnapshot polls = new LatestSwarmSnapshot();
-        private final Trackers trackers = new Trackers((_, _) -> {}, new Interfaces(), polls);
+        private final Trackers trackers = new Trackers((_, _) -> {}, polls);
         private long nanos;
 
         Followed(SwarmTracking tracking) {
