@@ -6,7 +6,7 @@ import com.fasterxml.jackson.databind.node.ObjectNode;
 import dev.holdfast.agent.config.HoldfastConfig;
 import dev.holdfast.agent.config.InstanceConfig;
 import dev.holdfast.swarm.AdvertiseAddress;
-import dev.holdfast.swarm.EngineReplies.ClusterFacts;
+import dev.holdfast.swarm.ClusterFacts;
 import dev.holdfast.swarm.HealConfig;
 import dev.holdfast.swarm.LocalAddresses;
 import dev.holdfast.swarm.SwarmConfig;

@@ -44,7 +44,7 @@ import org.jspecify.annotations.Nullable;
 public record HealStatus(
         @Nullable SwarmState state,
         String stateDetail,
-        ApiReply.@Nullable EngineFault fault,
+        @Nullable EngineFault fault,
         @Nullable Instant stateSince,
         @Nullable Instant observedAt,
         HealMode mode,

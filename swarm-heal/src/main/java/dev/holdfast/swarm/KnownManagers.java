@@ -17,7 +17,7 @@ import org.jspecify.annotations.Nullable;
  * @param cluster null if the engine did not say
  * @param managers this node among them
  */
-public record KnownManagers(String nodeId, EngineReplies.@Nullable ClusterFacts cluster, List<Manager> managers) {
+public record KnownManagers(String nodeId, @Nullable ClusterFacts cluster, List<Manager> managers) {
 
     /** The file in the state directory. */
     public static final String FILE = "known-managers.json";
@@ -30,7 +30,7 @@ public record KnownManagers(String nodeId, EngineReplies.@Nullable ClusterFacts 
     /** The file format; unknown values are omitted. */
     @JsonInclude(JsonInclude.Include.NON_NULL)
     private record Content(
-            String at, String nodeId, EngineReplies.@Nullable ClusterFacts cluster, List<Entry> managers) {
+            String at, String nodeId, @Nullable ClusterFacts cluster, List<Entry> managers) {
         private Content {
             Objects.requireNonNull(nodeId);
             managers = List.copyOf(managers);

@@ -1,6 +1,5 @@
 package dev.holdfast.swarm;
 
-import dev.holdfast.swarm.ApiReply.EngineFault;
 import java.util.Arrays;
 import java.util.Collections;
 import java.util.EnumSet;

@@ -1,6 +1,5 @@
 package dev.holdfast.swarm;
 
-import dev.holdfast.swarm.ApiReply.EngineFault;
 import dev.holdfast.swarm.EngineReplies.EngineInfo;
 import java.util.List;
 import java.util.Locale;

@@ -43,7 +43,7 @@ public interface SwarmGateway extends AutoCloseable {
      *
      * @param advertiseAddress a local address of this host that is not a VIP
      * @param port the raft port, 1 to 65535
-     * @param dataPathPort as in {@link EngineReplies.ClusterFacts}; 0 leaves it to the engine
+     * @param dataPathPort as in {@link ClusterFacts}; 0 leaves it to the engine
      */
     record ForceRequest(InetAddress advertiseAddress, int port, int dataPathPort) {}
 }

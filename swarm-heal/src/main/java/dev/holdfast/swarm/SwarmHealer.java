@@ -486,7 +486,7 @@ public final class SwarmHealer implements AutoCloseable {
         Settings settled = settings;
         SwarmConfig now = settled.config();
         SwarmSnapshot seen = engine.snapshot();
-        EngineReplies.ClusterFacts cluster = engine.cluster();
+        ClusterFacts cluster = engine.cluster();
         Plan plan = recorder.plan();
         ForceAttempts attempts = recorder.attempts();
         ForceAttempts.Call last = attempts.last();

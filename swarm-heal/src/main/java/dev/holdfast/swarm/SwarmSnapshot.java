@@ -23,12 +23,12 @@ import org.jspecify.annotations.Nullable;
 public record SwarmSnapshot(
         SwarmState state,
         String detail,
-        ApiReply.@Nullable EngineFault fault,
+        @Nullable EngineFault fault,
         String nodeId,
         String nodeAddress,
         List<Manager> managers,
         List<SwarmNode> nodes,
-        EngineReplies.@Nullable ClusterFacts cluster,
+        @Nullable ClusterFacts cluster,
         long observedNanos) {
 
     /** Older knowledge is not acted on. More than the longest poll interval and the slowest round of probes together. */

@@ -4,7 +4,7 @@ package dev.holdfast.swarm;
  * This node's Swarm state according to its engine. Only {@link #NO_LEADER} is healed; any doubt gives another state.
  */
 public enum SwarmState {
-    /** The engine does not answer; {@link ApiReply.EngineFault} says why. */
+    /** The engine does not answer; {@link EngineFault} says why. */
     DOCKER_DOWN,
     /** The engine is in no swarm. Forcing here would make a new, empty cluster. */
     INACTIVE,

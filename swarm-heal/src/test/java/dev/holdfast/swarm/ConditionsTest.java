@@ -2,8 +2,6 @@ package dev.holdfast.swarm;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.holdfast.swarm.ApiReply.EngineFault;
-import dev.holdfast.swarm.EngineReplies.ClusterFacts;
 import dev.holdfast.swarm.EngineReplies.EngineInfo;
 import dev.holdfast.swarm.condition.Conditions;
 import dev.holdfast.swarm.condition.Situation;

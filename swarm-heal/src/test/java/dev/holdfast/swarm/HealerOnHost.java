@@ -1,6 +1,5 @@
 package dev.holdfast.swarm;
 
-import dev.holdfast.swarm.ApiReply.EngineFault;
 import dev.holdfast.swarm.EngineReplies.EngineInfo;
 import dev.holdfast.swarm.peer.AgentReport;
 import dev.holdfast.swarm.peer.NoPeers;

@@ -2,7 +2,6 @@ package dev.holdfast.swarm;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.holdfast.swarm.ApiReply.EngineFault;
 import dev.holdfast.swarm.services.FakeServices;
 import dev.holdfast.swarm.services.SwarmService;
 import dev.holdfast.swarm.services.SwarmTask;

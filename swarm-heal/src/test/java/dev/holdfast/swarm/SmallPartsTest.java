@@ -4,7 +4,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatIOException;
 import static org.assertj.core.api.Assertions.assertThatIllegalArgumentException;
 
-import dev.holdfast.swarm.EngineReplies.ClusterFacts;
 import dev.holdfast.swarm.ManagerProbe.TcpManagerProbe;
 import dev.holdfast.swarm.WitnessProbe.NetworkWitnessProbe;
 import dev.holdfast.swarm.peer.StateVersion;

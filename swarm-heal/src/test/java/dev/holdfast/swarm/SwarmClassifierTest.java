@@ -3,7 +3,6 @@ package dev.holdfast.swarm;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.params.provider.Arguments.arguments;
 
-import dev.holdfast.swarm.ApiReply.EngineFault;
 import dev.holdfast.swarm.EngineReplies.EngineInfo;
 import java.util.List;
 import java.util.stream.Stream;

@@ -1,7 +1,5 @@
 package dev.holdfast.swarm;
 
-import dev.holdfast.swarm.ApiReply.EngineFault;
-import dev.holdfast.swarm.EngineReplies.ClusterFacts;
 import dev.holdfast.swarm.EngineReplies.EngineInfo;
 import dev.holdfast.swarm.condition.Situation.Evidence;
 import java.net.InetAddress;

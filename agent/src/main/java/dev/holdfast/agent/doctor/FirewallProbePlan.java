@@ -1,8 +1,8 @@
 package dev.holdfast.agent.doctor;
 
 import dev.holdfast.agent.config.HoldfastConfig;
+import dev.holdfast.swarm.ClusterFacts;
 import dev.holdfast.swarm.Endpoint;
-import dev.holdfast.swarm.EngineReplies.ClusterFacts;
 import dev.holdfast.swarm.Manager;
 import dev.holdfast.swarm.SwarmNode;
 import dev.holdfast.swarm.SwarmSnapshot;

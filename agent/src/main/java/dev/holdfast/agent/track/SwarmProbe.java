@@ -3,7 +3,7 @@ package dev.holdfast.agent.track;
 import dev.holdfast.agent.config.TrackConfig.SwarmTracking;
 import dev.holdfast.agent.config.TrackConfig.SwarmTracking.Condition;
 import dev.holdfast.agent.config.TrackerKind;
-import dev.holdfast.swarm.ApiReply.EngineFault;
+import dev.holdfast.swarm.EngineFault;
 import dev.holdfast.swarm.SwarmNode;
 import dev.holdfast.swarm.SwarmSnapshot;
 import dev.holdfast.swarm.SwarmState;

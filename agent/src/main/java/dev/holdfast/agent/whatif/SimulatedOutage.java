@@ -2,8 +2,8 @@ package dev.holdfast.agent.whatif;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import dev.holdfast.swarm.AdvertiseAddress;
+import dev.holdfast.swarm.ClusterFacts;
 import dev.holdfast.swarm.Endpoint;
-import dev.holdfast.swarm.EngineReplies.ClusterFacts;
 import dev.holdfast.swarm.ForceAttempts;
 import dev.holdfast.swarm.ForceResult;
 import dev.holdfast.swarm.HealConfig;

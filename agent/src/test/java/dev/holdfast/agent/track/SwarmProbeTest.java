@@ -10,7 +10,7 @@ import dev.holdfast.agent.config.NotifyConfig;
 import dev.holdfast.agent.config.TrackConfig;
 import dev.holdfast.agent.config.TrackConfig.SwarmTracking;
 import dev.holdfast.agent.config.TrackConfig.SwarmTracking.Condition;
-import dev.holdfast.swarm.ApiReply.EngineFault;
+import dev.holdfast.swarm.EngineFault;
 import dev.holdfast.swarm.Manager;
 import dev.holdfast.swarm.SwarmNode;
 import dev.holdfast.swarm.SwarmSnapshot;

@@ -1,6 +1,6 @@
 package dev.holdfast.swarm.condition;
 
-import dev.holdfast.swarm.ApiReply.EngineFault;
+import dev.holdfast.swarm.EngineFault;
 import dev.holdfast.swarm.Plan;
 import dev.holdfast.swarm.Reason;
 import dev.holdfast.swarm.SwarmSnapshot;

@@ -1,6 +1,6 @@
 package dev.holdfast.swarm.condition;
 
-import dev.holdfast.swarm.EngineReplies.ClusterFacts;
+import dev.holdfast.swarm.ClusterFacts;
 import dev.holdfast.swarm.Plan;
 import dev.holdfast.swarm.Reason;
 import org.jspecify.annotations.Nullable;

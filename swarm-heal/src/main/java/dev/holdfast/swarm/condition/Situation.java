@@ -1,9 +1,9 @@
 package dev.holdfast.swarm.condition;
 
 import dev.holdfast.swarm.AdvertiseAddress;
+import dev.holdfast.swarm.ClusterFacts;
 import dev.holdfast.swarm.Diagnosis;
 import dev.holdfast.swarm.Endpoint;
-import dev.holdfast.swarm.EngineReplies.ClusterFacts;
 import dev.holdfast.swarm.ForceAttempts;
 import dev.holdfast.swarm.HealConfig;
 import dev.holdfast.swarm.HealPreview;

@@ -10,7 +10,7 @@ import com.fasterxml.jackson.databind.node.ObjectNode;
 import com.github.dockerjava.httpclient5.ApacheDockerHttpClient;
 import com.github.dockerjava.transport.DockerHttpClient;
 import dev.holdfast.swarm.ApiReply;
-import dev.holdfast.swarm.ApiReply.EngineFault;
+import dev.holdfast.swarm.EngineFault;
 import dev.holdfast.swarm.services.TaskContainer;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;

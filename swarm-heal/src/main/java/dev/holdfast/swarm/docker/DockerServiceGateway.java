@@ -8,6 +8,7 @@ import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import dev.holdfast.swarm.ApiReply;
+import dev.holdfast.swarm.EngineFault;
 import dev.holdfast.swarm.services.Placements;
 import dev.holdfast.swarm.services.ServiceGateway;
 import dev.holdfast.swarm.services.SwarmService;
@@ -70,7 +71,7 @@ public final class DockerServiceGateway implements ServiceGateway {
     public ApiReply<List<SwarmTask>> tasks() {
         ApiReply<List<SwarmTask>> tasks = tasks(historyIsLong ? WANTED_ALONE : "");
         if (!historyIsLong
-                && tasks instanceof ApiReply.Failed<List<SwarmTask>>(ApiReply.EngineFault _, String detail)
+                && tasks instanceof ApiReply.Failed<List<SwarmTask>>(EngineFault _, String detail)
                 && detail.equals(DockerApi.TOO_LONG)) {
             historyIsLong = true;
             return tasks(WANTED_ALONE);

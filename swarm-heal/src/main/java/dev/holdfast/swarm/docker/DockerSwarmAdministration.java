@@ -6,6 +6,7 @@ import static dev.holdfast.swarm.docker.DockerApi.text;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import dev.holdfast.swarm.ApiReply;
+import dev.holdfast.swarm.EngineFault;
 import dev.holdfast.swarm.Inventory;
 import dev.holdfast.swarm.Secret;
 import dev.holdfast.swarm.StateFolder;
@@ -179,7 +180,7 @@ public final class DockerSwarmAdministration implements SwarmAdministration {
         return switch (reply) {
             case ApiReply.Refused<String>(int status, String message) ->
                 new ApiReply.Refused<>(status, secret.hiddenIn(message));
-            case ApiReply.Failed<String>(ApiReply.EngineFault fault, String detail) ->
+            case ApiReply.Failed<String>(EngineFault fault, String detail) ->
                 new ApiReply.Failed<>(fault, secret.hiddenIn(detail));
             case ApiReply.Ok<String> _, ApiReply.NotAsked<String> _ -> reply;
         };

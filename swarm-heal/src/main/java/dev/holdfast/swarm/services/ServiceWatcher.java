@@ -2,8 +2,8 @@ package dev.holdfast.swarm.services;
 
 import com.fasterxml.jackson.databind.DeserializationFeature;
 import dev.holdfast.swarm.ApiReply;
-import dev.holdfast.swarm.ApiReply.EngineFault;
 import dev.holdfast.swarm.Endpoint;
+import dev.holdfast.swarm.EngineFault;
 import dev.holdfast.swarm.HealClock;
 import dev.holdfast.swarm.ManagerProbe;
 import dev.holdfast.swarm.Outage;

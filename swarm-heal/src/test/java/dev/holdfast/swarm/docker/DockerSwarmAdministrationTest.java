@@ -4,8 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.sun.net.httpserver.HttpServer;
 import dev.holdfast.swarm.ApiReply;
-import dev.holdfast.swarm.ApiReply.EngineFault;
 import dev.holdfast.swarm.Endpoint;
+import dev.holdfast.swarm.EngineFault;
 import dev.holdfast.swarm.Inventory;
 import dev.holdfast.swarm.Secret;
 import dev.holdfast.swarm.StateFolder;

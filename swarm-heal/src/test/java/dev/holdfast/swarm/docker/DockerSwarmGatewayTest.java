@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.sun.net.httpserver.HttpServer;
 import dev.holdfast.swarm.ApiReply;
-import dev.holdfast.swarm.ApiReply.EngineFault;
+import dev.holdfast.swarm.EngineFault;
 import dev.holdfast.swarm.Manager;
 import dev.holdfast.swarm.SwarmClassifier;
 import dev.holdfast.swarm.SwarmGateway.ForceRequest;

@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.sun.net.httpserver.HttpServer;
 import dev.holdfast.swarm.ApiReply;
-import dev.holdfast.swarm.ApiReply.EngineFault;
+import dev.holdfast.swarm.EngineFault;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;

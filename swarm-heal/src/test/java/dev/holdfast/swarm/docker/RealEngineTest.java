@@ -5,8 +5,8 @@ import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import dev.holdfast.swarm.ApiReply;
-import dev.holdfast.swarm.ApiReply.EngineFault;
 import dev.holdfast.swarm.Endpoint;
+import dev.holdfast.swarm.EngineFault;
 import dev.holdfast.swarm.HealClock;
 import dev.holdfast.swarm.HealConfig;
 import dev.holdfast.swarm.HealDependencies;

@@ -4,8 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.holdfast.swarm.Action;
 import dev.holdfast.swarm.ApiReply;
+import dev.holdfast.swarm.ClusterFacts;
 import dev.holdfast.swarm.Endpoint;
-import dev.holdfast.swarm.EngineReplies.ClusterFacts;
 import dev.holdfast.swarm.FakeClock;
 import dev.holdfast.swarm.Journal;
 import dev.holdfast.swarm.Maintenance;
@@ -292,7 +292,7 @@ class BootstrapTest {
         Host first = hosts.get(1);
         var works = first.engine.answer;
         // The answer never came, and nothing was made.
-        first.engine.answer = _ -> new ApiReply.Failed<>(dev.holdfast.swarm.ApiReply.EngineFault.NO_ANSWER, "");
+        first.engine.answer = _ -> new ApiReply.Failed<>(dev.holdfast.swarm.EngineFault.NO_ANSWER, "");
         rounds(2);
         assertThat(first.engine.calls).hasSize(1);
         first.start();

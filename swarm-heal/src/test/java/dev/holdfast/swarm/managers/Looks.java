@@ -1,7 +1,7 @@
 package dev.holdfast.swarm.managers;
 
+import dev.holdfast.swarm.ClusterFacts;
 import dev.holdfast.swarm.Endpoint;
-import dev.holdfast.swarm.EngineReplies.ClusterFacts;
 import dev.holdfast.swarm.HealClock;
 import dev.holdfast.swarm.HealConfig;
 import dev.holdfast.swarm.Maintenance;

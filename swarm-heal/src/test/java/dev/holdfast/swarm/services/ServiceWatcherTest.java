@@ -3,9 +3,9 @@ package dev.holdfast.swarm.services;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.holdfast.swarm.ApiReply;
-import dev.holdfast.swarm.ApiReply.EngineFault;
+import dev.holdfast.swarm.ClusterFacts;
 import dev.holdfast.swarm.Endpoint;
-import dev.holdfast.swarm.EngineReplies.ClusterFacts;
+import dev.holdfast.swarm.EngineFault;
 import dev.holdfast.swarm.FakeClock;
 import dev.holdfast.swarm.HealMode;
 import dev.holdfast.swarm.Manager;
