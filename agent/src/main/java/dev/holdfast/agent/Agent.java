@@ -397,9 +397,13 @@ public final class Agent {
         CompletableFuture<Void> _ = engine.stop();
     }
 
+    private boolean isHttpOpen() {
+        HttpApi api = http;
+        return api == null || api.address() != null;
+    }
+
     /** Takes a snapshot of the whole agent. Empty if the event loop does not answer within a second. */
     Optional<AgentStatus> status() {
-        HttpApi api = http;
         CompletableFuture<List<InstanceStatus>> instances = engine.status();
         CompletableFuture<EngineStatus> all = engine.engineStatus();
         try {
@@ -424,7 +428,7 @@ public final class Agent {
                             AsyncLogAppender.dropped(),
                             events.fifoLost(),
                             events.socketLost(),
-                            api == null || api.address() != null,
+                            isHttpOpen(),
                             streams.refusals()),
                     timeline.latest()));
         } catch (ExecutionException | TimeoutException e) {

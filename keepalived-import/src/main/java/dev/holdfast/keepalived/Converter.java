@@ -25,7 +25,7 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /** Converts the statements of a keepalived.conf to HOCON, and warns about each one that it leaves out. */
-final class Converter implements Definitions {
+final class Converter implements TrackerAndRuleLookup {
     private static final Pattern PRIORITY = Pattern.compile("\\b(priority|preference|pref|order)\\b");
 
     private final String file;

@@ -35,7 +35,7 @@ final class GroupSection {
             String name,
             Statement section,
             Optional<Item> scriptUser,
-            Definitions definitions) {
+            TrackerAndRuleLookup definitions) {
         this.diagnostics = diagnostics;
         this.values = values;
         this.name = name;

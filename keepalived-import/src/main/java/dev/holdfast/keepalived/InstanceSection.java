@@ -68,7 +68,7 @@ final class InstanceSection {
             Statement section,
             Optional<String> vmacPrefix,
             Optional<Item> scriptUser,
-            Definitions definitions) {
+            TrackerAndRuleLookup definitions) {
         this.diagnostics = diagnostics;
         this.virtualMac = new VirtualMacSection(diagnostics, vmacPrefix);
         this.values = values;

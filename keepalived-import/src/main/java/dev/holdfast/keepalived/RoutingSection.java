@@ -33,7 +33,7 @@ final class RoutingSection {
 
     private final Diagnostics diagnostics;
     private final ValueParser values;
-    private final Definitions definitions;
+    private final TrackerAndRuleLookup definitions;
     private final String kind;
     private final Function<String, ?> parse;
     private final List<Item> items = new ArrayList<>();
@@ -45,7 +45,7 @@ final class RoutingSection {
     RoutingSection(
             Diagnostics diagnostics,
             ValueParser values,
-            Definitions definitions,
+            TrackerAndRuleLookup definitions,
             String kind,
             Function<String, ?> parse) {
         this.diagnostics = diagnostics;

@@ -9,7 +9,7 @@ import java.util.Optional;
 final class TrackBlocks {
     private final Diagnostics diagnostics;
     private final ValueParser values;
-    private final Definitions definitions;
+    private final TrackerAndRuleLookup definitions;
     private final List<Ignored> ignored = new ArrayList<>();
     private final List<Reference> scripts = new ArrayList<>();
     private final List<Reference> interfaces = new ArrayList<>();
@@ -22,7 +22,7 @@ final class TrackBlocks {
     /** One that keepalived does not track. */
     private record Ignored(String name, String why, Source source) {}
 
-    TrackBlocks(Diagnostics diagnostics, ValueParser values, Definitions definitions) {
+    TrackBlocks(Diagnostics diagnostics, ValueParser values, TrackerAndRuleLookup definitions) {
         this.definitions = definitions;
         this.diagnostics = diagnostics;
         this.values = values;

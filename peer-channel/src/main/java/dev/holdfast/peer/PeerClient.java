@@ -134,10 +134,11 @@ final class PeerClient implements AutoCloseable {
 
     private void converse(PeerConnection link) {
         Session mine = new Session(link, new ConcurrentHashMap<>());
+        // First: with the name and no failure, the state already says "connected".
+        session = mine;
         name = link.peer().name();
         failure = null;
         pauseNanos = limits.retryMin().toNanos();
-        session = mine;
         LOG.info("Peers: connected to {} at {}", name, PeerServer.text(address));
         RefusedException end = new RefusedException(PeerRefusal.CUT_OFF, "closed");
         try {

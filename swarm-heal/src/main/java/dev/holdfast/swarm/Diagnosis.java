@@ -201,7 +201,8 @@ public record Diagnosis(Reason reason, String detail, List<String> steps) {
 
     private static List<String> rejoinAsWorker(Known known, String nodeId) {
         return List.of(
-                "docker swarm join-token worker   # on a manager; go on only if it answers",
+                "docker node ls   # on a manager; go on only if it lists this node as Down, and the old address will not come back",
+                "docker swarm join-token worker   # on a manager",
                 "docker swarm leave --force   # stops the tasks of this host",
                 "docker swarm join --token TOKEN --advertise-addr " + address(known)
                         + " MANAGER:2377   # as printed there",

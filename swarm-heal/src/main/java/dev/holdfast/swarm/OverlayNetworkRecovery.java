@@ -6,6 +6,7 @@ import java.io.UncheckedIOException;
 import java.net.InetAddress;
 import java.time.Duration;
 import java.util.List;
+import java.util.Objects;
 import java.util.function.BooleanSupplier;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -30,6 +31,11 @@ final class OverlayNetworkRecovery {
 
     /** The pause between two calls to a stopped node. */
     private static final Duration RETRY = Duration.ofSeconds(10);
+
+    private static final String FILE = "revival.json";
+
+    /** What is on disk: the last raft index before the node was stopped; 0 if the agent can't read the raft log. */
+    private record LogEnd(long index) {}
 
     /**
      * A node that was stopped, until it leads again.
@@ -72,6 +78,8 @@ final class OverlayNetworkRecovery {
         if (!leadsAlone() || !mayAct.getAsBoolean()) {
             return accepted && isAlive(request, NETWORK_WITHIN);
         }
+        long index = ports.gateway().lastIndex();
+        folder.keep(FILE, new LogEnd(index));
         String id = journal.begin(new Plan.Act(
                 Action.REVIVE_NETWORK,
                 new Endpoint(request.advertiseAddress().getHostAddress(), request.port()).toString(),
@@ -81,11 +89,10 @@ final class OverlayNetworkRecovery {
         if (id == null) {
             return false;
         }
-        long index = ports.gateway().lastIndex();
-        // The journal and the raft log are on a disk that may have taken seconds.
+        // The disk may have taken seconds.
         if (!leadsAlone() || !mayAct.getAsBoolean()) {
             journal.end(id, Action.REVIVE_NETWORK, false, "cancelled right before the call");
-            return false;
+            return accepted && isAlive(request, NETWORK_WITHIN);
         }
         String answer = HealRecorder.describe(ports.gateway().reviveNetwork(request));
         ended = new Ended(
@@ -128,7 +135,8 @@ final class OverlayNetworkRecovery {
         if (before == null || node == null || address == null) {
             return;
         }
-        long index = ports.gateway().lastIndex();
+        long index = Objects.requireNonNullElse(folder.recall(FILE, LogEnd.class), new LogEnd(0))
+                .index();
         if (before.age().compareTo(REVIVAL_WITHIN) < 0) {
             ended = new Ended(
                     before.id(),
@@ -151,7 +159,9 @@ final class OverlayNetworkRecovery {
         }
         String answer = node.answer();
         // If the data is gone, somebody made the node leave, and a force would make an empty Swarm.
-        boolean left = node.index() > 0 && ports.gateway().lastIndex() == 0;
+        boolean left = seen.state() == SwarmState.INACTIVE
+                && node.index() > 0
+                && ports.gateway().lastIndex() == 0;
         boolean leads = seen.selfIsLeader();
         boolean due = retriedNanos == null || clock.nanos() - retriedNanos >= RETRY.toNanos();
         if (seen.state() == SwarmState.INACTIVE && !left && due) {

@@ -1,6 +1,7 @@
 package dev.holdfast.swarm;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.holdfast.swarm.EngineReplies.EngineInfo;
 import dev.holdfast.swarm.peer.AgentReport;
@@ -461,6 +462,23 @@ class SwarmHealerTest {
                 .filteredOn(line -> line.contains("\"event\":\"attempt\"") || line.contains("\"event\":\"retry\""))
                 .hasSameSizeAs(rig.forced);
         assertThat(rig.healer.status().state()).isEqualTo(SwarmState.HAS_LEADER);
+    }
+
+    /** If an operator has made the node leave, a force would make an empty Swarm. */
+    @ParameterizedTest
+    @CsvSource({"100, 2", "0, 1"})
+    void afterACrashInARevivalTheNodeIsStartedOnlyIfItsDataIsStillThere(long indexOnDisk, int forces) {
+        Rig rig = withADeadNetwork();
+        rig.lastIndex = 100;
+        rig.onRevive = () -> {
+            rig.engine = Swarms::inactive;
+            throw new InternalError("the agent is killed");
+        };
+        assertThatThrownBy(() -> rig.runSeconds(600)).isInstanceOf(InternalError.class);
+        rig.lastIndex = indexOnDisk;
+        rig.newHealer(HealMode.GUARDED);
+        rig.runSeconds(60);
+        assertThat(rig.forced).hasSize(forces);
     }
 
     /** The engine is behind tcp://, so the agent can't see whether an operator made the node leave meanwhile. */

@@ -98,6 +98,9 @@ public final class OnceKeeper implements PeerRequestHandler, AutoCloseable {
     /** Whether the last answer came from this host's own engine. */
     private boolean manager;
 
+    /** Whether the leader's last answer listed this node as lost. */
+    private boolean givenUp;
+
     /** The agents that have asked the leader for this one. */
     private final Set<String> helpers = new HashSet<>();
 
@@ -226,12 +229,12 @@ public final class OnceKeeper implements PeerRequestHandler, AutoCloseable {
 
     /** {@return whether the leader is silent, or has given this node up} */
     private synchronized boolean isCutOff() {
-        long now = clock.sinceBoot().toMillis();
-        return answered && (now - policy.heard() >= SILENT || now >= policy.until());
+        return answered && (givenUp || clock.sinceBoot().toMillis() - policy.heard() >= SILENT);
     }
 
     private synchronized Known apply(long asked, @Nullable TaskAssignments word) {
         answered |= word != null;
+        givenUp = word == null ? givenUp : word.isLost();
         OncePolicy.Step step =
                 policy.next(asked, word, running, task -> !task.paused() && still.contains(task.container()));
         List<TaskContainer> guarded = answered ? step.guarded() : List.of();

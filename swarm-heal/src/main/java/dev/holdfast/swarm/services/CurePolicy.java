@@ -136,7 +136,8 @@ public final class CurePolicy {
         boolean leaderUnknown =
                 seen.state() == SwarmState.WORKER && !health.readyNodes().contains(seen.nodeId());
         if (network && (!canRestart || leaderUnknown)) {
-            return new Plan.Refuse(Reason.NETWORK_DEAD, "restart the engine: systemctl restart docker");
+            String first = leaderUnknown ? "if docker node ls answers on a manager, " : "";
+            return new Plan.Refuse(Reason.NETWORK_DEAD, first + "restart the engine: systemctl restart docker");
         }
         if (network && isNeeded(seen)) {
             return new Plan.Refuse(Reason.WOULD_LOSE_QUORUM, "when this host's engine restarts");

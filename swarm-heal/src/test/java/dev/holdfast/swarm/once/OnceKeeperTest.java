@@ -105,10 +105,21 @@ class OnceKeeperTest {
         hasLeader = false;
         lookAfter(20_000);
         keeper = keeper();
+        now += 4_000;
         started = true;
         keeper.guardNewContainers();
         assertThat(guarded).containsExactly("db");
         assertThat(until).isLessThanOrEqualTo(now);
+    }
+
+    @Test
+    void anAgentThatRestartsAfterACrashWaitsForTheFirstAnswer() {
+        lookAfter(0);
+        now += 60_000;
+        keeper = keeper();
+        now += 1_000;
+        keeper.guardNewContainers();
+        assertThat(until).isGreaterThan(now);
     }
 
     @Test

@@ -417,7 +417,9 @@ class ServiceWatcherTest {
         SwarmSnapshot worker =
                 new SwarmSnapshot(SwarmState.WORKER, "", null, "n2", "10.0.0.2", List.of(), List.of(), null, 0);
         assertThat(CurePolicy.decide(health, worker, HealMode.GUARDED, true, _ -> 0, _ -> "", clock.nanos()))
-                .isEqualTo(new Plan.Refuse(Reason.NETWORK_DEAD, "restart the engine: systemctl restart docker"));
+                .isEqualTo(new Plan.Refuse(
+                        Reason.NETWORK_DEAD,
+                        "if docker node ls answers on a manager, restart the engine: systemctl restart docker"));
         answering.add("10.0.0.2");
         clock.advance(ServiceWatcher.EVERY);
         pollAsWorker();

@@ -4,7 +4,7 @@ import dev.holdfast.vrrp.engine.spec.VirtualRule;
 import java.util.Optional;
 
 /** What a keepalived.conf has defined so far: scripts, files and processes for those who track them, and priorities of rules. */
-interface Definitions {
+interface TrackerAndRuleLookup {
     /**
      * Why keepalived does not track one; empty if it does.
      *
