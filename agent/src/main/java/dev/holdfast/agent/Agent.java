@@ -28,7 +28,10 @@ import dev.holdfast.agent.track.Trackers;
 import dev.holdfast.config.report.ConfigException;
 import dev.holdfast.config.report.ConfigFault;
 import dev.holdfast.config.report.ConfigWarning;
+import dev.holdfast.swarm.HealStatus;
+import dev.holdfast.swarm.Manager;
 import dev.holdfast.swarm.StateFolder;
+import dev.holdfast.swarm.peer.AgentReport;
 import dev.holdfast.swarm.peer.Peers;
 import dev.holdfast.vrrp.engine.VrrpEngine;
 import dev.holdfast.vrrp.engine.spec.InstanceSpec;
@@ -98,6 +101,7 @@ public final class Agent {
     private final LatestSwarmSnapshot swarmPolls = new LatestSwarmSnapshot();
     private final StatusViews views;
     private final FirewallProbes probes;
+    private final HttpGoodbyes goodbyes = new HttpGoodbyes(this::managers, System::nanoTime);
     private final StatusPageFeed cluster;
     private final ServerSentEvents streams;
     private final Lazy<HttpPages> pages;
@@ -127,7 +131,8 @@ public final class Agent {
         this.views = new StatusViews(this::status, () -> this.config, swarmPolls, stateDir);
         this.cluster = new StatusPageFeed(views);
         this.streams = new ServerSentEvents(cluster);
-        this.pages = new Lazy<>(() -> new HttpPages(views, cluster, probes, () -> this.config, () -> applied));
+        this.pages =
+                new Lazy<>(() -> new HttpPages(views, cluster, probes, goodbyes, () -> this.config, () -> applied));
         this.trackers = new Trackers(this::tracked, swarmPolls);
         this.transitions = new TransitionLog(timeline, mastership, trackers, this::publish);
         this.priorityChanges = new PriorityLog(transitions::state, events::publish);
@@ -139,7 +144,17 @@ public final class Agent {
                 mastership,
                 new SwarmTimeline(swarmPolls, timeline),
                 this::otherAgents,
-                managers -> probe.get().ask(managers));
+                new Peers.PublicStatusProbe() {
+                    @Override
+                    public List<AgentReport> ask(List<Manager> managers) {
+                        return probe.get().ask(managers);
+                    }
+
+                    @Override
+                    public @Nullable String expectedBack(Manager manager, long lostNanos) {
+                        return goodbyes.expectedBack(manager, lostNanos);
+                    }
+                });
         this.peers = new PeerChannelWiring(mastership::isMaster, swarm::healer, swarm::answer, stateDir);
     }
 
@@ -194,7 +209,9 @@ public final class Agent {
         events.writeTo(config.vrrp().fifo());
         events.serve(runDir.listen(RunDir.eventSocket(runDir.path())));
         control = ControlServer.open(
-                runDir, ControlCommands.handlers(views, () -> config, engine, swarm, swarmPolls, peers, probes));
+                runDir,
+                ControlCommands.handlers(
+                        views, () -> config, engine, swarm, swarmPolls, peers, probes, this::handedOver));
         stateFile = new StateFile(
                 runDir.path(),
                 () -> StateFile.lines(
@@ -353,6 +370,7 @@ public final class Agent {
     public synchronized void stop() {
         LOG.info("Leaving");
         trackers.close();
+        List<Manager> managers = managers();
         // An agent that is stopping must not force a Swarm.
         swarm.close();
         peers.close();
@@ -363,6 +381,7 @@ public final class Agent {
         }
         applied = false;
         views.close();
+        sayGoodbye(HttpGoodbyes.SHUTDOWN, managers);
         try {
             notifier.close(LAST_HOOKS_LIMIT);
         } catch (InterruptedException e) {
@@ -395,6 +414,22 @@ public final class Agent {
     public void hurry() {
         LOG.info("Not waiting for a successor any longer");
         CompletableFuture<Void> _ = engine.stop();
+    }
+
+    private List<Manager> managers() {
+        return swarm.status().map(HealStatus::managers).orElse(List.of());
+    }
+
+    private void handedOver() {
+        peers.announceHandOver();
+        sayGoodbye(HttpGoodbyes.HANDOVER, managers());
+    }
+
+    /** The channel has its own goodbye. */
+    private void sayGoodbye(String kind, List<Manager> managers) {
+        if (!config.peers().isOn() && managers.size() > 1) {
+            HttpGoodbyes.say(kind, managers, config.http().listen().getPort());
+        }
     }
 
     private boolean isHttpOpen() {

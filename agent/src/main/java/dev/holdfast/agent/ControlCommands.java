@@ -32,7 +32,8 @@ final class ControlCommands {
             SwarmSupervisor swarm,
             LatestSwarmSnapshot swarmPolls,
             PeerChannelWiring peers,
-            FirewallProbes probes) {
+            FirewallProbes probes,
+            Runnable handedOver) {
         Map<String, ControlServer.Handler> commands =
                 new HashMap<>(new HealCommandHandler(swarm::healer, swarm::managers).handlers());
         commands.put("status", _ -> required(views.own()));
@@ -55,7 +56,7 @@ final class ControlCommands {
                         required(views.all()),
                         (local, remote, request) -> askToProbe(config.get(), local, remote, request)));
         commands.put("whatif", request -> whatIf(request.path("lose").asText(), views, config.get(), swarm));
-        commands.put("handover", new HandoverHandler(engine::handOver, peers::announceHandOver)::handle);
+        commands.put("handover", new HandoverHandler(engine::handOver, handedOver)::handle);
         return commands;
     }
 

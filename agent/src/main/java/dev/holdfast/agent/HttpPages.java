@@ -1,5 +1,6 @@
 package dev.holdfast.agent;
 
+import com.fasterxml.jackson.databind.node.JsonNodeFactory;
 import dev.holdfast.agent.config.HoldfastConfig;
 import dev.holdfast.agent.doctor.FirewallProbes;
 import dev.holdfast.agent.http.HttpApi.Pages;
@@ -17,6 +18,7 @@ final class HttpPages implements Pages {
     private final StatusViews views;
     private final StatusPageFeed cluster;
     private final FirewallProbes probes;
+    private final HttpGoodbyes goodbyes;
     private final Supplier<HoldfastConfig> config;
     private final BooleanSupplier ready;
     private final Lazy<AgentMetrics> metrics;
@@ -26,11 +28,13 @@ final class HttpPages implements Pages {
             StatusViews views,
             StatusPageFeed cluster,
             FirewallProbes probes,
+            HttpGoodbyes goodbyes,
             Supplier<HoldfastConfig> config,
             BooleanSupplier ready) {
         this.views = views;
         this.cluster = cluster;
         this.probes = probes;
+        this.goodbyes = goodbyes;
         this.config = config;
         this.ready = ready;
         this.metrics = new Lazy<>(() -> new AgentMetrics(
@@ -68,7 +72,17 @@ final class HttpPages implements Pages {
     @Override
     public Page hosts(InetAddress from, String node) {
         views.hosts().heard(from, node);
+        if (!node.isEmpty()) {
+            goodbyes.isBack(from);
+        }
         return json(views.hosts().tell(config.get().node()));
+    }
+
+    @Override
+    public Page goodbye(InetAddress from, String kind) {
+        goodbyes.heard(from, kind);
+        return json(
+                JsonNodeFactory.instance.objectNode().put("node", config.get().node()));
     }
 
     @Override

@@ -135,6 +135,28 @@ class SwarmMatrixSoakTest {
         });
     }
 
+    /** Without the channel. */
+    @Test
+    void aHostThatShutsDownIsExpectedBack(Lab lab) throws Exception {
+        run("quorum lost by a shutdown, with patience", lab, Setup.of(2), trial -> {
+            Dockerd leaving = trial.manager(2);
+            Dockerd survivor = trial.manager(1);
+            trial.configure(survivor, "heal.patience = 10m");
+            trial.agent(leaving).terminate();
+            leaving.stop();
+            leaving.host().link().cut();
+            Await.until(
+                    "m1 to expect m2 back",
+                    SwarmTrial.REUNION,
+                    () -> trial.agent(survivor).command("heal", "status").contains("was shut down"));
+            trial.giveForcesTheirTime();
+            leaving.host().link().mend();
+            trial.powerOn(List.of(leaving));
+            trial.assertWholeAgain(Instant.now());
+            trial.assertForces(0);
+        });
+    }
+
     static Stream<Partition> partitions() {
         return Partition.all();
     }

@@ -227,6 +227,7 @@ final class HealCycle {
         for (Manager manager : engine.membership().others()) {
             Endpoint there = manager.endpoint();
             String why = there == null ? null : agents.get(ports.peers().beside(there));
+            why = why != null ? why : ports.statuses().expectedBack(manager, lostNanos);
             if (why != null) {
                 expected.put(manager.id(), why);
             }

@@ -153,6 +153,8 @@ public final class HttpApi implements AutoCloseable {
                 send(exchange, (exchange.asked("Prefer").equals("return=minimal") ? minimalStatus : status).get());
             case "/api/v1/cluster" -> send(exchange, cluster.get());
             case "/api/v1/hosts" -> send(exchange, pages.hosts(exchange.from(), exchange.asked("Holdfast-Node")));
+            case "/api/v1/goodbye" ->
+                send(exchange, pages.goodbye(exchange.from(), exchange.asked("Holdfast-Goodbye")));
             case "/api/v1/probe" ->
                 send(exchange, pages.probe(exchange.local(), exchange.from(), exchange.asked("Holdfast-Probe")));
             case "/api/v1/events" -> send(exchange, new Pages.Page(200, "text/event-stream", ""));
@@ -231,6 +233,9 @@ public final class HttpApi implements AutoCloseable {
          * @param node the client's node name if it is an agent; otherwise empty
          */
         Page hosts(InetAddress from, String node);
+
+        /** {@code /api/v1/goodbye}: another agent says that its host leaves on purpose. */
+        Page goodbye(InetAddress from, String kind);
 
         /** {@code /api/v1/cluster}: JSON, the status of all agents. */
         Page cluster();

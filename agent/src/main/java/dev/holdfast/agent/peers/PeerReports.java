@@ -14,14 +14,14 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /** Keeps the latest report of each agent, and which agents are temporarily away. */
-final class PeerReports {
+public final class PeerReports {
     /** More agents than any cluster has. Anyone with the secret could invent unlimited names. */
     private static final int MOST = 256;
 
     private static final Duration ON_ITS_WAY = Duration.ofSeconds(1);
 
     /** A host can take several minutes to shut down, mainly because of its Docker engine. */
-    private static final Duration GOODBYE_LASTS = Duration.ofMinutes(5);
+    public static final Duration GOODBYE_LASTS = Duration.ofMinutes(5);
 
     /** An engine is usually back within this time after an upgrade or restart. */
     private static final Duration ENGINE_RETURNS = Duration.ofMinutes(3);

@@ -59,6 +59,11 @@ class HttpApiTest {
         }
 
         @Override
+        public Page goodbye(InetAddress from, String kind) {
+            return new Page(200, "application/json", "{}");
+        }
+
+        @Override
         public Page probe(InetAddress local, InetAddress from, String request) {
             return status();
         }

@@ -5,6 +5,7 @@ import dev.holdfast.swarm.Manager;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
+import org.jspecify.annotations.Nullable;
 
 /** The other agents, as healing sees them. Every method may be called from any thread. */
 public interface Peers {
@@ -104,5 +105,10 @@ public interface Peers {
          * @param managers who is to be asked besides the agents that are known anyway
          */
         List<AgentReport> ask(List<Manager> managers);
+
+        /** {@return why a manager is expected back, if its agent has said goodbye over HTTP; otherwise null} */
+        default @Nullable String expectedBack(Manager manager, long lostNanos) {
+            return null;
+        }
     }
 }

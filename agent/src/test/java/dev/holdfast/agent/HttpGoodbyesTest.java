@@ -1,0 +1,45 @@
+package dev.holdfast.agent;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.holdfast.swarm.Endpoint;
+import dev.holdfast.swarm.Manager;
+import java.net.InetAddress;
+import java.time.Duration;
+import java.util.List;
+import org.junit.jupiter.api.Test;
+
+class HttpGoodbyesTest {
+    private static final InetAddress THERE = InetAddress.ofLiteral("10.0.0.2");
+    private static final Manager MANAGER = new Manager("m2", "b", new Endpoint("10.0.0.2", 2377), "", false);
+
+    private final HttpGoodbyes goodbyes = new HttpGoodbyes(() -> List.of(MANAGER), () -> 0);
+
+    @Test
+    void aGoodbyeExplainsALossWithinFiveMinutes() {
+        goodbyes.heard(THERE, HttpGoodbyes.SHUTDOWN);
+        assertThat(goodbyes.expectedBack(MANAGER, Duration.ofMinutes(5).toNanos()))
+                .isEqualTo("was shut down");
+        assertThat(goodbyes.expectedBack(MANAGER, Duration.ofMinutes(6).toNanos()))
+                .isNull();
+    }
+
+    @Test
+    void anAgentThatRunsAgainTakesBackItsShutdownButNotItsHandOver() {
+        goodbyes.heard(THERE, HttpGoodbyes.SHUTDOWN);
+        goodbyes.isBack(THERE);
+        assertThat(goodbyes.expectedBack(MANAGER, 0)).isNull();
+        goodbyes.heard(THERE, HttpGoodbyes.HANDOVER);
+        goodbyes.isBack(THERE);
+        assertThat(goodbyes.expectedBack(MANAGER, 0)).isEqualTo("has handed its address over");
+    }
+
+    @Test
+    void strangersAndUnknownWordsDoNotCount() {
+        goodbyes.heard(InetAddress.ofLiteral("10.0.0.9"), HttpGoodbyes.SHUTDOWN);
+        goodbyes.heard(THERE, "lunch");
+        assertThat(goodbyes.expectedBack(MANAGER, 0)).isNull();
+        assertThat(goodbyes.expectedBack(new Manager("m9", "", new Endpoint("10.0.0.9", 2377), "", false), 0))
+                .isNull();
+    }
+}
