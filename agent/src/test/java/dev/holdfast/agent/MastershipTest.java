@@ -9,19 +9,20 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.OptionalLong;
 import java.util.concurrent.atomic.AtomicLong;
-import java.util.function.Consumer;
 import org.junit.jupiter.api.Test;
 
 class MastershipTest {
     private final AtomicLong clock = new AtomicLong();
     private final List<String> heard = new ArrayList<>();
     private final Mastership mastership = new Mastership(clock::get);
-    private final Consumer<OptionalLong> follower =
-            since -> heard.add(since.isPresent() ? "MASTER since " + since.getAsLong() : "not MASTER");
+
+    private void hear(OptionalLong since) {
+        heard.add(since.isPresent() ? "MASTER since " + since.getAsLong() : "not MASTER");
+    }
 
     @Test
     void masterOfAnyInstanceCountsFromTheFirstToTheLast() {
-        mastership.follow(follower);
+        mastership.follow(this::hear);
         enter(10, "eth0", VrrpState.BACKUP);
         enter(20, "eth0", VrrpState.MASTER);
         enter(30, "eth1", VrrpState.MASTER);
@@ -38,13 +39,13 @@ class MastershipTest {
     void aLateFollowerHearsSinceWhen() {
         enter(20, "eth0", VrrpState.MASTER);
         clock.set(500);
-        mastership.follow(follower);
+        mastership.follow(this::hear);
         assertThat(heard).containsExactly("MASTER since 20");
     }
 
     @Test
     void whoNoLongerFollowsHearsNothing() {
-        mastership.follow(follower);
+        mastership.follow(this::hear);
         mastership.unfollow();
         enter(20, "eth0", VrrpState.MASTER);
         assertThat(heard).containsExactly("not MASTER");
