@@ -2,12 +2,15 @@ package dev.holdfast.agent;
 
 import dev.holdfast.agent.peers.PeerReports;
 import dev.holdfast.swarm.Endpoint;
+import dev.holdfast.swarm.LocalAddresses;
 import dev.holdfast.swarm.Manager;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
@@ -25,17 +28,15 @@ final class HttpGoodbyes {
     static final String SHUTDOWN = "shutdown";
     static final String HANDOVER = "handover";
 
-    private static final Map<String, String> REASONS =
-            Map.of(SHUTDOWN, "was shut down", HANDOVER, "has handed its address over");
     private static final Duration LIMIT = Duration.ofSeconds(1);
     private static final int BUDGET = 64 << 10;
     private static final Logger LOG = LoggerFactory.getLogger(HttpGoodbyes.class);
 
-    private record Goodbye(String kind, long atNanos) {}
+    private record Goodbye(InetAddress from, String kind) {}
 
     private final Supplier<List<Manager>> managers;
     private final LongSupplier nanos;
-    private final Map<InetAddress, Goodbye> heard = new ConcurrentHashMap<>();
+    private final Map<Goodbye, Long> heard = new ConcurrentHashMap<>();
 
     /** @param managers as the last leader listed them */
     HttpGoodbyes(Supplier<List<Manager>> managers, LongSupplier nanos) {
@@ -43,44 +44,57 @@ final class HttpGoodbyes {
         this.nanos = nanos;
     }
 
-    /** Tells these managers, all at once. Blocks for a second at most. */
+    /** Tells the other managers, all at once, if this host is one. Blocks for a second at most. */
     static void say(String kind, List<Manager> managers, int port) {
         AgentHttpClient client = new AgentHttpClient(LIMIT, BUDGET, managers.size());
+        List<InetAddress> addresses = managers.stream()
+                .map(HttpGoodbyes::addressOf)
+                .filter(Objects::nonNull)
+                .toList();
+        // The others know this host by its address in the Swarm, which need not be the one that the kernel would
+        // choose.
+        InetAddress own = addresses.stream()
+                .filter(LocalAddresses.ofThisHost().current()::contains)
+                .findFirst()
+                .orElse(null);
         try (ExecutorService threads = Executors.newVirtualThreadPerTaskExecutor()) {
-            for (Manager manager : managers) {
-                InetAddress address = addressOf(manager);
-                if (address != null) {
-                    threads.execute(() -> {
+            addresses.stream()
+                    .filter(address -> own != null && !address.equals(own))
+                    .forEach(address -> threads.execute(() -> {
                         try {
-                            client.get(address, port, "/api/v1/goodbye", "Holdfast-Goodbye: " + kind);
+                            client.get(own, address, port, "/api/v1/goodbye", "Holdfast-Goodbye: " + kind);
                         } catch (IOException e) {
                             LOG.debug("{} did not hear the goodbye: {}", address, e.toString());
                         }
-                    });
-                }
-            }
+                    }));
         }
     }
 
     void heard(InetAddress from, String kind) {
-        if (REASONS.containsKey(kind) && managers.get().stream().anyMatch(one -> from.equals(addressOf(one)))) {
-            heard.put(from, new Goodbye(kind, nanos.getAsLong()));
+        if (Set.of(SHUTDOWN, HANDOVER).contains(kind)
+                && managers.get().stream().anyMatch(one -> from.equals(addressOf(one)))) {
+            heard.put(new Goodbye(from, kind), nanos.getAsLong());
         }
     }
 
     /** The agent at that address runs again, so a loss from now on is no planned one. */
     void isBack(InetAddress from) {
-        heard.computeIfPresent(from, (_, last) -> last.kind().equals(SHUTDOWN) ? null : last);
+        heard.remove(new Goodbye(from, SHUTDOWN));
     }
 
     /** {@return why the manager is expected back; null unless it said goodbye shortly before the leader was lost} */
     @Nullable
     String expectedBack(Manager manager, long lostNanos) {
+        if (said(manager, SHUTDOWN, lostNanos)) {
+            return "was shut down";
+        }
+        return said(manager, HANDOVER, lostNanos) ? "has handed its address over" : null;
+    }
+
+    private boolean said(Manager manager, String kind, long lostNanos) {
         InetAddress address = addressOf(manager);
-        Goodbye last = address == null ? null : heard.get(address);
-        return last == null || lostNanos - last.atNanos() > PeerReports.GOODBYE_LASTS.toNanos()
-                ? null
-                : REASONS.get(last.kind());
+        Long at = address == null ? null : heard.get(new Goodbye(address, kind));
+        return at != null && lostNanos - at <= PeerReports.GOODBYE_LASTS.toNanos();
     }
 
     private static @Nullable InetAddress addressOf(Manager manager) {

@@ -30,6 +30,7 @@ class HttpGoodbyesTest {
         goodbyes.isBack(THERE);
         assertThat(goodbyes.expectedBack(MANAGER, 0)).isNull();
         goodbyes.heard(THERE, HttpGoodbyes.HANDOVER);
+        goodbyes.heard(THERE, HttpGoodbyes.SHUTDOWN);
         goodbyes.isBack(THERE);
         assertThat(goodbyes.expectedBack(MANAGER, 0)).isEqualTo("has handed its address over");
     }

@@ -181,7 +181,7 @@ final class OverlayNetworkRecovery {
         }
     }
 
-    /** Asks over the channel and over plain HTTP: a lie can only prevent a force. */
+    /** Asks over the channel and over plain HTTP: a lie can only prevent a force. Leaders of other Swarms do not count. */
     private boolean hasLeaderElsewhere() {
         List<Manager> before;
         try {
@@ -192,9 +192,11 @@ final class OverlayNetworkRecovery {
         } catch (IOException e) {
             before = List.of();
         }
+        List<String> ids = before.stream().map(Manager::id).toList();
         return Stream.concat(
                         ports.peers().heardWithin(SwarmSnapshot.MAX_AGE, clock.nanos()).stream(),
                         ports.statuses().ask(before).stream())
+                .filter(report -> engine.isSameCluster(report) || ids.contains(report.nodeId()))
                 .anyMatch(report -> report.state() == SwarmState.HAS_LEADER);
     }
 }

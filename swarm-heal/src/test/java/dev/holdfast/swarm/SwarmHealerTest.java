@@ -481,6 +481,32 @@ class SwarmHealerTest {
         assertThat(rig.forced).hasSize(forces);
     }
 
+    @ParameterizedTest
+    @CsvSource({"true, 1", "false, 2"})
+    void aStoppedNodeIsNotForcedBesideALeaderOfItsOwnSwarm(boolean sameSwarm, int forces) {
+        Rig rig = withADeadNetwork();
+        rig.lastIndex = 100;
+        rig.onRevive = () -> {
+            rig.engine = Swarms::inactive;
+            Swarms.managers(2, 0).forEach(manager -> rig.answering.add(manager.endpoint()));
+            rig.told = manager -> new AgentReport(
+                    "other",
+                    false,
+                    SwarmState.HAS_LEADER,
+                    0,
+                    sameSwarm ? manager.id() : "x",
+                    "",
+                    "x",
+                    "x",
+                    StateVersion.NONE,
+                    true,
+                    false,
+                    null);
+        };
+        rig.runSeconds(120);
+        assertThat(rig.forced).hasSize(forces);
+    }
+
     /** The engine is behind tcp://, so the agent can't see whether an operator made the node leave meanwhile. */
     @Test
     void withoutTheRaftLogAStoppedNodeIsCalledOnlyForAMinute() {
