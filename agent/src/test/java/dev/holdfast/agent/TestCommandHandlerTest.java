@@ -45,8 +45,8 @@ class TestCommandHandlerTest {
         Instant old = Instant.now().minusSeconds(400);
         String status = """
                 {"agents":[{},
-                 {"status":{"node":"b","swarm":{"services":{"faults":%s,"checkedAt":"%s"}}}},
-                 {"status":{"node":"c","swarm":{"services":{"faults":[],"checkedAt":"%s"}}}}]}""";
+                 {"address":"10.0.0.2","status":{"node":"b","swarm":{"services":{"faults":%s,"checkedAt":"%s"}}}},
+                 {"address":"10.0.0.3","status":{"node":"c","swarm":{"services":{"faults":[],"checkedAt":"%s"}}}}]}""";
         Deque<ObjectNode> answers = new ArrayDeque<>();
         for (String text : List.of(
                 status.formatted("[]", old, old),
