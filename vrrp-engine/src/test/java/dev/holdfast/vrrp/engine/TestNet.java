@@ -1,5 +1,6 @@
 package dev.holdfast.vrrp.engine;
 
+import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import dev.holdfast.vrrp.engine.ffi.NetworkNamespace;
@@ -112,6 +113,11 @@ final class TestNet implements AutoCloseable {
             on(host, "sysctl -qw net.ipv6.conf.all.accept_dad=0 net.ipv6.conf.eth0.accept_dad=0");
             on(host, "sysctl -qw net.ipv6.conf.all.disable_ipv6=0 net.ipv6.conf.eth0.disable_ipv6=0");
             on(host, "ip addr add fd00:77::" + host + "/64 dev eth0 nodad");
+        }
+        // The kernel adds the link-local address in the background.
+        for (int host : hosts) {
+            await().until(() ->
+                    on(host, "ip -6 addr show dev eth0 scope link -tentative").contains("fe80:"));
         }
     }
 
