@@ -283,8 +283,7 @@
               <arg>--should-stop=ifError=FLOW</arg>
               <arg>-Xlint:all,-processing,-serial,-restricted,-classfile</arg>
               <arg>-Werror</arg>
-              <!-- MixedMutabilityReturnType asks for Guava's collections. -->
-              <arg>-Xplugin:ErrorProne -Xep:MixedMutabilityReturnType:OFF -XepDisableWarningsInGeneratedCode -Xep:NullAway:ERROR -XepOpt:NullAway:OnlyNullMarked=true -XepOpt:NullAway:JSpecifyMode=true -Xep:ReturnValueIgnored:ERROR</arg>
+              <arg>-Xplugin:ErrorProne -XepDisableWarningsInGeneratedCode -Xep:NullAway:ERROR -XepOpt:NullAway:OnlyNullMarked=true -XepOpt:NullAway:JSpecifyMode=true -Xep:ReturnValueIgnored:ERROR</arg>
             </compilerArgs>
             <annotationProcessorPaths>
               <path>

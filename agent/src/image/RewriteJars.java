@@ -40,7 +40,7 @@ import java.util.stream.Stream;
  *   <li>Of some large libraries only the classes stay that the other jars name, directly or through each other.
  *   <li>picocli is compiled for Java 5, and an AOT cache takes no classes that old. They get the stack maps of Java 8.
  *   <li>HttpClient would keep ten thousand domains in memory, for cookies that no Docker engine sends. The list is left out.
- *   <li>SLF4J loads a named provider with its own class loader, and has none on the boot class path. It gets the system's.
+ *   <li>SLF4J uses the system class loader to load our provider. Its own loader is null on the boot class path.
  *   <li>logback stays as it is, because its licence sets conditions for changed copies.
  * </ul>
  */

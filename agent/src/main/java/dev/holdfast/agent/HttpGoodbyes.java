@@ -51,15 +51,17 @@ final class HttpGoodbyes {
                 .map(HttpGoodbyes::addressOf)
                 .filter(Objects::nonNull)
                 .toList();
-        // The others know this host by its address in the Swarm, which need not be the one that the kernel would
-        // choose.
+        // The others accept only our address in the Swarm. The kernel might choose another one.
         InetAddress own = addresses.stream()
                 .filter(LocalAddresses.ofThisHost().current()::contains)
                 .findFirst()
                 .orElse(null);
+        if (own == null) {
+            return;
+        }
         try (ExecutorService threads = Executors.newVirtualThreadPerTaskExecutor()) {
             addresses.stream()
-                    .filter(address -> own != null && !address.equals(own))
+                    .filter(address -> !address.equals(own))
                     .forEach(address -> threads.execute(() -> {
                         try {
                             client.get(own, address, port, "/api/v1/goodbye", "Holdfast-Goodbye: " + kind);
@@ -77,8 +79,8 @@ final class HttpGoodbyes {
         }
     }
 
-    /** The agent at that address runs again, so a loss from now on is no planned one. */
-    void isBack(InetAddress from) {
+    /** The agent at that address runs again, so its next loss is not a planned one. */
+    void forgetShutdown(InetAddress from) {
         heard.remove(new Goodbye(from, SHUTDOWN));
     }
 

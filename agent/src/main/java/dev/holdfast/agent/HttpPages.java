@@ -73,7 +73,7 @@ final class HttpPages implements Pages {
     public Page hosts(InetAddress from, String node) {
         views.hosts().heard(from, node);
         if (!node.isEmpty()) {
-            goodbyes.isBack(from);
+            goodbyes.forgetShutdown(from);
         }
         return json(views.hosts().tell(config.get().node()));
     }

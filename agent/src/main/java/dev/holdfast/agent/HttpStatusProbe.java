@@ -95,7 +95,7 @@ final class HttpStatusProbe implements PublicStatusProbe {
                     reports.add(report(status, own ? address : ""));
                 }
             });
-            return reports;
+            return List.copyOf(reports);
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
             return List.of();

@@ -27,11 +27,11 @@ class HttpGoodbyesTest {
     @Test
     void anAgentThatRunsAgainTakesBackItsShutdownButNotItsHandOver() {
         goodbyes.heard(THERE, HttpGoodbyes.SHUTDOWN);
-        goodbyes.isBack(THERE);
+        goodbyes.forgetShutdown(THERE);
         assertThat(goodbyes.expectedBack(MANAGER, 0)).isNull();
         goodbyes.heard(THERE, HttpGoodbyes.HANDOVER);
         goodbyes.heard(THERE, HttpGoodbyes.SHUTDOWN);
-        goodbyes.isBack(THERE);
+        goodbyes.forgetShutdown(THERE);
         assertThat(goodbyes.expectedBack(MANAGER, 0)).isEqualTo("has handed its address over");
     }
 

@@ -210,7 +210,7 @@ final class IncludeFiles {
         Path listed = folder.toString().isEmpty() ? Path.of(".") : folder;
         // Open only folders: opening a FIFO can block forever.
         if (!Files.isDirectory(listed)) {
-            return found;
+            return List.of();
         }
         try (DirectoryStream<Path> entries = Files.newDirectoryStream(listed)) {
             PathMatcher matcher = FileSystems.getDefault()
@@ -230,6 +230,6 @@ final class IncludeFiles {
             return List.of();
         }
         found.sort(null);
-        return found;
+        return List.copyOf(found);
     }
 }

@@ -21,10 +21,7 @@ import org.slf4j.LoggerFactory;
  *
  * <p>The clock starts when an answer is physically possible: when the hosts that are left have a leader, which alone can replace tasks; when the link
  * is up; or when the engine answers. It stops at the end of the last gap, because a returned host first answers with old tasks that Swarm is about
- * to stop.
- *
- * <p>A manager that returns makes the others elect again, for a time that raft chooses at random. The clock pauses during such an election, but only
- * while every name and port answers. The table names the time of each election separately.
+ * to stop. The table names the time of an election separately.
  */
 @EndToEnd
 @Tag("soak")
@@ -102,11 +99,11 @@ class ServicesRecoverSoakTest {
                 case QUORUM_LOSS -> {
                     QuorumLoss.loseForGood(trial, others);
                     forces++;
-                    measure("meanwhile", List.of(engine), engine);
+                    measure("meanwhile", List.of(engine));
                     others.forEach(other -> other.host().link().mend());
                 }
             }
-            measure("back", trial.managers(), kind == Kind.QUORUM_LOSS ? engine : others.getFirst());
+            measure("back", trial.managers());
             trial.assertForces(forces);
         }
 
@@ -117,28 +114,24 @@ class ServicesRecoverSoakTest {
                     "{} took {} s",
                     name("election"),
                     trial.took(name("election"), lost).toSeconds());
-            measure("meanwhile", others, others.getFirst());
+            measure("meanwhile", others);
         }
 
         private String name(String phase) {
             return "#%d %s %s (%s)".formatted(number, engine.host().name(), kind.text, phase);
         }
 
-        /** @param stayed an engine that was there all the time */
-        private void measure(String phase, List<Dockerd> present, Dockerd stayed) {
+        private void measure(String phase, List<Dockerd> present) {
             String name = name(phase);
             Instant start = Instant.now();
-            Duration lastGap = Duration.ZERO;
-            Duration time = Duration.ZERO;
-            Duration election = Duration.ZERO;
+            Instant lastGap = start;
             Instant lastChange = start;
             Duration without = Duration.ZERO;
             List<String> before = List.of();
             while (Instant.now().isBefore(lastChange.plus(STEADY))) {
                 Instant asked = Instant.now();
                 List<String> silent = ServiceClient.unanswered(trial.cluster(), present);
-                List<Swarm.Node> nodes = Swarm.nodes(stayed);
-                boolean settled = isSettled(nodes, present);
+                boolean settled = isSettled(present);
                 if (!silent.equals(before)) {
                     LOG.info(
                             "{} in {}: no full answer from {}",
@@ -149,35 +142,24 @@ class ServicesRecoverSoakTest {
                 before = silent;
                 SwarmTrial.pass(Duration.ofSeconds(1));
                 Instant now = Instant.now();
-                if (!silent.isEmpty()) {
-                    without = without.plus(Duration.between(asked, now));
-                    lastGap = Duration.between(start, now);
-                    time = lastGap.minus(election);
-                } else if (nodes.isEmpty()) {
-                    election = election.plus(Duration.between(asked, now));
-                }
+                without = silent.isEmpty() ? without : without.plus(Duration.between(asked, now));
+                lastGap = silent.isEmpty() ? lastGap : now;
                 lastChange = silent.isEmpty() && settled ? lastChange : now;
                 assertThat(now).as("%s: %s", name, silent).isBefore(start.plus(GIVE_UP));
             }
-            LOG.info(
-                    "{} took {} s, {} s of them without a full answer, and {} s with elections",
-                    name,
-                    time.toSeconds(),
-                    without.toSeconds(),
-                    lastGap.toSeconds());
+            Duration time = Duration.between(start, lastGap);
+            LOG.info("{} took {} s, {} s of them without a full answer", name, time.toSeconds(), without.toSeconds());
             trial.took(name, time);
-            if (!lastGap.equals(time)) {
-                trial.took(name + " with elections", lastGap);
-            }
             if (time.compareTo(GOAL) > 0) {
                 late.add(name + ": " + time.toSeconds() + " s");
             }
         }
 
         /** Whether the Swarm knows who is there and who is not. Until then it may still stop tasks. */
-        private static boolean isSettled(List<Swarm.Node> nodes, List<Dockerd> present) {
-            List<Swarm.Node> up =
-                    nodes.stream().filter(node -> !node.state().equals("down")).toList();
+        private static boolean isSettled(List<Dockerd> present) {
+            List<Swarm.Node> up = Swarm.nodes(present.getFirst()).stream()
+                    .filter(node -> !node.state().equals("down"))
+                    .toList();
             return up.size() == present.size()
                     && up.stream().allMatch(node -> node.state().equals("ready") && node.reachableManager());
         }

@@ -58,7 +58,7 @@ final class InterfaceCheck {
                 prefix(spec, vip, card, virtual, setting).ifPresent(findings::add);
             }
         }
-        return findings;
+        return List.copyOf(findings);
     }
 
     private static Optional<Problem> prefix(

@@ -80,7 +80,7 @@ final class SystemSettingsCheck {
                         "sysctl -w " + key + "=0"));
             }
         }
-        return findings;
+        return List.copyOf(findings);
     }
 
     /**

@@ -161,7 +161,14 @@ class OperatorTest {
         assertThat(run(says("yes"), "heal", "now")).isEqualTo(ExitCode.DONE);
         assertThat(run(Terminal.NONE, "heal", "now", "--yes")).isEqualTo(ExitCode.DONE);
         assertThat(asked).filteredOn("heal-now"::equals).hasSize(2);
-        assertThat(out.toString()).contains("healed, this host leads the Swarm");
+        assertThat(out.toString()).contains("healed, this host leads the Swarm", "The services restart now");
+    }
+
+    @Test
+    void aForceThatLeftTheNetworkDeadIsNeitherHealedNorNothing() {
+        outcome = "{\"result\": \"network-dead\", \"detail\": \"200\"}";
+        assertThat(run(Terminal.NONE, "heal", "now", "--yes")).isEqualTo(ExitCode.FAILED);
+        assertThat(err.toString()).contains("its overlay network is dead").doesNotContain("nothing was forced");
     }
 
     @Test

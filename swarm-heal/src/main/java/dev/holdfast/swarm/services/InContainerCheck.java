@@ -131,7 +131,7 @@ final class InContainerCheck {
         if (here.stream().anyMatch(inside -> !asked.containsAll(inside.networks()))) {
             checks.add(Check.notChecked(NOT_TRIED));
         }
-        return checks;
+        return List.copyOf(checks);
     }
 
     /** {@return one line for the names and one for the tasks that the script did not try, if there are any} */
@@ -309,6 +309,6 @@ final class InContainerCheck {
                             + (silent.isEmpty() ? ": reached" : ": no answer from " + silent)));
         }
         checks.add(Check.of(Check.Kind.CONTAINER, asked.serviceId(), true, "names are found" + from));
-        return checks;
+        return List.copyOf(checks);
     }
 }
