@@ -210,6 +210,40 @@ class CuresSoakTest {
                 });
     }
 
+    @Test
+    void aHostThatJoinedAgainGetsTasksBackAndNoServiceStops(Lab lab) throws Exception {
+        SwarmTrial.run(
+                "a host comes back empty under a new id",
+                lab,
+                Setup.of(1).withWorkers(1).withClient(),
+                trial -> {
+                    Dockerd manager = trial.manager(1);
+                    Dockerd worker = trial.cluster().workers().getFirst();
+                    String oldId = worker.get("/info").at("/Swarm/NodeID").asText();
+                    worker.docker("swarm", "leave");
+                    manager.docker("node", "rm", "--force", oldId);
+                    Swarm.createWebService(manager, "gentle", List.of("--update-order", "start-first"));
+                    Swarm.createWebService(manager, "abrupt", List.of());
+                    Await.until(
+                            "all tasks on the manager",
+                            SwarmTrial.RAFT,
+                            () -> containers(manager, "api").size() == 2
+                                    && !containers(manager, "gentle").isEmpty()
+                                    && !containers(manager, "abrupt").isEmpty());
+                    List<String> abrupt = containers(manager, "abrupt");
+                    trial.configure(manager, "services.rebalance = true");
+
+                    Swarm.join(manager, worker, "worker");
+
+                    Await.until(
+                            "tasks on the returned host",
+                            Duration.ofMinutes(10),
+                            () -> !containers(worker, "api").isEmpty()
+                                    && !containers(worker, "gentle").isEmpty());
+                    assertThat(containers(manager, "abrupt")).isEqualTo(abrupt);
+                });
+    }
+
     /** Returns when the agent has had the engine restarted. */
     private static void startWithoutOverlayNetwork(SwarmTrial trial, Dockerd engine) throws Exception {
         engine.kill();

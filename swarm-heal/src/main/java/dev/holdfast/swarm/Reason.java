@@ -141,7 +141,7 @@ public enum Reason implements Labelled {
     /** A join got as far as a certificate, and no further. */
     NEVER_CAME("a node started to join but never finished"),
     /** Tasks stay where they moved when their host was lost. */
-    HOST_IDLE("a host that has returned is idle while others run several tasks of a service"),
+    HOST_IDLE("a host that has returned is idle while others run several tasks"),
     WAITING_FOR_AGENTS("the first swarm is made when every agent answers"),
     WAITING_FOR_HOSTS("the first swarm is made when every host is fresh and its engine answers"),
     WAITING_FOR_MASTER("the MASTER makes the swarm, then this host joins it"),

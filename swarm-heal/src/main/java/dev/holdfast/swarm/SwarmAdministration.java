@@ -1,9 +1,8 @@
 package dev.holdfast.swarm;
 
-import dev.holdfast.swarm.services.SwarmService;
+import dev.holdfast.swarm.services.Placements;
 import java.net.InetAddress;
 import java.util.List;
-import java.util.Map;
 
 /**
  * The calls that change the members of a Swarm and their roles. Implementations may block for as long as the engine
@@ -49,14 +48,14 @@ public interface SwarmAdministration extends AutoCloseable {
      */
     ApiReply<String> inherit(String from, String to);
 
-    /** Every replicated service and where it runs; only a manager with a leader answers. */
-    ApiReply<List<PlacedService>> placedServices();
+    /** Every service and where it runs; only a manager with a leader answers. */
+    ApiReply<Placements> placements();
 
     /** Reschedules the tasks of a service, as {@code docker service update --force} does: at the service's own pace. */
     ApiReply<String> placeAnew(String serviceId);
 
-    /** Why replacing the tasks of a service could do harm; empty if there is no known risk. */
-    ApiReply<String> restartRisk(String serviceId);
+    /** Why moving the tasks of a service could do harm; empty if there is no known risk. */
+    ApiReply<String> moveRisk(String serviceId);
 
     /** Removes a node's entry. The engine refuses for a node that is not down, and for a manager. */
     ApiReply<String> removeNode(String nodeId);
@@ -88,18 +87,4 @@ public interface SwarmAdministration extends AutoCloseable {
      * @param manager as a manager
      */
     record JoinTokens(Secret worker, Secret manager) {}
-
-    /**
-     * A replicated service and where its tasks are.
-     *
-     * @param running how many tasks run, by node id
-     * @param ended raft's index of the latest change of a task that has ended, by node id
-     */
-    record PlacedService(SwarmService service, Map<String, Integer> running, Map<String, Long> ended) {
-
-        public PlacedService {
-            running = Map.copyOf(running);
-            ended = Map.copyOf(ended);
-        }
-    }
 }

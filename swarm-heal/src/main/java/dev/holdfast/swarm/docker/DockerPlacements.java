@@ -24,9 +24,13 @@ public final class DockerPlacements {
     /** Blocks for some seconds at most. Only a manager with a leader answers. */
     public static ApiReply<Placements> read(URI dockerHost) {
         try (DockerApi api = new DockerApi(dockerHost, TIMEOUT)) {
-            return api.get("/tasks" + DockerApi.filter("desired-state", "running"), DockerPlacements::nodesByService)
-                    .then(tasks -> read(api, tasks));
+            return read(api);
         }
+    }
+
+    static ApiReply<Placements> read(DockerApi api) {
+        return api.get("/tasks" + DockerApi.filter("desired-state", "running"), DockerPlacements::nodesByService)
+                .then(tasks -> read(api, tasks));
     }
 
     static ApiReply<Placements> read(DockerApi api, Map<String, List<String>> nodesByService) {

@@ -11,15 +11,12 @@ import dev.holdfast.swarm.Inventory;
 import dev.holdfast.swarm.Secret;
 import dev.holdfast.swarm.StateFolder;
 import dev.holdfast.swarm.SwarmAdministration;
-import dev.holdfast.swarm.SwarmAdministration.PlacedService;
+import dev.holdfast.swarm.services.Placements;
 import java.net.InetAddress;
 import java.net.URI;
 import java.time.Duration;
-import java.util.ArrayList;
 import java.util.Comparator;
-import java.util.HashMap;
 import java.util.List;
-import java.util.Map;
 import java.util.Objects;
 import java.util.stream.Stream;
 
@@ -128,8 +125,23 @@ public final class DockerSwarmAdministration implements SwarmAdministration {
     }
 
     @Override
-    public ApiReply<String> restartRisk(String serviceId) {
-        return DockerServiceGateway.restartRisk(api, serviceId);
+    public ApiReply<String> moveRisk(String serviceId) {
+        return api.get("/services/" + serviceId, service -> moveRisk(service.path("Spec")))
+                .then(risk ->
+                        risk.isEmpty() ? DockerServiceGateway.restartRisk(api, serviceId) : new ApiReply.Ok<>(risk));
+    }
+
+    private static String moveRisk(JsonNode spec) {
+        if (!spec.at("/TaskTemplate/Placement/Preferences").isEmpty()) {
+            return "its placement preferences may want it that way";
+        }
+        // Docker's default is one task at a time, and 0 means all.
+        int atOnce = spec.at("/UpdateConfig/Parallelism").asInt(1);
+        boolean allAtOnce =
+                atOnce == 0 || atOnce >= spec.at("/Mode/Replicated/Replicas").asInt();
+        return allAtOnce && !spec.at("/UpdateConfig/Order").asText().equals("start-first")
+                ? "its update would stop all its tasks at once; --update-order start-first avoids that"
+                : "";
     }
 
     @Override
@@ -138,36 +150,8 @@ public final class DockerSwarmAdministration implements SwarmAdministration {
     }
 
     @Override
-    public ApiReply<List<PlacedService>> placedServices() {
-        return api.get("/tasks", list -> list).then(tasks -> api.get("/services", services -> placed(services, tasks)));
-    }
-
-    static List<PlacedService> placed(JsonNode services, JsonNode tasks) {
-        List<PlacedService> placed = new ArrayList<>();
-        for (JsonNode service : services) {
-            if (!service.at("/Spec/Mode/Replicated/Replicas").isNumber()) {
-                continue;
-            }
-            Map<String, Integer> running = new HashMap<>();
-            Map<String, Long> ended = new HashMap<>();
-            for (JsonNode task : tasks) {
-                String node = text(task, "NodeID");
-                if (node.isEmpty() || !text(task, "ServiceID").equals(text(service, "ID"))) {
-                    continue;
-                }
-                String state = text(task.path("Status"), "State");
-                if (!text(task, "DesiredState").equals("running")) {
-                    // One that the node refused never ran there.
-                    if (!state.equals("rejected")) {
-                        ended.merge(node, task.path("Version").path("Index").asLong(), Math::max);
-                    }
-                } else if (state.equals("running")) {
-                    running.merge(node, 1, Integer::sum);
-                }
-            }
-            placed.add(new PlacedService(DockerServiceGateway.service(service), running, ended));
-        }
-        return placed;
+    public ApiReply<Placements> placements() {
+        return DockerPlacements.read(api);
     }
 
     @Override

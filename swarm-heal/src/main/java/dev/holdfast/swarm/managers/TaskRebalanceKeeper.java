@@ -5,10 +5,9 @@ import dev.holdfast.swarm.Maintenance;
 import dev.holdfast.swarm.Plan;
 import dev.holdfast.swarm.Reason;
 import dev.holdfast.swarm.SwarmAdministration;
-import dev.holdfast.swarm.SwarmAdministration.PlacedService;
+import dev.holdfast.swarm.services.Placements;
 import java.time.Duration;
 import java.util.HashMap;
-import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
@@ -47,17 +46,17 @@ final class TaskRebalanceKeeper implements Keeper {
         Long asked = askedNanos;
         if (asked == null || round.nowNanos() - asked >= EVERY.toNanos()) {
             askedNanos = round.nowNanos();
-            latest = administration.placedServices() instanceof ApiReply.Ok<List<PlacedService>>(var services)
-                    ? TaskRebalancePolicy.decide(
-                            round.snapshot().nodes(),
-                            services.stream()
-                                    .filter(service -> !placed.containsKey(
-                                            service.service().id()))
-                                    .toList(),
-                            id -> administration.restartRisk(id).text())
+            latest = administration.placements() instanceof ApiReply.Ok<Placements>(var placements)
+                    ? TaskRebalancePolicy.decide(round.snapshot().nodes(), placements, this::risk)
                     : new Plan.Nothing(Reason.ENGINE_NOT_READY, "");
         }
         return latest;
+    }
+
+    private String risk(String serviceId) {
+        return placed.containsKey(serviceId)
+                ? "it was moved within the last day"
+                : administration.moveRisk(serviceId).text();
     }
 
     @Override

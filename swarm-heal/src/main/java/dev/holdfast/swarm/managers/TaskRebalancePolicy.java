@@ -3,20 +3,22 @@ package dev.holdfast.swarm.managers;
 import dev.holdfast.swarm.Action;
 import dev.holdfast.swarm.Plan;
 import dev.holdfast.swarm.Reason;
-import dev.holdfast.swarm.SwarmAdministration.PlacedService;
 import dev.holdfast.swarm.SwarmNode;
+import dev.holdfast.swarm.services.Placements;
 import dev.holdfast.swarm.services.SwarmService;
 import java.time.Duration;
-import java.util.Collection;
+import java.util.Collections;
 import java.util.List;
+import java.util.Optional;
+import java.util.Set;
 import java.util.function.UnaryOperator;
 
 /**
  * Decides which service to move back to a host that has returned. Pure. Swarm moves tasks away from a lost host and
  * never back.
  *
- * <p>A node may run a service if it did before. The service is updated only once for each such loss: afterwards its
- * index is greater than that of the task that ended there. Every agent can see this.
+ * <p>A service is moved only to a node that has changed since the service did, by raft's index: the node has returned,
+ * or has joined again under a new id. The move changes the service, so it happens once. Every agent can see this.
  */
 final class TaskRebalancePolicy {
 
@@ -38,39 +40,49 @@ final class TaskRebalancePolicy {
      *
      * @param risk why moving a service, by its id, could do harm; empty if it is safe
      */
-    static Plan decide(List<SwarmNode> nodes, List<PlacedService> services, UnaryOperator<String> risk) {
-        for (PlacedService placed : services) {
-            if (placed.service().changing()) {
-                return new Plan.Nothing(
-                        Reason.CHANGE_UNDER_WAY, placed.service().name());
+    static Plan decide(List<SwarmNode> nodes, Placements placements, UnaryOperator<String> risk) {
+        for (Placements.Service service : placements.services()) {
+            if (service.spec().changing()) {
+                return new Plan.Nothing(Reason.CHANGE_UNDER_WAY, service.spec().name());
             }
         }
         Plan otherwise = Plan.allWell();
-        for (PlacedService placed : services) {
-            SwarmService service = placed.service();
-            for (SwarmNode node : nodes) {
-                if (node.isActive() && lacks(node.id(), placed)) {
-                    String detail = service.name() + ": none of " + service.replicas() + " tasks on "
-                            + ManagerCountPolicy.name(node);
-                    String why = risk.apply(service.id());
-                    if (why.isEmpty()) {
-                        return new Plan.Act(Action.REBALANCE, service.id(), Reason.HOST_IDLE, detail, false);
-                    }
-                    otherwise = new Plan.Nothing(Reason.HOST_IDLE, detail + "; not moved, because " + why);
+        for (Placements.Service service : placements.services()) {
+            SwarmService spec = service.spec();
+            Optional<SwarmNode> idle = nodes.stream()
+                    .filter(node -> node.version() > spec.version() && gains(node.id(), service, placements))
+                    .findFirst();
+            if (idle.isPresent()) {
+                String detail = spec.name() + ": no task on " + ManagerCountPolicy.name(idle.get());
+                String why = risk.apply(spec.id());
+                if (why.isEmpty()) {
+                    return new Plan.Act(Action.REBALANCE, spec.id(), Reason.HOST_IDLE, detail, false);
                 }
+                otherwise = new Plan.Nothing(Reason.HOST_IDLE, detail + "; not moved, because " + why);
             }
         }
         return otherwise;
     }
 
-    private static boolean lacks(String node, PlacedService placed) {
-        SwarmService service = placed.service();
-        Collection<Integer> running = placed.running().values();
-        return service.replicas() > 1
-                && !service.once()
-                && running.stream().mapToInt(Integer::intValue).sum() == service.replicas()
-                && !placed.running().containsKey(node)
-                && running.stream().anyMatch(count -> count > 1)
-                && placed.ended().getOrDefault(node, 0L) > service.version();
+    /** Swarm prefers the node with the fewest tasks of the service, and then the one with the fewest tasks of all. */
+    private static boolean gains(String nodeId, Placements.Service service, Placements placements) {
+        List<String> running = service.nodeIds();
+        if (service.spec().once()
+                || running.size() != service.spec().replicas()
+                || running.contains(nodeId)
+                || placements.nodes().stream()
+                        .noneMatch(node -> node.id().equals(nodeId)
+                                && placements.obstacle(service, node).isEmpty())) {
+            return false;
+        }
+        return running.size() == 1
+                ? tasksOn(running.getFirst(), placements) > tasksOn(nodeId, placements) + 1
+                : Set.copyOf(running).size() < running.size();
+    }
+
+    private static int tasksOn(String nodeId, Placements placements) {
+        return placements.services().stream()
+                .mapToInt(service -> Collections.frequency(service.nodeIds(), nodeId))
+                .sum();
     }
 }

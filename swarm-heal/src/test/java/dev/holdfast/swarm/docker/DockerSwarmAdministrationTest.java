@@ -11,8 +11,6 @@ import dev.holdfast.swarm.Secret;
 import dev.holdfast.swarm.StateFolder;
 import dev.holdfast.swarm.SwarmAdministration;
 import dev.holdfast.swarm.SwarmAdministration.JoinRequest;
-import dev.holdfast.swarm.SwarmAdministration.PlacedService;
-import dev.holdfast.swarm.services.SwarmService;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
@@ -20,7 +18,6 @@ import java.net.URI;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.util.List;
-import java.util.Map;
 import java.util.concurrent.CopyOnWriteArrayList;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -106,24 +103,23 @@ class DockerSwarmAdministrationTest {
                         "POST /services/s1/update?version=17&registryAuthFrom=spec {\"Name\":\"web\",\"TaskTemplate\":{\"ForceUpdate\":3},\"UpdateConfig\":{\"Delay\":5}}");
     }
 
-    @Test
-    void whatRunsWhereIsToldOfReplicatedServices() {
-        answer("/services", 200, """
-                [{"ID":"s1","Version":{"Index":40},"UpdateStatus":{"State":"completed"},
-                  "Spec":{"Name":"web","Labels":{"holdfast.once":"true"},"Mode":{"Replicated":{"Replicas":3}}}},
-                 {"ID":"s2","Version":{"Index":41},"Spec":{"Name":"agent","Mode":{"Global":{}}}}]""");
-        answer("/tasks", 200, """
-                [{"ServiceID":"s1","NodeID":"a","DesiredState":"running","Status":{"State":"running"},"Version":{"Index":50}},
-                 {"ServiceID":"s1","NodeID":"a","DesiredState":"running","Status":{"State":"running"},"Version":{"Index":51}},
-                 {"ServiceID":"s1","NodeID":"b","DesiredState":"running","Status":{"State":"starting"},"Version":{"Index":52}},
-                 {"ServiceID":"s1","NodeID":"c","DesiredState":"shutdown","Status":{"State":"running"},"Version":{"Index":53}},
-                 {"ServiceID":"s2","NodeID":"c","DesiredState":"running","Status":{"State":"running"},"Version":{"Index":54}}]""");
-        assertThat(administration.placedServices())
-                .isEqualTo(new ApiReply.Ok<>(List.of(new PlacedService(
-                        new SwarmService(
-                                "s1", "web", 3, Map.of("holdfast.once", "true"), List.of(), 40, false, false, false),
-                        Map.of("a", 2),
-                        Map.of("c", 53L)))));
+    @ParameterizedTest
+    @CsvSource(delimiter = '|', textBlock = """
+            3 | {}                                        | []              | ''
+            1 | {"Parallelism":1,"Order":"start-first"}   | []              | ''
+            1 | {}                                        | []              | stop all its tasks at once
+            3 | {"Parallelism":0,"Order":"stop-first"}    | []              | stop all its tasks at once
+            2 | {"Parallelism":2}                         | []              | stop all its tasks at once
+            3 | {}                                        | [{"Spread":{}}] | placement preferences
+            """)
+    void aMoveMustNotInterruptTheService(int replicas, String update, String preferences, String risk) {
+        answer("/services/s1", 200, """
+                {"Spec":{"Mode":{"Replicated":{"Replicas":%d}},"UpdateConfig":%s,
+                 "TaskTemplate":{"ContainerSpec":{"Image":"web"},"Placement":{"Preferences":%s}}}}""".formatted(replicas, update, preferences));
+        answer("/images/web/json", 200, "{}");
+        String found = administration.moveRisk("s1").text();
+        assertThat(found).contains(risk);
+        assertThat(found.isEmpty()).isEqualTo(risk.isEmpty());
     }
 
     @Test

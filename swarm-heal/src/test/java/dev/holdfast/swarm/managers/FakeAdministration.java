@@ -4,7 +4,7 @@ import dev.holdfast.swarm.ApiReply;
 import dev.holdfast.swarm.Inventory;
 import dev.holdfast.swarm.Secret;
 import dev.holdfast.swarm.SwarmAdministration;
-import dev.holdfast.swarm.SwarmAdministration.PlacedService;
+import dev.holdfast.swarm.services.Placements;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Function;
@@ -15,7 +15,7 @@ final class FakeAdministration implements SwarmAdministration {
     final List<String> calls = new ArrayList<>();
     Function<String, ApiReply<String>> answer = _ -> new ApiReply.Ok<>("done");
     ApiReply<JoinTokens> tokens = new ApiReply.Ok<>(Looks.tokens(Looks.TRUST_ROOT));
-    ApiReply<List<PlacedService>> placed = new ApiReply.NotAsked<>();
+    ApiReply<Placements> placed = new ApiReply.NotAsked<>();
     ApiReply<String> risk = new ApiReply.Ok<>("");
     ApiReply<Inventory> inventory = new ApiReply.Ok<>(new Inventory(List.of()));
 
@@ -67,12 +67,12 @@ final class FakeAdministration implements SwarmAdministration {
     }
 
     @Override
-    public ApiReply<List<PlacedService>> placedServices() {
+    public ApiReply<Placements> placements() {
         return placed;
     }
 
     @Override
-    public ApiReply<String> restartRisk(String serviceId) {
+    public ApiReply<String> moveRisk(String serviceId) {
         return risk;
     }
 

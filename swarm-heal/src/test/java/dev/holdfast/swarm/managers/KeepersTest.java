@@ -20,8 +20,6 @@ import dev.holdfast.swarm.managers.ManagersStatus.MaintenanceTask;
 import dev.holdfast.swarm.peer.NoPeers;
 import java.nio.file.Path;
 import java.time.Duration;
-import java.util.List;
-import java.util.Map;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -43,8 +41,7 @@ class KeepersTest {
     }
 
     private Keepers rebalancing() {
-        administration.placed = new ApiReply.Ok<>(
-                List.of(Looks.placed("s1", "web", 3, false, false, 10, Map.of("n1", 2, "n2", 1), Map.of("n3", 20L))));
+        administration.placed = new ApiReply.Ok<>(Looks.placements(Looks.service("s1", "n1", "n1", "n2")));
         return new Keepers(
                 new ManagersConfig(3, MaintenanceMode.OFF, Duration.ofMinutes(1), RejoinMode.AUTO, null, false, true),
                 Looks.SWARM,

@@ -9,13 +9,13 @@ import dev.holdfast.swarm.Manager;
 import dev.holdfast.swarm.Secret;
 import dev.holdfast.swarm.StateFolder;
 import dev.holdfast.swarm.SwarmAdministration;
-import dev.holdfast.swarm.SwarmAdministration.PlacedService;
 import dev.holdfast.swarm.SwarmConfig;
 import dev.holdfast.swarm.SwarmNode;
 import dev.holdfast.swarm.SwarmSnapshot;
 import dev.holdfast.swarm.SwarmState;
 import dev.holdfast.swarm.peer.Peers;
 import dev.holdfast.swarm.peer.StateVersion;
+import dev.holdfast.swarm.services.Placements;
 import dev.holdfast.swarm.services.SwarmService;
 import java.math.BigInteger;
 import java.net.InetAddress;
@@ -23,6 +23,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
+import java.util.stream.Stream;
 
 /** Test data: looks at a Swarm. Node N has the id nN, the host name hostN and the address 10.0.0.N; this node is n1. */
 final class Looks {
@@ -120,20 +121,23 @@ final class Looks {
         return new Maintenance.Round(poll, master, poll.observedNanos(), true, () -> false);
     }
 
-    /** A replicated service, where its tasks run, and where some have ended. */
-    static PlacedService placed(
-            String id,
-            String name,
-            int replicas,
-            boolean once,
-            boolean changing,
-            long version,
-            Map<String, Integer> running,
-            Map<String, Long> ended) {
-        Map<String, String> labels = Map.of("holdfast.once", Boolean.toString(once));
-        return new PlacedService(
-                new SwarmService(id, name, replicas, labels, List.of(), version, changing, false, false),
-                running,
-                ended);
+    /** A replicated service that was last changed at raft's index 5, and the nodes of its tasks. */
+    static Placements.Service service(String id, String... nodeIds) {
+        return service(
+                new SwarmService(id, id, nodeIds.length, Map.of(), List.of(), 5, false, false, false),
+                List.of(),
+                nodeIds);
+    }
+
+    static Placements.Service service(SwarmService spec, List<String> constraints, String... nodeIds) {
+        return new Placements.Service(spec, constraints, List.of(), new Placements.Resources(0, 0), List.of(nodeIds));
+    }
+
+    /** Services on three nodes. */
+    static Placements placements(Placements.Service... services) {
+        List<Placements.Node> nodes = Stream.of("n1", "n2", "n3")
+                .map(id -> new Placements.Node(id, id, "", true, Map.of("node.id", id), new Placements.Resources(0, 0)))
+                .toList();
+        return new Placements(nodes, List.of(services));
     }
 }
