@@ -1,10 +1,10 @@
 package dev.holdfast.agent;
 
 import dev.holdfast.agent.status.AgentStatus;
-import dev.holdfast.swarm.Endpoint;
-import dev.holdfast.swarm.Manager;
-import dev.holdfast.swarm.SwarmNode;
-import dev.holdfast.swarm.SwarmSnapshot;
+import dev.holdfast.swarm.cluster.Endpoint;
+import dev.holdfast.swarm.cluster.Manager;
+import dev.holdfast.swarm.cluster.SwarmNode;
+import dev.holdfast.swarm.cluster.SwarmSnapshot;
 import dev.holdfast.vrrp.engine.spec.Transport;
 import dev.holdfast.vrrp.engine.spec.VipAddress;
 import dev.holdfast.vrrp.net.IpAddress;

@@ -1,9 +1,9 @@
 package dev.holdfast.agent;
 
 import dev.holdfast.agent.peers.PeerReports;
-import dev.holdfast.swarm.Endpoint;
-import dev.holdfast.swarm.LocalAddresses;
-import dev.holdfast.swarm.Manager;
+import dev.holdfast.swarm.cluster.Endpoint;
+import dev.holdfast.swarm.cluster.Manager;
+import dev.holdfast.swarm.host.LocalAddresses;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.time.Duration;

@@ -6,7 +6,7 @@ import com.fasterxml.jackson.databind.node.JsonNodeFactory;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import dev.holdfast.agent.http.ServerSentEvents.Feed;
 import dev.holdfast.agent.status.ClusterProblems;
-import dev.holdfast.swarm.StateFolder;
+import dev.holdfast.swarm.host.StateFolder;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.HashMap;

@@ -4,26 +4,21 @@ import dev.holdfast.agent.config.Command;
 import dev.holdfast.agent.config.UnsafeScriptPath.ScriptWritePolicy;
 import dev.holdfast.agent.script.ScriptResult;
 import dev.holdfast.agent.script.ScriptRunner;
-import dev.holdfast.swarm.ApiReply;
-import dev.holdfast.swarm.DownNodeReconnector;
-import dev.holdfast.swarm.Endpoint;
-import dev.holdfast.swarm.EngineFault;
-import dev.holdfast.swarm.HealClock;
 import dev.holdfast.swarm.HealDependencies;
 import dev.holdfast.swarm.HealListener;
 import dev.holdfast.swarm.HealStatus;
-import dev.holdfast.swarm.LocalAddresses;
-import dev.holdfast.swarm.ManagerProbe.TcpManagerProbe;
-import dev.holdfast.swarm.RaftReconnector;
-import dev.holdfast.swarm.Reason;
-import dev.holdfast.swarm.StaleVxlanCleaner;
-import dev.holdfast.swarm.StateFolder;
-import dev.holdfast.swarm.SwarmConfig;
 import dev.holdfast.swarm.SwarmHealer;
+import dev.holdfast.swarm.api.ApiReply;
+import dev.holdfast.swarm.cluster.ConnectionFault;
+import dev.holdfast.swarm.cluster.Endpoint;
+import dev.holdfast.swarm.config.SwarmConfig;
 import dev.holdfast.swarm.docker.DockerOnceEngine;
 import dev.holdfast.swarm.docker.DockerServiceGateway;
 import dev.holdfast.swarm.docker.DockerSwarmAdministration;
 import dev.holdfast.swarm.docker.DockerSwarmGateway;
+import dev.holdfast.swarm.host.HealClock;
+import dev.holdfast.swarm.host.LocalAddresses;
+import dev.holdfast.swarm.host.StateFolder;
 import dev.holdfast.swarm.managers.KeeperDependencies;
 import dev.holdfast.swarm.managers.Keepers;
 import dev.holdfast.swarm.managers.ManagersConfig;
@@ -35,6 +30,11 @@ import dev.holdfast.swarm.peer.PeerRequestHandler;
 import dev.holdfast.swarm.peer.Peers;
 import dev.holdfast.swarm.peer.Peers.PublicStatusProbe;
 import dev.holdfast.swarm.peer.StateVersion;
+import dev.holdfast.swarm.plan.Reason;
+import dev.holdfast.swarm.probe.ManagerProbe.TcpManagerProbe;
+import dev.holdfast.swarm.repair.DownNodeReconnector;
+import dev.holdfast.swarm.repair.StaleVxlanCleaner;
+import dev.holdfast.swarm.repair.StalledConnectionResetter;
 import dev.holdfast.vrrp.engine.ffi.SystemCallException;
 import dev.holdfast.vrrp.engine.neighbours.ArpPing;
 import dev.holdfast.vrrp.engine.netlink.NetlinkClient;
@@ -231,11 +231,11 @@ final class SwarmSupervisor implements AutoCloseable {
         return end.success()
                 ? new ApiReply.Ok<>(words + " succeeded")
                 : new ApiReply.Failed<>(
-                        ran ? EngineFault.NO_ANSWER : EngineFault.NOT_RUNNING, words + ": " + end.explain());
+                        ran ? ConnectionFault.NO_ANSWER : ConnectionFault.NOT_RUNNING, words + ": " + end.explain());
     }
 
     private static final class KernelConnections
-            implements RaftReconnector.Connections, DownNodeReconnector.Connections {
+            implements StalledConnectionResetter.Connections, DownNodeReconnector.Connections {
         @Override
         public boolean existFrom(InetAddress host, int port) {
             try {
@@ -251,7 +251,8 @@ final class SwarmSupervisor implements AutoCloseable {
             try {
                 return new ApiReply.Ok<>("connections reset: " + TcpConnections.resetFrom(host, port));
             } catch (SystemCallException e) {
-                return new ApiReply.Failed<>(EngineFault.NO_ANSWER, e.getMessage() + "; restart Docker on that node");
+                return new ApiReply.Failed<>(
+                        ConnectionFault.NO_ANSWER, e.getMessage() + "; restart Docker on that node");
             }
         }
 
@@ -273,7 +274,7 @@ final class SwarmSupervisor implements AutoCloseable {
                         + TcpConnections.resetStalledTo(new InetSocketAddress(manager.host(), manager.port())));
             } catch (SystemCallException e) {
                 return new ApiReply.Failed<>(
-                        EngineFault.NO_ANSWER, e.getMessage() + "; TCP tries again within two minutes");
+                        ConnectionFault.NO_ANSWER, e.getMessage() + "; TCP tries again within two minutes");
             }
         }
     }
@@ -296,7 +297,7 @@ final class SwarmSupervisor implements AutoCloseable {
                 int result = kernel.removeLink(index);
                 return result == 0
                         ? new ApiReply.Ok<>("deleted")
-                        : new ApiReply.Failed<>(EngineFault.NO_ANSWER, kernel.describe(result));
+                        : new ApiReply.Failed<>(ConnectionFault.NO_ANSWER, kernel.describe(result));
             });
         }
     }

@@ -4,17 +4,18 @@ import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.JsonNodeFactory;
 import com.fasterxml.jackson.databind.node.ObjectNode;
-import dev.holdfast.swarm.ManagerProbe.TcpManagerProbe;
-import dev.holdfast.swarm.SwarmNode;
-import dev.holdfast.swarm.SwarmSnapshot;
-import dev.holdfast.swarm.SwarmState;
+import dev.holdfast.swarm.cluster.CheckResult;
+import dev.holdfast.swarm.cluster.ServiceList;
+import dev.holdfast.swarm.cluster.SwarmNode;
+import dev.holdfast.swarm.cluster.SwarmSnapshot;
+import dev.holdfast.swarm.cluster.SwarmState;
 import dev.holdfast.swarm.docker.DockerServiceGateway;
 import dev.holdfast.swarm.peer.PeerReply;
 import dev.holdfast.swarm.peer.PeerRequest;
 import dev.holdfast.swarm.peer.Peers;
-import dev.holdfast.swarm.services.Check;
+import dev.holdfast.swarm.probe.ManagerProbe.TcpManagerProbe;
 import dev.holdfast.swarm.services.ServiceCheck;
-import dev.holdfast.swarm.services.ServiceList;
+import dev.holdfast.swarm.services.ServiceListReader;
 import java.net.URI;
 import java.time.DateTimeException;
 import java.time.Duration;
@@ -62,8 +63,8 @@ final class TestCommandHandler {
         if (seen.isPresent()) {
             try (DockerServiceGateway gateway = new DockerServiceGateway(dockerHost);
                     ExecutorService threads = Executors.newVirtualThreadPerTaskExecutor()) {
-                List<Check> own = tryAll(gateway, seen.get(), peers, threads);
-                if (own != null && !own.stream().allMatch(Check::good)) {
+                List<CheckResult> own = tryAll(gateway, seen.get(), peers, threads);
+                if (own != null && !own.stream().allMatch(CheckResult::good)) {
                     // A task may have moved between two requests.
                     own = tryAll(gateway, seen.get(), peers, threads);
                 }
@@ -73,9 +74,10 @@ final class TestCommandHandler {
                 } else {
                     own.stream()
                             .filter(check -> !check.good()
-                                    || (check.kind() != Check.Kind.CONTAINER && check.kind() != Check.Kind.LOCAL_TASK))
+                                    || (check.kind() != CheckResult.Kind.CONTAINER
+                                            && check.kind() != CheckResult.Kind.LOCAL_TASK))
                             .forEach(check -> add(checks, check.good(), "this host", check.text())
-                                    .put("checked", check.kind() != Check.Kind.NOT_CHECKED));
+                                    .put("checked", check.kind() != CheckResult.Kind.NOT_CHECKED));
                 }
             }
         } else {
@@ -148,11 +150,11 @@ final class TestCommandHandler {
         }
     }
 
-    private static @Nullable List<Check> tryAll(
+    private static @Nullable List<CheckResult> tryAll(
             DockerServiceGateway gateway, SwarmSnapshot seen, Peers peers, ExecutorService threads) {
         ServiceList list = seen.state() == SwarmState.WORKER
-                ? ServiceList.ask(peers, seen)
-                : ServiceList.read(gateway, seen, Instant.now());
+                ? ServiceListReader.ask(peers, seen)
+                : ServiceListReader.read(gateway, seen, Instant.now());
         return list == null ? null : ServiceCheck.run(gateway, seen, list, new TcpManagerProbe(), threads);
     }
 

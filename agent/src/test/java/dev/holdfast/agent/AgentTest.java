@@ -9,7 +9,7 @@ import com.fasterxml.jackson.databind.JsonNode;
 import dev.holdfast.agent.cli.Cli;
 import dev.holdfast.agent.cli.Cli.RunFailure;
 import dev.holdfast.agent.cli.ExitCode;
-import dev.holdfast.agent.config.ConfigSource;
+import dev.holdfast.agent.config.ConfigLoader;
 import dev.holdfast.agent.control.ControlClient;
 import dev.holdfast.agent.control.ControlException;
 import dev.holdfast.agent.status.HostStatusText;
@@ -328,7 +328,7 @@ class AgentTest {
     @Test
     void anEngineThatCanNotRunHereIsARefusalThatFreesTheRunDir() throws Exception {
         assertThatThrownBy(() -> Agent.start(
-                        () -> ConfigSource.load(file), folder.resolve("other"), folder.resolve("state"), _ -> {
+                        () -> ConfigLoader.load(file), folder.resolve("other"), folder.resolve("state"), _ -> {
                             throw new EngineException("CAP_NET_RAW is missing");
                         }))
                 .isInstanceOf(RunFailure.class)
@@ -338,7 +338,7 @@ class AgentTest {
     }
 
     private Agent launch(Path runDir) throws ConfigException, RunFailure {
-        return Agent.start(() -> ConfigSource.load(file), runDir, folder.resolve("state"), listener -> {
+        return Agent.start(() -> ConfigLoader.load(file), runDir, folder.resolve("state"), listener -> {
             FakeVrrpHost fake = new FakeVrrpHost(listener);
             engine.set(fake);
             return fake;

@@ -6,7 +6,7 @@ import static org.assertj.core.api.Assertions.catchThrowableOfType;
 import dev.holdfast.agent.cli.Cli;
 import dev.holdfast.agent.cli.ExitCode;
 import dev.holdfast.agent.config.ConfigLoader;
-import dev.holdfast.agent.config.ConfigSource;
+import dev.holdfast.agent.config.HoconLoader;
 import dev.holdfast.config.report.ConfigException;
 import dev.holdfast.config.report.ConfigFault;
 import dev.holdfast.config.report.ConfigFault.FaultReason;
@@ -56,7 +56,7 @@ class DocumentationTest {
     void everyConfigurationInTheDocumentsLoads(String block, @TempDir Path folder) throws Exception {
         Path file = Files.writeString(folder.resolve("holdfast.conf"), block);
 
-        assertThat(ConfigSource.judge(file).config().vrrp().instances()).isNotEmpty();
+        assertThat(ConfigLoader.judge(file).config().vrrp().instances()).isNotEmpty();
     }
 
     /** The section's heading names it; the refusal of a key that does not exist lists those that do. */
@@ -95,7 +95,7 @@ class DocumentationTest {
     void everyKeyIsDocumentedAndEveryDocumentedKeyExists(String section, String path) {
         String config = "holdfast." + path + ".no-such-key = 1";
         ConfigException refused = catchThrowableOfType(
-                ConfigException.class, () -> new ConfigLoader(Map.of(), () -> "host").load("test.conf", config));
+                ConfigException.class, () -> new HoconLoader(Map.of(), () -> "host").load("test.conf", config));
         ConfigFault unknown = refused.faults().stream()
                 .filter(fault -> fault.reason() == FaultReason.UNKNOWN_KEY)
                 .findFirst()

@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.holdfast.agent.cli.Cli;
 import dev.holdfast.agent.cli.ExitCode;
-import dev.holdfast.agent.config.ConfigSource;
+import dev.holdfast.agent.config.ConfigLoader;
 import dev.holdfast.vrrp.engine.status.HandOverResult;
 import dev.holdfast.vrrp.engine.status.HandOverResult.Outcome;
 import dev.holdfast.vrrp.fsm.VrrpState;
@@ -52,7 +52,7 @@ class HandoverHandlerTest {
                   VI_2 { interface = eth0, virtual-router-id = 52, addresses = ["10.0.0.71/24"] }
                 }
                 """.formatted(port));
-        agent = Agent.start(() -> ConfigSource.load(file), folder.resolve("run"), folder.resolve("state"), listener -> {
+        agent = Agent.start(() -> ConfigLoader.load(file), folder.resolve("run"), folder.resolve("state"), listener -> {
             FakeVrrpHost host = new FakeVrrpHost(listener);
             engine.set(host);
             return host;

@@ -2,8 +2,8 @@ package dev.holdfast.agent;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.holdfast.swarm.Endpoint;
-import dev.holdfast.swarm.Manager;
+import dev.holdfast.swarm.cluster.Endpoint;
+import dev.holdfast.swarm.cluster.Manager;
 import java.net.InetAddress;
 import java.time.Duration;
 import java.util.List;

@@ -7,8 +7,8 @@ import dev.holdfast.peer.PeerChannel.PeerState;
 import dev.holdfast.peer.PeerLimits;
 import dev.holdfast.peer.PinnedAgentKeys;
 import dev.holdfast.peer.RefusalLog.PeerCounters;
-import dev.holdfast.swarm.Inventory;
-import dev.holdfast.swarm.SwarmState;
+import dev.holdfast.swarm.cluster.SwarmObjects;
+import dev.holdfast.swarm.cluster.SwarmState;
 import dev.holdfast.swarm.peer.AgentReport;
 import dev.holdfast.swarm.peer.PeerReply;
 import dev.holdfast.swarm.peer.PeerReply.NodeStatus;
@@ -122,7 +122,7 @@ final class LyingAgent {
                         case PeerRequest.Word _ ->
                             new PeerReply.Word(
                                     new TaskAssignments("down", List.of(), List.of(), Map.of(), Map.of(), 5_000));
-                        case PeerRequest.Inventory _ -> new PeerReply.Inventory(cluster, new Inventory(List.of()));
+                        case PeerRequest.Inventory _ -> new PeerReply.Inventory(cluster, new SwarmObjects(List.of()));
                         case PeerRequest.Promise _ -> new PeerReply.NotPromised("stale-copy", "\u001b[2Jlies", HUGE);
                         default -> new PeerReply.Done("");
                     });

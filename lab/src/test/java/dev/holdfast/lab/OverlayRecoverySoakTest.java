@@ -2,8 +2,8 @@ package dev.holdfast.lab;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.holdfast.swarm.ApiReply;
-import dev.holdfast.swarm.SwarmGateway.ForceRequest;
+import dev.holdfast.swarm.api.ApiReply;
+import dev.holdfast.swarm.api.SwarmGateway.ForceRequest;
 import dev.holdfast.swarm.docker.DockerSwarmGateway;
 import java.net.InetAddress;
 import java.net.URI;

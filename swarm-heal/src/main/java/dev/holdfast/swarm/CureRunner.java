@@ -2,6 +2,12 @@ package dev.holdfast.swarm;
 
 import static dev.holdfast.swarm.SwarmHealer.LOG;
 
+import dev.holdfast.swarm.api.ApiReply;
+import dev.holdfast.swarm.cluster.SwarmSnapshot;
+import dev.holdfast.swarm.config.HealConfig;
+import dev.holdfast.swarm.journal.Journal;
+import dev.holdfast.swarm.plan.Action;
+import dev.holdfast.swarm.plan.Plan;
 import dev.holdfast.swarm.services.CurePolicy;
 import dev.holdfast.swarm.services.ServiceHealth;
 import dev.holdfast.swarm.services.ServiceWatcher;

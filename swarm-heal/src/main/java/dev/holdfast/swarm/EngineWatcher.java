@@ -2,7 +2,21 @@ package dev.holdfast.swarm;
 
 import static dev.holdfast.swarm.SwarmHealer.LOG;
 
-import dev.holdfast.swarm.EngineReplies.EngineInfo;
+import dev.holdfast.swarm.api.ApiReply;
+import dev.holdfast.swarm.api.EngineReplies;
+import dev.holdfast.swarm.api.EngineReplies.EngineInfo;
+import dev.holdfast.swarm.api.SwarmClassifier;
+import dev.holdfast.swarm.cluster.AdvertiseAddress;
+import dev.holdfast.swarm.cluster.ClusterFacts;
+import dev.holdfast.swarm.cluster.ConnectionFault;
+import dev.holdfast.swarm.cluster.Endpoint;
+import dev.holdfast.swarm.cluster.KnownManagers;
+import dev.holdfast.swarm.cluster.Manager;
+import dev.holdfast.swarm.cluster.RaftMembership;
+import dev.holdfast.swarm.cluster.SwarmSnapshot;
+import dev.holdfast.swarm.cluster.SwarmState;
+import dev.holdfast.swarm.host.HealClock;
+import dev.holdfast.swarm.host.StateFolder;
 import dev.holdfast.swarm.peer.AgentReport;
 import dev.holdfast.swarm.peer.StateVersion;
 import java.io.IOException;
@@ -126,7 +140,7 @@ final class EngineWatcher {
             } else if (pendingSince == null || isWithoutAddress(info)) {
                 pendingSince = seen.observedNanos();
             }
-        } else if (seen.fault() == EngineFault.NOT_RUNNING) {
+        } else if (seen.fault() == ConnectionFault.NOT_RUNNING) {
             pendingSince = null;
             wasStopped = true;
         }
@@ -214,11 +228,11 @@ final class EngineWatcher {
         return stateSinceWall;
     }
 
-    Membership membership() {
+    RaftMembership membership() {
         if (snapshot == null || snapshot.nodeId().isEmpty()) {
-            return Membership.UNKNOWN;
+            return RaftMembership.UNKNOWN;
         }
-        return Membership.of(snapshot.nodeId(), known.managersFor(snapshot.nodeId()), snapshot.managers());
+        return RaftMembership.of(snapshot.nodeId(), known.managersFor(snapshot.nodeId()), snapshot.managers());
     }
 
     @Nullable

@@ -2,10 +2,16 @@ package dev.holdfast.swarm;
 
 import static dev.holdfast.swarm.SwarmHealer.LOG;
 
+import dev.holdfast.swarm.cluster.Endpoint;
+import dev.holdfast.swarm.cluster.Manager;
+import dev.holdfast.swarm.cluster.RaftMembership;
 import dev.holdfast.swarm.condition.Situation.Evidence;
+import dev.holdfast.swarm.config.Witness;
 import dev.holdfast.swarm.peer.PeerReply;
 import dev.holdfast.swarm.peer.PeerRequest;
 import dev.holdfast.swarm.peer.Peers;
+import dev.holdfast.swarm.probe.ManagerProbe;
+import dev.holdfast.swarm.probe.WitnessProbe;
 import java.net.InetAddress;
 import java.time.Duration;
 import java.util.HashMap;
@@ -84,7 +90,10 @@ final class EvidenceGatherer {
      * @param agents these probe the managers too, as SWIM does; one yes is a sighting
      */
     void gather(
-            Membership membership, List<Witness> witnesses, @Nullable InetAddress swarmAddress, List<String> agents) {
+            RaftMembership membership,
+            List<Witness> witnesses,
+            @Nullable InetAddress swarmAddress,
+            List<String> agents) {
         long started = ports.clock().nanos();
         List<Endpoint> endpoints = membership.others().stream()
                 .map(Manager::endpoint)

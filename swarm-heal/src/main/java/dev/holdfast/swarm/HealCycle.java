@@ -1,8 +1,28 @@
 package dev.holdfast.swarm;
 
+import dev.holdfast.swarm.api.ApiReply;
+import dev.holdfast.swarm.api.SwarmGateway;
+import dev.holdfast.swarm.cluster.AdvertiseAddress;
+import dev.holdfast.swarm.cluster.Endpoint;
+import dev.holdfast.swarm.cluster.KnownManagers;
+import dev.holdfast.swarm.cluster.Manager;
+import dev.holdfast.swarm.cluster.Outage;
+import dev.holdfast.swarm.cluster.RaftMembership;
+import dev.holdfast.swarm.cluster.SwarmSnapshot;
+import dev.holdfast.swarm.cluster.SwarmState;
+import dev.holdfast.swarm.condition.BrokenNodeDiagnosis;
 import dev.holdfast.swarm.condition.Conditions;
 import dev.holdfast.swarm.condition.Situation;
+import dev.holdfast.swarm.config.HealConfig;
+import dev.holdfast.swarm.config.HealMode;
+import dev.holdfast.swarm.config.SwarmConfig;
+import dev.holdfast.swarm.host.HealClock;
+import dev.holdfast.swarm.host.StateFolder;
+import dev.holdfast.swarm.journal.ForceResult;
+import dev.holdfast.swarm.journal.Journal;
 import dev.holdfast.swarm.peer.AgentReport;
+import dev.holdfast.swarm.plan.Plan;
+import dev.holdfast.swarm.plan.Reason;
 import dev.holdfast.swarm.promise.PromiseStore;
 import dev.holdfast.swarm.promise.Proposer;
 import dev.holdfast.swarm.services.ServiceWatcher;
@@ -69,7 +89,7 @@ final class HealCycle {
     private final PromiseStore promises;
     private final Proposer proposer;
     private final ServiceWatcher services;
-    private final DiagnosisWatcher diagnoses;
+    private final BrokenNodeWatcher diagnoses;
     private final OverlayNetworkRecovery revival;
     private final Journal journal;
     private final CureRunner cures;
@@ -102,7 +122,7 @@ final class HealCycle {
         this.promises = promises;
         this.proposer = new Proposer(ports.peers(), promises, clock, ports.random(), executor);
         this.services = new ServiceWatcher(ports.services(), ports.peers(), ports.managers(), folder, clock, executor);
-        this.diagnoses = new DiagnosisWatcher(ports, engine, folder, executor);
+        this.diagnoses = new BrokenNodeWatcher(ports, engine, folder, executor);
         this.revival = new OverlayNetworkRecovery(ports, engine, folder, journal);
         this.journal = journal;
         this.cures = new CureRunner(ports, services, journal);
@@ -196,7 +216,7 @@ final class HealCycle {
     /** @param asking whether the agent with the newer copy is asked to heal */
     private void probe(Authority mine, boolean asking) {
         HealConfig heal = mine.config().heal();
-        Membership membership = engine.membership();
+        RaftMembership membership = engine.membership();
         CompletableFuture<List<AgentReport>> open = CompletableFuture.supplyAsync(
                         () -> ports.statuses().ask(membership.others()), executor)
                 .exceptionally(_ -> List.of());
@@ -392,7 +412,7 @@ final class HealCycle {
 
     /** {@return the current diagnosis, or null} */
     @Nullable
-    Diagnosis diagnosis() {
+    BrokenNodeDiagnosis diagnosis() {
         return diagnoses.latest();
     }
 }

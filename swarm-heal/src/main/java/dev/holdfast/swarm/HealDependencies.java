@@ -1,7 +1,15 @@
 package dev.holdfast.swarm;
 
+import dev.holdfast.swarm.api.ApiReply;
+import dev.holdfast.swarm.api.ServiceGateway;
+import dev.holdfast.swarm.api.SwarmGateway;
+import dev.holdfast.swarm.config.Witness;
+import dev.holdfast.swarm.host.HealClock;
+import dev.holdfast.swarm.host.HostUptime;
+import dev.holdfast.swarm.host.LocalAddresses;
 import dev.holdfast.swarm.peer.Peers;
-import dev.holdfast.swarm.services.ServiceGateway;
+import dev.holdfast.swarm.probe.ManagerProbe;
+import dev.holdfast.swarm.probe.WitnessProbe;
 import java.net.InetAddress;
 import java.time.Duration;
 import java.util.List;

@@ -2,6 +2,16 @@ package dev.holdfast.swarm;
 
 import static dev.holdfast.swarm.SwarmHealer.LOG;
 
+import dev.holdfast.swarm.api.ApiReply;
+import dev.holdfast.swarm.cluster.SwarmSnapshot;
+import dev.holdfast.swarm.cluster.SwarmState;
+import dev.holdfast.swarm.host.HealClock;
+import dev.holdfast.swarm.journal.ForceAttempts;
+import dev.holdfast.swarm.journal.ForceResult;
+import dev.holdfast.swarm.journal.Journal;
+import dev.holdfast.swarm.plan.Action;
+import dev.holdfast.swarm.plan.Plan;
+import dev.holdfast.swarm.plan.Reason;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.EnumMap;

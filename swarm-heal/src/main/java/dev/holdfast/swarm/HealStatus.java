@@ -1,7 +1,17 @@
 package dev.holdfast.swarm;
 
+import dev.holdfast.swarm.cluster.ConnectionFault;
+import dev.holdfast.swarm.cluster.Manager;
+import dev.holdfast.swarm.cluster.Outage;
+import dev.holdfast.swarm.cluster.SwarmState;
+import dev.holdfast.swarm.condition.BrokenNodeDiagnosis;
 import dev.holdfast.swarm.condition.Conditions;
+import dev.holdfast.swarm.config.HealMode;
+import dev.holdfast.swarm.journal.ForceResult;
 import dev.holdfast.swarm.peer.StateVersion;
+import dev.holdfast.swarm.plan.Action;
+import dev.holdfast.swarm.plan.Plan;
+import dev.holdfast.swarm.plan.Reason;
 import dev.holdfast.swarm.services.ServiceHealth;
 import java.time.Instant;
 import java.util.List;
@@ -44,7 +54,7 @@ import org.jspecify.annotations.Nullable;
 public record HealStatus(
         @Nullable SwarmState state,
         String stateDetail,
-        @Nullable EngineFault fault,
+        @Nullable ConnectionFault fault,
         @Nullable Instant stateSince,
         @Nullable Instant observedAt,
         HealMode mode,
@@ -66,7 +76,7 @@ public record HealStatus(
         @Nullable ServiceHealth services,
         Plan cure,
         Map<Action, Long> cures,
-        @Nullable Diagnosis diagnosis,
+        @Nullable BrokenNodeDiagnosis diagnosis,
         List<Conditions.Checked> conditions,
         @Nullable Set<String> runningServices) {
 

@@ -1,12 +1,30 @@
 package dev.holdfast.swarm;
 
+import dev.holdfast.swarm.cluster.ClusterFacts;
+import dev.holdfast.swarm.cluster.Manager;
+import dev.holdfast.swarm.cluster.SwarmSnapshot;
+import dev.holdfast.swarm.cluster.SwarmState;
 import dev.holdfast.swarm.condition.Conditions;
+import dev.holdfast.swarm.condition.HealPreview;
 import dev.holdfast.swarm.condition.Situation;
+import dev.holdfast.swarm.config.HealMode;
+import dev.holdfast.swarm.config.SwarmConfig;
+import dev.holdfast.swarm.host.HealClock;
+import dev.holdfast.swarm.host.StateFolder;
+import dev.holdfast.swarm.journal.ForceAttempts;
+import dev.holdfast.swarm.journal.ForceResult;
+import dev.holdfast.swarm.journal.Journal;
+import dev.holdfast.swarm.managers.Maintenance;
 import dev.holdfast.swarm.peer.PeerReply;
 import dev.holdfast.swarm.peer.PeerRequest;
 import dev.holdfast.swarm.peer.PeerRequestHandler;
 import dev.holdfast.swarm.peer.StateVersion;
+import dev.holdfast.swarm.plan.Plan;
+import dev.holdfast.swarm.plan.Reason;
 import dev.holdfast.swarm.promise.PromiseStore;
+import dev.holdfast.swarm.repair.DownNodeReconnector;
+import dev.holdfast.swarm.repair.StaleVxlanCleaner;
+import dev.holdfast.swarm.repair.StalledConnectionResetter;
 import java.io.IOException;
 import java.time.Duration;
 import java.time.Instant;
@@ -35,9 +53,6 @@ public final class SwarmHealer implements AutoCloseable {
 
     /** Poll interval while MASTER. */
     public static final Duration MASTER_POLL = Duration.ofSeconds(2);
-
-    /** Poll interval while MASTER without a leader. */
-    public static final Duration URGENT_POLL = Duration.ofSeconds(1);
 
     /** Poll interval otherwise, only for the status. Less than {@link SwarmSnapshot#MAX_AGE}. */
     public static final Duration IDLE_POLL = Duration.ofSeconds(10);
@@ -145,11 +160,12 @@ public final class SwarmHealer implements AutoCloseable {
 
     /** Starts a thread that clears what blocks the engine in the kernel. It ends with the healer. Call once. */
     public void startNetworkRepairs(
-            RaftReconnector.Connections connections,
+            StalledConnectionResetter.Connections connections,
             DownNodeReconnector.Connections incoming,
             StaleVxlanCleaner.Links links) {
         Supplier<HealMode> policy = () -> closed ? HealMode.OBSERVE : settings.mode();
-        var reconnector = new RaftReconnector(connections, ports.managers(), ports.statuses(), journal, clock, policy);
+        var reconnector =
+                new StalledConnectionResetter(connections, ports.managers(), ports.statuses(), journal, clock, policy);
         var downNodes = new DownNodeReconnector(incoming, ports.managers(), journal, policy);
         var cleaner = new StaleVxlanCleaner(links, journal, clock, policy);
         Thread.ofPlatform().daemon().name("network-repairs").start(() -> {
@@ -163,7 +179,7 @@ public final class SwarmHealer implements AutoCloseable {
                 if (poll != null) {
                     HealRecorder.runSafely(() -> downNodes.run(poll.snapshot()));
                 }
-                LockSupport.parkNanos(RaftReconnector.EVERY.toNanos());
+                LockSupport.parkNanos(StalledConnectionResetter.EVERY.toNanos());
             }
         });
     }
@@ -223,9 +239,10 @@ public final class SwarmHealer implements AutoCloseable {
             return MASTER_POLL;
         }
         // Wake up early if the wait ends before the next poll.
-        Duration left =
-                plan instanceof Plan.Wait wait ? Duration.ofNanos(wait.untilNanos() - clock.nanos()) : URGENT_POLL;
-        return left.isPositive() && left.compareTo(URGENT_POLL) < 0 ? left : URGENT_POLL;
+        Duration left = plan instanceof Plan.Wait wait
+                ? Duration.ofNanos(wait.untilNanos() - clock.nanos())
+                : Conditions.URGENT_POLL;
+        return left.isPositive() && left.compareTo(Conditions.URGENT_POLL) < 0 ? left : Conditions.URGENT_POLL;
     }
 
     private void maintain() {

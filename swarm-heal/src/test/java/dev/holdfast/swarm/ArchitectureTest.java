@@ -2,6 +2,7 @@ package dev.holdfast.swarm;
 
 import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.classes;
 import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.noClasses;
+import static com.tngtech.archunit.library.dependencies.SlicesRuleDefinition.slices;
 
 import com.tngtech.archunit.core.domain.JavaClasses;
 import com.tngtech.archunit.core.importer.ClassFileImporter;
@@ -13,6 +14,11 @@ class ArchitectureTest {
     private static final JavaClasses CLASSES = new ClassFileImporter()
             .withImportOption(new ImportOption.DoNotIncludeTests())
             .importPackages("dev.holdfast.swarm");
+
+    @Test
+    void packagesHaveNoCycles() {
+        slices().matching("dev.holdfast.(**)").should().beFreeOfCycles().check(CLASSES);
+    }
 
     @Test
     void onlyTheAdapterKnowsDockerJava() {
@@ -39,14 +45,20 @@ class ArchitectureTest {
         classes()
                 .that()
                 .haveNameMatching(
-                        ".*\\.(condition\\.\\w+|SwarmClassifier|Membership|ForceAttempts|AdvertiseAddress)(\\$.*)?")
+                        ".*\\.(condition\\.\\w+|SwarmClassifier|RaftMembership|ForceAttempts|AdvertiseAddress)(\\$.*)?")
                 .and()
                 .haveSimpleNameNotEndingWith("Test")
                 .should()
                 .onlyDependOnClassesThat()
                 .resideInAnyPackage(
-                        "dev.holdfast.swarm",
+                        "dev.holdfast.swarm.api",
+                        "dev.holdfast.swarm.cluster",
                         "dev.holdfast.swarm.condition",
+                        "dev.holdfast.swarm.config",
+                        "dev.holdfast.swarm.host",
+                        "dev.holdfast.swarm.journal",
+                        "dev.holdfast.swarm.plan",
+                        "dev.holdfast.swarm.probe",
                         "dev.holdfast.swarm.peer",
                         "java.lang..",
                         "java.util..",
@@ -58,7 +70,7 @@ class ArchitectureTest {
                 .check(CLASSES);
         noClasses()
                 .that()
-                .haveNameMatching(".*\\.(condition\\.\\w+|SwarmClassifier|Membership|ForceAttempts)(\\$.*)?")
+                .haveNameMatching(".*\\.(condition\\.\\w+|SwarmClassifier|RaftMembership|ForceAttempts)(\\$.*)?")
                 .should()
                 .callMethod(System.class, "nanoTime")
                 .orShould()
@@ -76,7 +88,8 @@ class ArchitectureTest {
                 .should()
                 .onlyDependOnClassesThat()
                 .resideInAnyPackage(
-                        "dev.holdfast.swarm",
+                        "dev.holdfast.swarm.cluster",
+                        "dev.holdfast.swarm.plan",
                         "dev.holdfast.swarm.peer",
                         "dev.holdfast.swarm.promise",
                         "java.lang..",

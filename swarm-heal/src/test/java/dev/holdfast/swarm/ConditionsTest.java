@@ -2,13 +2,34 @@ package dev.holdfast.swarm;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.holdfast.swarm.EngineReplies.EngineInfo;
+import dev.holdfast.swarm.api.ApiReply;
+import dev.holdfast.swarm.api.EngineReplies;
+import dev.holdfast.swarm.api.EngineReplies.EngineInfo;
+import dev.holdfast.swarm.api.SwarmClassifier;
+import dev.holdfast.swarm.cluster.AdvertiseAddress;
+import dev.holdfast.swarm.cluster.ClusterFacts;
+import dev.holdfast.swarm.cluster.ConnectionFault;
+import dev.holdfast.swarm.cluster.Endpoint;
+import dev.holdfast.swarm.cluster.Manager;
+import dev.holdfast.swarm.cluster.Outage;
+import dev.holdfast.swarm.cluster.RaftMembership;
+import dev.holdfast.swarm.cluster.SwarmNode;
+import dev.holdfast.swarm.cluster.SwarmState;
+import dev.holdfast.swarm.condition.BrokenNodeDiagnosis;
 import dev.holdfast.swarm.condition.Conditions;
 import dev.holdfast.swarm.condition.Situation;
 import dev.holdfast.swarm.condition.Situation.Evidence;
 import dev.holdfast.swarm.condition.Situation.PeerEvidence;
+import dev.holdfast.swarm.config.HealConfig;
+import dev.holdfast.swarm.config.HealMode;
+import dev.holdfast.swarm.config.Witness;
+import dev.holdfast.swarm.journal.ForceAttempts;
+import dev.holdfast.swarm.journal.ForceResult;
 import dev.holdfast.swarm.peer.AgentReport;
 import dev.holdfast.swarm.peer.StateVersion;
+import dev.holdfast.swarm.plan.Plan;
+import dev.holdfast.swarm.plan.Reason;
+import dev.holdfast.swarm.probe.WitnessProbe;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.EnumSet;
@@ -50,7 +71,7 @@ class ConditionsTest {
         Long graceUntil;
 
         @Nullable
-        Diagnosis diagnosis;
+        BrokenNodeDiagnosis diagnosis;
 
         List<Manager> byLeader = Swarms.managers(2, 2);
         List<Manager> byEngine = Swarms.managers(2, 0);
@@ -123,7 +144,7 @@ class ConditionsTest {
                     diagnosis,
                     stateSince,
                     graceUntil,
-                    Membership.of("m1", byLeader, byEngine),
+                    RaftMembership.of("m1", byLeader, byEngine),
                     cluster,
                     noEvidence ? null : new Evidence(gatheredAt, sightings, hidden, answers),
                     peers,
@@ -150,7 +171,8 @@ class ConditionsTest {
     }
 
     private static Row byHand(Reason reason) {
-        return refuse("only a hand mends it", reason, s -> s.diagnosis = new Diagnosis(reason, "", List.of()));
+        return refuse(
+                "only a hand mends it", reason, s -> s.diagnosis = new BrokenNodeDiagnosis(reason, "", List.of()));
     }
 
     private static Row wait(String name, Reason reason, Consumer<Case> change) {
@@ -212,7 +234,7 @@ class ConditionsTest {
         return s -> s.observation = new EngineReplies(new ApiReply.Ok<>(info), nodes);
     }
 
-    private static Consumer<Case> fault(EngineFault fault) {
+    private static Consumer<Case> fault(ConnectionFault fault) {
         return s -> s.observation = new EngineReplies(new ApiReply.Failed<>(fault, "x"), new ApiReply.NotAsked<>());
     }
 
@@ -365,10 +387,10 @@ class ConditionsTest {
                 wait("the agent died in a force", Reason.BACKOFF, s -> s.forcedBefore(1, 50, null, 60)),
                 wait("three forces failed", Reason.COOLDOWN, s -> s.forcedBefore(3, 599, ForceResult.FAILURE, 60)),
                 wait("three forces succeeded", Reason.COOLDOWN, s -> s.forcedBefore(3, 300, ForceResult.SUCCESS, 0)),
-                refuse("no engine", Reason.ENGINE_DOWN, fault(EngineFault.NOT_RUNNING)),
-                refuse("engine hangs", Reason.ENGINE_DOWN, fault(EngineFault.NO_ANSWER)),
-                refuse("not an engine", Reason.ENGINE_DOWN, fault(EngineFault.NOT_UNDERSTOOD)),
-                refuse("forbidden", Reason.SOCKET_NOT_PERMITTED, fault(EngineFault.PERMISSION_DENIED)),
+                refuse("no engine", Reason.ENGINE_DOWN, fault(ConnectionFault.NOT_RUNNING)),
+                refuse("engine hangs", Reason.ENGINE_DOWN, fault(ConnectionFault.NO_ANSWER)),
+                refuse("not an engine", Reason.ENGINE_DOWN, fault(ConnectionFault.NOT_UNDERSTOOD)),
+                refuse("forbidden", Reason.SOCKET_NOT_PERMITTED, fault(ConnectionFault.PERMISSION_DENIED)),
                 refuse("in no swarm", Reason.NOT_IN_SWARM, s -> s.observation = Swarms.inactive()),
                 refuse("locked", Reason.SWARM_LOCKED, engine(Swarms.engine("locked", false, List.of()), none)),
                 refuse("worker", Reason.NOT_A_MANAGER, engine(Swarms.engine("active", false, List.of()), none)),
@@ -539,7 +561,7 @@ class ConditionsTest {
                     null,
                     0,
                     null,
-                    Membership.of("m1", Swarms.managers(2, 2), List.of()),
+                    RaftMembership.of("m1", Swarms.managers(2, 2), List.of()),
                     null,
                     new Evidence(100 * SECOND, Map.of(Swarms.endpoint(2), Evidence.Sighting.NEVER), Set.of(), answers),
                     PeerEvidence.NONE,

@@ -1,5 +1,6 @@
 package dev.holdfast.swarm;
 
+import dev.holdfast.swarm.host.HealClock;
 import java.time.Duration;
 import java.time.Instant;
 

@@ -2,6 +2,12 @@ package dev.holdfast.swarm;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.holdfast.swarm.config.HealConfig;
+import dev.holdfast.swarm.config.HealMode;
+import dev.holdfast.swarm.config.SwarmConfig;
+import dev.holdfast.swarm.journal.ForceResult;
+import dev.holdfast.swarm.plan.Plan;
+import dev.holdfast.swarm.probe.WitnessProbe;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;

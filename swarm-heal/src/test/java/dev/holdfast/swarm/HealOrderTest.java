@@ -2,6 +2,16 @@ package dev.holdfast.swarm;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.holdfast.swarm.api.ApiReply;
+import dev.holdfast.swarm.api.EngineReplies;
+import dev.holdfast.swarm.api.SwarmGateway;
+import dev.holdfast.swarm.cluster.KnownManagers;
+import dev.holdfast.swarm.cluster.SwarmState;
+import dev.holdfast.swarm.condition.HealPreview;
+import dev.holdfast.swarm.config.HealMode;
+import dev.holdfast.swarm.journal.ForceResult;
+import dev.holdfast.swarm.plan.Plan;
+import dev.holdfast.swarm.probe.WitnessProbe;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

@@ -1,16 +1,30 @@
 package dev.holdfast.swarm;
 
-import dev.holdfast.swarm.EngineReplies.EngineInfo;
+import dev.holdfast.swarm.api.ApiReply;
+import dev.holdfast.swarm.api.EngineReplies;
+import dev.holdfast.swarm.api.EngineReplies.EngineInfo;
+import dev.holdfast.swarm.api.SwarmGateway;
+import dev.holdfast.swarm.cluster.ConnectionFault;
+import dev.holdfast.swarm.cluster.Endpoint;
+import dev.holdfast.swarm.cluster.Manager;
+import dev.holdfast.swarm.cluster.SwarmNode;
+import dev.holdfast.swarm.cluster.SwarmService;
+import dev.holdfast.swarm.cluster.SwarmSnapshot;
+import dev.holdfast.swarm.cluster.SwarmTask;
+import dev.holdfast.swarm.cluster.TaskContainer;
+import dev.holdfast.swarm.config.HealMode;
+import dev.holdfast.swarm.config.Witness;
+import dev.holdfast.swarm.host.HealClock;
+import dev.holdfast.swarm.host.StateFolder;
 import dev.holdfast.swarm.peer.AgentReport;
 import dev.holdfast.swarm.peer.NoPeers;
 import dev.holdfast.swarm.peer.PeerReply;
 import dev.holdfast.swarm.peer.PeerRequest;
 import dev.holdfast.swarm.peer.Peers;
+import dev.holdfast.swarm.plan.Plan;
+import dev.holdfast.swarm.probe.WitnessProbe;
 import dev.holdfast.swarm.services.FakeServices;
 import dev.holdfast.swarm.services.ServiceWatcher;
-import dev.holdfast.swarm.services.SwarmService;
-import dev.holdfast.swarm.services.SwarmTask;
-import dev.holdfast.swarm.services.TaskContainer;
 import dev.holdfast.swarm.world.Agent;
 import dev.holdfast.swarm.world.Bits;
 import dev.holdfast.swarm.world.Host;
@@ -255,7 +269,7 @@ final class HealerOnHost implements Agent, SwarmGateway, Peers, HealListener, He
         return switch (host.force()) {
             case DONE -> new ApiReply.Ok<>("m" + host.id);
             case UNAVAILABLE -> new ApiReply.Refused<>(503, "context deadline exceeded");
-            case DOWN -> new ApiReply.Failed<>(EngineFault.NOT_RUNNING, "dead");
+            case DOWN -> new ApiReply.Failed<>(ConnectionFault.NOT_RUNNING, "dead");
         };
     }
 

@@ -2,6 +2,15 @@ package dev.holdfast.swarm;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.holdfast.swarm.cluster.SwarmState;
+import dev.holdfast.swarm.config.HealConfig;
+import dev.holdfast.swarm.config.HealMode;
+import dev.holdfast.swarm.host.StateFolder;
+import dev.holdfast.swarm.journal.ForceResult;
+import dev.holdfast.swarm.journal.Journal;
+import dev.holdfast.swarm.plan.Action;
+import dev.holdfast.swarm.plan.Plan;
+import dev.holdfast.swarm.plan.Reason;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.Random;

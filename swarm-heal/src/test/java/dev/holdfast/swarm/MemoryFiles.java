@@ -1,5 +1,6 @@
 package dev.holdfast.swarm;
 
+import dev.holdfast.swarm.host.StateFolder;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
@@ -20,12 +21,12 @@ public final class MemoryFiles implements StateFolder {
 
     /** Something that the disk does, or why it does not. */
     @FunctionalInterface
-    interface Sync {
+    public interface Sync {
         void run() throws IOException;
     }
 
     /** @param sync waits until what was written is on the disk */
-    MemoryFiles(Sync sync) {
+    public MemoryFiles(Sync sync) {
         this.sync = sync;
     }
 

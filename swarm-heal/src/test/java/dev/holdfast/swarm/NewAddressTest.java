@@ -2,7 +2,12 @@ package dev.holdfast.swarm;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.holdfast.swarm.EngineReplies.EngineInfo;
+import dev.holdfast.swarm.api.ApiReply;
+import dev.holdfast.swarm.api.EngineReplies;
+import dev.holdfast.swarm.api.EngineReplies.EngineInfo;
+import dev.holdfast.swarm.condition.BrokenNodeDiagnosis;
+import dev.holdfast.swarm.host.LocalAddresses;
+import dev.holdfast.swarm.plan.Reason;
 import java.net.InetAddress;
 import java.nio.file.Path;
 import java.util.List;
@@ -57,7 +62,7 @@ class NewAddressTest {
         moved();
         rig.runSeconds(30);
         assertThat(rig.healer.status().diagnosis())
-                .extracting(Diagnosis::reason)
+                .extracting(BrokenNodeDiagnosis::reason)
                 .isEqualTo(Reason.ADDRESS_CHANGED);
     }
 
@@ -78,7 +83,7 @@ class NewAddressTest {
         rig.runSeconds(30);
         HealStatus status = rig.healer.status();
         assertThat(status.plan().reasonLabel()).isEqualTo("has-leader");
-        assertThat(status.diagnosis()).extracting(Diagnosis::reason).isEqualTo(Reason.ADDRESS_CHANGED);
+        assertThat(status.diagnosis()).extracting(BrokenNodeDiagnosis::reason).isEqualTo(Reason.ADDRESS_CHANGED);
     }
 
     @Test

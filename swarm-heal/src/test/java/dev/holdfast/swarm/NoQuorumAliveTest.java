@@ -2,10 +2,19 @@ package dev.holdfast.swarm;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.holdfast.swarm.cluster.AdvertiseAddress;
+import dev.holdfast.swarm.cluster.Endpoint;
+import dev.holdfast.swarm.cluster.Manager;
+import dev.holdfast.swarm.cluster.Outage;
+import dev.holdfast.swarm.cluster.RaftMembership;
 import dev.holdfast.swarm.condition.Conditions;
 import dev.holdfast.swarm.condition.Situation;
 import dev.holdfast.swarm.condition.Situation.Evidence;
 import dev.holdfast.swarm.condition.Situation.PeerEvidence;
+import dev.holdfast.swarm.config.HealConfig;
+import dev.holdfast.swarm.journal.ForceAttempts;
+import dev.holdfast.swarm.plan.Plan;
+import dev.holdfast.swarm.plan.Reason;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -21,7 +30,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 class NoQuorumAliveTest {
 
     /** {@return why nothing is forced, null if the managers are no hindrance} */
-    private static @Nullable Reason refusal(Membership membership, Map<Endpoint, Evidence.Sighting> sightings) {
+    private static @Nullable Reason refusal(RaftMembership membership, Map<Endpoint, Evidence.Sighting> sightings) {
         Situation situation = new Situation(
                 true,
                 HealConfig.defaults(),
@@ -60,7 +69,7 @@ class NoQuorumAliveTest {
             Reason expected = 2 * alive > count
                     ? Reason.QUORUM_WITHOUT_US
                     : 2 * (alive + 1) > count ? Reason.QUORUM_STILL_POSSIBLE : null;
-            assertThat(refusal(Membership.of("m1", all, List.of()), sightings))
+            assertThat(refusal(RaftMembership.of("m1", all, List.of()), sightings))
                     .as("%d others of %d alive", alive, count)
                     .isEqualTo(expected);
         }
@@ -77,7 +86,7 @@ class NoQuorumAliveTest {
             for (int i = 2; i <= 7; i++) {
                 sightings.put(Swarms.endpoint(i), random.nextBoolean() ? Swarms.answered(0) : Evidence.Sighting.NEVER);
             }
-            Reason refusal = refusal(Membership.of("m1", byLeader, byEngine), sightings);
+            Reason refusal = refusal(RaftMembership.of("m1", byLeader, byEngine), sightings);
             for (List<Manager> truth : List.of(byLeader, byEngine)) {
                 long alive = truth.stream()
                         .filter(m -> m.id().equals("m1")
@@ -92,7 +101,7 @@ class NoQuorumAliveTest {
 
     @Test
     void aListThatNamesOnlyThisNodeIsNoSwarmOfOne() {
-        Membership membership = Membership.of("m1", Swarms.managers(2, 2), Swarms.managers(1, 0));
+        RaftMembership membership = RaftMembership.of("m1", Swarms.managers(2, 2), Swarms.managers(1, 0));
         assertThat(membership.views()).hasSize(1);
         assertThat(refusal(membership, Map.of(Swarms.endpoint(2), Evidence.Sighting.NEVER)))
                 .isNull();
@@ -101,7 +110,8 @@ class NoQuorumAliveTest {
     @Test
     void aManagerThatOneListHasAtAnotherAddressMayBeAliveThere() {
         Manager moved = new Manager("m2", "host2", Swarms.endpoint(9), "", false);
-        Membership membership = Membership.of("m1", Swarms.managers(2, 2), List.of(Swarms.manager(1, false), moved));
+        RaftMembership membership =
+                RaftMembership.of("m1", Swarms.managers(2, 2), List.of(Swarms.manager(1, false), moved));
         assertThat(refusal(membership, Map.of(Swarms.endpoint(2), Evidence.Sighting.NEVER)))
                 .isEqualTo(Reason.QUORUM_STILL_POSSIBLE);
     }
@@ -109,7 +119,8 @@ class NoQuorumAliveTest {
     @Test
     void anAddressThatOneListLacksComesFromTheOther() {
         Manager nameless = new Manager("m2", "", null, "", false);
-        Membership membership = Membership.of("m1", List.of(Swarms.manager(1, false), nameless), Swarms.managers(2, 0));
+        RaftMembership membership =
+                RaftMembership.of("m1", List.of(Swarms.manager(1, false), nameless), Swarms.managers(2, 0));
         assertThat(membership.others()).extracting(Manager::endpoint).containsExactly(Swarms.endpoint(2));
     }
 

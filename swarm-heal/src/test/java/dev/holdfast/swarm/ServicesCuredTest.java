@@ -2,10 +2,14 @@ package dev.holdfast.swarm;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.holdfast.swarm.api.ApiReply;
+import dev.holdfast.swarm.cluster.ConnectionFault;
+import dev.holdfast.swarm.cluster.SwarmService;
+import dev.holdfast.swarm.cluster.SwarmTask;
+import dev.holdfast.swarm.cluster.TaskContainer;
+import dev.holdfast.swarm.config.HealMode;
+import dev.holdfast.swarm.plan.Reason;
 import dev.holdfast.swarm.services.FakeServices;
-import dev.holdfast.swarm.services.SwarmService;
-import dev.holdfast.swarm.services.SwarmTask;
-import dev.holdfast.swarm.services.TaskContainer;
 import java.nio.file.Path;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -157,7 +161,7 @@ class ServicesCuredTest {
 
     @Test
     void aRestartCommandThatDidNotStartIsTriedAgainAfterAnHour() {
-        rig.commandResult = new ApiReply.Failed<>(EngineFault.NOT_RUNNING, "no such file");
+        rig.commandResult = new ApiReply.Failed<>(ConnectionFault.NOT_RUNNING, "no such file");
         rig.networkAlive = false;
         rig.runSeconds(4_000);
         assertThat(rig.commands).hasSize(2);
@@ -166,7 +170,7 @@ class ServicesCuredTest {
     /** The engine may have stopped all its containers before the command failed. */
     @Test
     void aRestartCommandThatRanAndFailedIsNotRepeated() {
-        rig.commandResult = new ApiReply.Failed<>(EngineFault.NO_ANSWER, "timed out");
+        rig.commandResult = new ApiReply.Failed<>(ConnectionFault.NO_ANSWER, "timed out");
         rig.networkAlive = false;
         rig.runSeconds(8_000);
         assertThat(rig.commands).hasSize(1);

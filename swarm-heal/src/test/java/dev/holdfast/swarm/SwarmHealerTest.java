@@ -3,10 +3,26 @@ package dev.holdfast.swarm;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import dev.holdfast.swarm.EngineReplies.EngineInfo;
+import dev.holdfast.swarm.api.ApiReply;
+import dev.holdfast.swarm.api.EngineReplies;
+import dev.holdfast.swarm.api.EngineReplies.EngineInfo;
+import dev.holdfast.swarm.api.SwarmGateway;
+import dev.holdfast.swarm.cluster.ClusterFacts;
+import dev.holdfast.swarm.cluster.ConnectionFault;
+import dev.holdfast.swarm.cluster.Endpoint;
+import dev.holdfast.swarm.cluster.KnownManagers;
+import dev.holdfast.swarm.cluster.Manager;
+import dev.holdfast.swarm.cluster.SwarmState;
+import dev.holdfast.swarm.config.HealMode;
+import dev.holdfast.swarm.host.StateFolder;
+import dev.holdfast.swarm.journal.ForceResult;
+import dev.holdfast.swarm.journal.Journal;
 import dev.holdfast.swarm.peer.AgentReport;
 import dev.holdfast.swarm.peer.NoPeers;
 import dev.holdfast.swarm.peer.StateVersion;
+import dev.holdfast.swarm.plan.Plan;
+import dev.holdfast.swarm.plan.Reason;
+import dev.holdfast.swarm.probe.WitnessProbe;
 import dev.holdfast.swarm.services.FakeServices;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -201,7 +217,7 @@ class SwarmHealerTest {
         rig.onForce = request -> {
             rig.clock.advance(Duration.ofSeconds(5));
             rig.engine = () -> Swarms.hasLeader(1, 1);
-            return new ApiReply.Failed<>(EngineFault.NO_ANSWER, "Read timed out");
+            return new ApiReply.Failed<>(ConnectionFault.NO_ANSWER, "Read timed out");
         };
         rig.engine = () -> Swarms.noLeader(2);
         rig.master();
@@ -816,14 +832,14 @@ class SwarmHealerTest {
     void anEngineThatComesAndGoesHarmsNothing() {
         Rig rig = new Rig(stateDir);
         rig.master();
-        for (EngineFault fault : EngineFault.values()) {
+        for (ConnectionFault fault : ConnectionFault.values()) {
             rig.engine = () -> new EngineReplies(new ApiReply.Failed<>(fault, "x"), new ApiReply.NotAsked<>());
             rig.runSeconds(60);
             HealStatus status = rig.healer.status();
             assertThat(status.state()).isEqualTo(SwarmState.DOCKER_DOWN);
             assertThat(status.fault()).isEqualTo(fault);
             assertThat(status.plan().reasonLabel())
-                    .isEqualTo(fault == EngineFault.PERMISSION_DENIED ? "socket-not-permitted" : "engine-down");
+                    .isEqualTo(fault == ConnectionFault.PERMISSION_DENIED ? "socket-not-permitted" : "engine-down");
         }
         rig.engine = Swarms::inactive;
         rig.runSeconds(60);

@@ -1,6 +1,13 @@
 package dev.holdfast.swarm;
 
-import dev.holdfast.swarm.EngineReplies.EngineInfo;
+import dev.holdfast.swarm.api.ApiReply;
+import dev.holdfast.swarm.api.EngineReplies;
+import dev.holdfast.swarm.api.EngineReplies.EngineInfo;
+import dev.holdfast.swarm.cluster.ClusterFacts;
+import dev.holdfast.swarm.cluster.ConnectionFault;
+import dev.holdfast.swarm.cluster.Endpoint;
+import dev.holdfast.swarm.cluster.Manager;
+import dev.holdfast.swarm.cluster.SwarmNode;
 import dev.holdfast.swarm.condition.Situation.Evidence;
 import java.net.InetAddress;
 import java.util.ArrayList;
@@ -8,29 +15,29 @@ import java.util.List;
 import java.util.Set;
 
 /** Test data: managers m1, m2, ... at 10.0.0.1, 10.0.0.2, ...; this node is m1. */
-final class Swarms {
+public final class Swarms {
 
-    static final String NO_LEADER_MESSAGE =
+    public static final String NO_LEADER_MESSAGE =
             "rpc error: code = Unknown desc = The swarm does not have a leader. It's possible"
                     + " that too few managers are online. Make sure more than half of the managers are online.";
-    static final ClusterFacts CLUSTER = new ClusterFacts("cluster1", false, 4789, null);
+    public static final ClusterFacts CLUSTER = new ClusterFacts("cluster1", false, 4789, null);
 
     private Swarms() {}
 
-    static InetAddress ip(String literal) {
+    public static InetAddress ip(String literal) {
         return InetAddress.ofLiteral(literal);
     }
 
-    static Endpoint endpoint(int number) {
+    public static Endpoint endpoint(int number) {
         return new Endpoint("10.0.0." + number, Endpoint.SWARM_PORT);
     }
 
-    static Manager manager(int number, boolean leader) {
+    public static Manager manager(int number, boolean leader) {
         return new Manager("m" + number, "host" + number, endpoint(number), "reachable", leader);
     }
 
     /** m1 to m{@code count}; the one with number {@code leader} leads. */
-    static List<Manager> managers(int count, int leader) {
+    public static List<Manager> managers(int count, int leader) {
         List<Manager> managers = new ArrayList<>();
         for (int i = 1; i <= count; i++) {
             managers.add(manager(i, i == leader));
@@ -39,22 +46,22 @@ final class Swarms {
     }
 
     /** The same as nodes, which is how a leader lists them. */
-    static List<SwarmNode> nodes(List<Manager> managers) {
+    public static List<SwarmNode> nodes(List<Manager> managers) {
         return managers.stream()
                 .map(m -> new SwarmNode(m.id(), m.hostname(), "manager", "active", "ready", "", 10, Set.of(), m))
                 .toList();
     }
 
-    static EngineInfo engine(String state, boolean control, List<Manager> remotes) {
+    public static EngineInfo engine(String state, boolean control, List<Manager> remotes) {
         return new EngineInfo(state, control, "m1", "10.0.0.1", "", remotes, null);
     }
 
-    static EngineReplies hasLeader(int count, int leader) {
+    public static EngineReplies hasLeader(int count, int leader) {
         return hasLeader(count, leader, 10);
     }
 
     /** The same with raft's index of the latest change. */
-    static EngineReplies hasLeader(int count, int leader, long index) {
+    public static EngineReplies hasLeader(int count, int leader, long index) {
         EngineInfo info = new EngineInfo("active", true, "m1", "10.0.0.1", "", managers(count, 0), CLUSTER);
         List<SwarmNode> nodes = managers(count, leader).stream()
                 .map(m -> new SwarmNode(m.id(), m.hostname(), "manager", "active", "ready", "", index, Set.of(), m))
@@ -63,7 +70,7 @@ final class Swarms {
     }
 
     /** What this observation shows, as the engine of m{@code number} would show it. */
-    static EngineReplies at(int number, EngineReplies seen) {
+    public static EngineReplies at(int number, EngineReplies seen) {
         return seen.info() instanceof ApiReply.Ok<EngineInfo>(EngineInfo info)
                         && !info.nodeId().isEmpty()
                 ? new EngineReplies(
@@ -79,35 +86,35 @@ final class Swarms {
                 : seen;
     }
 
-    static EngineReplies noLeader(int count) {
+    public static EngineReplies noLeader(int count) {
         return new EngineReplies(
                 new ApiReply.Ok<>(engine("active", true, managers(count, 0))),
                 new ApiReply.Refused<>(500, NO_LEADER_MESSAGE));
     }
 
     /** As after a start of the engine that was followed by no leader. */
-    static EngineReplies booting(int count) {
+    public static EngineReplies booting(int count) {
         return new EngineReplies(
                 new ApiReply.Ok<>(engine("pending", true, managers(count, 0))),
                 new ApiReply.Refused<>(500, NO_LEADER_MESSAGE));
     }
 
-    static EngineReplies down() {
-        return new EngineReplies(new ApiReply.Failed<>(EngineFault.NOT_RUNNING, "dead"), new ApiReply.NotAsked<>());
+    public static EngineReplies down() {
+        return new EngineReplies(new ApiReply.Failed<>(ConnectionFault.NOT_RUNNING, "dead"), new ApiReply.NotAsked<>());
     }
 
-    static EngineReplies electing(int count) {
+    public static EngineReplies electing(int count) {
         return new EngineReplies(
                 new ApiReply.Ok<>(engine("active", true, managers(count, 0))),
                 new ApiReply.Refused<>(500, "rpc error: code = DeadlineExceeded desc = context deadline exceeded"));
     }
 
     /** A manager that answered at that time, as it always had. */
-    static Evidence.Sighting answered(long nanos) {
+    public static Evidence.Sighting answered(long nanos) {
         return new Evidence.Sighting(true, nanos, null, "");
     }
 
-    static EngineReplies inactive() {
+    public static EngineReplies inactive() {
         return new EngineReplies(
                 new ApiReply.Ok<>(new EngineInfo("inactive", false, "", "", "", List.of(), null)),
                 new ApiReply.NotAsked<>());

@@ -1,7 +1,7 @@
 package dev.holdfast.agent.cli;
 
 import com.fasterxml.jackson.databind.JsonNode;
-import dev.holdfast.agent.config.ConfigSource;
+import dev.holdfast.agent.config.ConfigLoader;
 import dev.holdfast.agent.config.LoadedConfig;
 import dev.holdfast.agent.control.ControlClient;
 import dev.holdfast.agent.control.ControlException;
@@ -45,7 +45,7 @@ record CheckCommand(Output output) implements Subcommand {
             throw new ParameterException(parsed.commandSpec().commandLine(), "one file at a time");
         }
         LoadedConfig loaded =
-                parsed.hasMatchedPositional(0) ? ConfigSource.judge(file) : ConfigFileOptions.judged(parsed);
+                parsed.hasMatchedPositional(0) ? ConfigLoader.judge(file) : ConfigFileOptions.judged(parsed);
         List<ConfigWarning> warnings = loaded.warningsOnThisHost();
         output.warnings(warnings);
         List<Problem> risks = risks(CommonOptions.runDir(parsed), file);

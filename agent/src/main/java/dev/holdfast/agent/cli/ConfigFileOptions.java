@@ -1,7 +1,7 @@
 package dev.holdfast.agent.cli;
 
 import dev.holdfast.agent.cli.Cli.ConfigSupplier;
-import dev.holdfast.agent.config.ConfigSource;
+import dev.holdfast.agent.config.ConfigLoader;
 import dev.holdfast.agent.config.KeepalivedImporter;
 import dev.holdfast.agent.config.LoadedConfig;
 import dev.holdfast.config.report.ConfigException;
@@ -60,7 +60,7 @@ final class ConfigFileOptions {
 
     /** Whether the file is in Holdfast's own format. */
     static boolean isHocon(ParseResult parsed) {
-        return !parsed.hasMatchedOption(KEEPALIVED) && !ConfigSource.isKeepalived(file(parsed));
+        return !parsed.hasMatchedOption(KEEPALIVED) && !ConfigLoader.isKeepalived(file(parsed));
     }
 
     /** Reads the file again each time. */
@@ -69,15 +69,15 @@ final class ConfigFileOptions {
         // The supplier lives as long as the agent, so it must not hold the parsed command line.
         String configId = parsed.matchedOptionValue(CONFIG_ID, "");
         return parsed.hasMatchedOption(KEEPALIVED)
-                ? () -> ConfigSource.loadKeepalived(file, orHostName(configId))
-                : () -> ConfigSource.load(file);
+                ? () -> ConfigLoader.loadKeepalived(file, orHostName(configId))
+                : () -> ConfigLoader.load(file);
     }
 
     /** Reads the file, and does not fail for things that are missing on this host. */
     static LoadedConfig judged(ParseResult parsed) throws ConfigException {
         Path file = file(parsed);
         return parsed.hasMatchedOption(KEEPALIVED)
-                ? ConfigSource.judgeKeepalived(file, configId(parsed))
-                : ConfigSource.judge(file);
+                ? ConfigLoader.judgeKeepalived(file, configId(parsed))
+                : ConfigLoader.judge(file);
     }
 }

@@ -4,7 +4,7 @@ import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.JsonNodeFactory;
 import com.fasterxml.jackson.databind.node.ObjectNode;
-import dev.holdfast.agent.config.ConfigSource;
+import dev.holdfast.agent.config.ConfigLoader;
 import dev.holdfast.agent.control.ControlClient;
 import dev.holdfast.agent.control.ControlException;
 import dev.holdfast.agent.doctor.Doctor;
@@ -69,7 +69,7 @@ record DoctorCommand(Output output) implements Subcommand {
             return Doctor.ofNothing(file);
         }
         Doctor.Result result = Doctor.of(
-                ConfigSource.judge(file), file, !ConfigSource.isKeepalived(file), agents, agent, this::progress);
+                ConfigLoader.judge(file), file, !ConfigLoader.isKeepalived(file), agents, agent, this::progress);
         if (agents.isPresent()) {
             return result;
         }

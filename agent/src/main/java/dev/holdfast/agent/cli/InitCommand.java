@@ -1,7 +1,7 @@
 package dev.holdfast.agent.cli;
 
 import dev.holdfast.agent.config.ConfigHostChecks.Host;
-import dev.holdfast.agent.config.ConfigSource;
+import dev.holdfast.agent.config.ConfigLoader;
 import dev.holdfast.agent.config.KeepalivedImporter;
 import dev.holdfast.agent.config.LoadedConfig;
 import dev.holdfast.agent.init.HostSurvey;
@@ -13,8 +13,8 @@ import dev.holdfast.agent.init.OtherHost;
 import dev.holdfast.agent.init.VipUsage;
 import dev.holdfast.config.report.ConfigException;
 import dev.holdfast.config.report.ConfigWarning;
-import dev.holdfast.swarm.DefaultGateway;
-import dev.holdfast.swarm.SwarmConfig;
+import dev.holdfast.swarm.config.SwarmConfig;
+import dev.holdfast.swarm.host.DefaultGateway;
 import dev.holdfast.vrrp.engine.advert.ObservedAdvert;
 import dev.holdfast.vrrp.engine.host.NetworkCard;
 import dev.holdfast.vrrp.engine.spec.VipAddress;
@@ -414,7 +414,7 @@ record InitCommand(Output output, Path keepalivedConf) implements Subcommand {
                 : Files.createTempFile(folder, ".holdfast", ".conf");
         try {
             Files.writeString(draft, text);
-            LoadedConfig loaded = ConfigSource.judge(draft);
+            LoadedConfig loaded = ConfigLoader.judge(draft);
             // Warnings show the final file name.
             String name = print ? "the configuration" : file.toString();
             Set<String> known = told.stream().map(ConfigWarning::text).collect(Collectors.toSet());

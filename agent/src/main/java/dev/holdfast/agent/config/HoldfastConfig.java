@@ -1,7 +1,7 @@
 package dev.holdfast.agent.config;
 
 import dev.holdfast.peer.ClusterSecret;
-import dev.holdfast.swarm.SwarmConfig;
+import dev.holdfast.swarm.config.SwarmConfig;
 import dev.holdfast.swarm.managers.ManagersConfig;
 import java.net.InetSocketAddress;
 import java.util.List;

@@ -21,7 +21,7 @@ import java.util.Set;
 import java.util.function.BiFunction;
 import java.util.stream.Collectors;
 
-/** Converts a keepalived.conf into HOCON for {@link ConfigLoader}, or reports why it can't. */
+/** Converts a keepalived.conf into HOCON for {@link HoconLoader}, or reports why it can't. */
 public final class KeepalivedImporter {
 
     private KeepalivedImporter() {}
@@ -111,17 +111,17 @@ public final class KeepalivedImporter {
 
     /** The host's name up to the first dot. */
     public static String defaultConfigId() {
-        return ConfigLoader.kernelHostName().replaceFirst("\\..*", "");
+        return HoconLoader.kernelHostName().replaceFirst("\\..*", "");
     }
 
     private static Imported imported(ConversionResult conversion) throws ConfigException {
         // The result must not depend on the host that runs the import.
-        LoadedConfig loaded = load(conversion, new ConfigLoader(Map.of(), () -> "localhost").toJudge());
+        LoadedConfig loaded = load(conversion, new HoconLoader(Map.of(), () -> "localhost").toJudge());
         return new Imported(conversion.hocon(), loaded.warnings());
     }
 
     /** Loads a converted keepalived.conf; faults, warnings and positions are those of the original. */
-    static LoadedConfig load(ConversionResult conversion, ConfigLoader loader) throws ConfigException {
+    static LoadedConfig load(ConversionResult conversion, HoconLoader loader) throws ConfigException {
         boolean syntaxError = conversion.faults().stream().anyMatch(fault -> fault.reason() == FaultReason.SYNTAX);
         if (syntaxError) {
             // After a syntax error the other errors are misleading.

@@ -1,11 +1,11 @@
 package dev.holdfast.agent.doctor;
 
 import dev.holdfast.agent.config.HoldfastConfig;
-import dev.holdfast.swarm.ClusterFacts;
-import dev.holdfast.swarm.Endpoint;
-import dev.holdfast.swarm.Manager;
-import dev.holdfast.swarm.SwarmNode;
-import dev.holdfast.swarm.SwarmSnapshot;
+import dev.holdfast.swarm.cluster.ClusterFacts;
+import dev.holdfast.swarm.cluster.Endpoint;
+import dev.holdfast.swarm.cluster.Manager;
+import dev.holdfast.swarm.cluster.SwarmNode;
+import dev.holdfast.swarm.cluster.SwarmSnapshot;
 import dev.holdfast.vrrp.engine.ffi.Linux;
 import dev.holdfast.vrrp.engine.host.NetworkCard;
 import dev.holdfast.vrrp.engine.raw.ProbePacket;

@@ -1,6 +1,6 @@
 package dev.holdfast.agent.doctor;
 
-import dev.holdfast.agent.config.ConfigSource;
+import dev.holdfast.agent.config.ConfigLoader;
 import dev.holdfast.agent.config.KeepalivedImporter;
 import dev.holdfast.config.report.ConfigException;
 import dev.holdfast.vrrp.engine.spec.InstanceSpec;
@@ -139,7 +139,7 @@ final class HostFacts {
         }
         for (Path file : files) {
             try {
-                specs.addAll(ConfigSource.judgeKeepalived(file, KeepalivedImporter.defaultConfigId())
+                specs.addAll(ConfigLoader.judgeKeepalived(file, KeepalivedImporter.defaultConfigId())
                         .config()
                         .vrrp()
                         .specs());

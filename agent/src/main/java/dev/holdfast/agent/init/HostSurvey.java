@@ -1,13 +1,13 @@
 package dev.holdfast.agent.init;
 
-import dev.holdfast.agent.config.ConfigLoader;
+import dev.holdfast.agent.config.HoconLoader;
 import dev.holdfast.agent.init.InitRefusedException.InitRefusal;
-import dev.holdfast.swarm.ApiReply;
-import dev.holdfast.swarm.DefaultGateway;
-import dev.holdfast.swarm.EngineReplies;
-import dev.holdfast.swarm.EngineReplies.EngineInfo;
-import dev.holdfast.swarm.SwarmNode;
+import dev.holdfast.swarm.api.ApiReply;
+import dev.holdfast.swarm.api.EngineReplies;
+import dev.holdfast.swarm.api.EngineReplies.EngineInfo;
+import dev.holdfast.swarm.cluster.SwarmNode;
 import dev.holdfast.swarm.docker.DockerSwarmGateway;
+import dev.holdfast.swarm.host.DefaultGateway;
 import dev.holdfast.vrrp.engine.advert.NetworkScan;
 import dev.holdfast.vrrp.engine.advert.ObservedAdvert;
 import dev.holdfast.vrrp.engine.ffi.SystemCallException;
@@ -92,7 +92,7 @@ public record HostSurvey(
             }
         }
         return new HostSurvey(
-                ConfigLoader.kernelHostName(),
+                HoconLoader.kernelHostName(),
                 NetworkScan.networkCards(),
                 DefaultGateway.defaultRoute(),
                 reachable,

@@ -1,11 +1,11 @@
 package dev.holdfast.agent.peers;
 
-import dev.holdfast.swarm.HealMode;
 import dev.holdfast.swarm.HealStatus;
-import dev.holdfast.swarm.Manager;
 import dev.holdfast.swarm.SwarmHealer;
-import dev.holdfast.swarm.SwarmSnapshot;
-import dev.holdfast.swarm.SwarmState;
+import dev.holdfast.swarm.cluster.Manager;
+import dev.holdfast.swarm.cluster.SwarmSnapshot;
+import dev.holdfast.swarm.cluster.SwarmState;
+import dev.holdfast.swarm.config.HealMode;
 import dev.holdfast.swarm.peer.AgentReport;
 import dev.holdfast.swarm.peer.StateVersion;
 import java.util.Optional;

@@ -1,12 +1,12 @@
 package dev.holdfast.agent.peers;
 
 import dev.holdfast.peer.PeerRefusal;
-import dev.holdfast.swarm.Endpoint;
-import dev.holdfast.swarm.ManagerProbe;
+import dev.holdfast.swarm.cluster.Endpoint;
 import dev.holdfast.swarm.peer.AgentReport;
 import dev.holdfast.swarm.peer.PeerReply;
 import dev.holdfast.swarm.peer.PeerRequest;
 import dev.holdfast.swarm.peer.PeerRequestHandler;
+import dev.holdfast.swarm.probe.ManagerProbe;
 import java.util.Set;
 import java.util.function.Supplier;
 

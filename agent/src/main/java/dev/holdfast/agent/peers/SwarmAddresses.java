@@ -1,10 +1,10 @@
 package dev.holdfast.agent.peers;
 
-import dev.holdfast.swarm.Endpoint;
 import dev.holdfast.swarm.HealStatus;
-import dev.holdfast.swarm.Manager;
 import dev.holdfast.swarm.SwarmHealer;
-import dev.holdfast.swarm.SwarmNode;
+import dev.holdfast.swarm.cluster.Endpoint;
+import dev.holdfast.swarm.cluster.Manager;
+import dev.holdfast.swarm.cluster.SwarmNode;
 import java.net.InetAddress;
 import java.util.LinkedHashSet;
 import java.util.Objects;

@@ -5,15 +5,15 @@ import static dev.holdfast.agent.status.StatusJson.strings;
 import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.JsonNodeFactory;
 import com.fasterxml.jackson.databind.node.ObjectNode;
-import dev.holdfast.swarm.Action;
-import dev.holdfast.swarm.Diagnosis;
-import dev.holdfast.swarm.HealPreview;
 import dev.holdfast.swarm.HealStatus;
-import dev.holdfast.swarm.Manager;
-import dev.holdfast.swarm.Outage;
-import dev.holdfast.swarm.Plan;
 import dev.holdfast.swarm.SwarmHealer;
+import dev.holdfast.swarm.cluster.Manager;
+import dev.holdfast.swarm.cluster.Outage;
+import dev.holdfast.swarm.condition.BrokenNodeDiagnosis;
+import dev.holdfast.swarm.condition.HealPreview;
 import dev.holdfast.swarm.managers.ManagersStatus;
+import dev.holdfast.swarm.plan.Action;
+import dev.holdfast.swarm.plan.Plan;
 import dev.holdfast.swarm.services.ServiceHealth;
 import java.util.Objects;
 import java.util.Optional;
@@ -85,7 +85,7 @@ public final class HealJson {
                 services.put("cure", cure.kind() + ": " + cure.explanation());
             }
         }
-        Diagnosis diagnosis = heal.diagnosis();
+        BrokenNodeDiagnosis diagnosis = heal.diagnosis();
         if (diagnosis != null) {
             ObjectNode told = node.putObject("diagnosis")
                     .put("reason", diagnosis.reason().label())

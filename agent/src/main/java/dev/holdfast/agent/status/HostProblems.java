@@ -2,11 +2,11 @@ package dev.holdfast.agent.status;
 
 import dev.holdfast.config.report.ConfigWarning;
 import dev.holdfast.config.report.ConfigWarning.WarningReason;
-import dev.holdfast.swarm.Diagnosis;
 import dev.holdfast.swarm.HealStatus;
-import dev.holdfast.swarm.Manager;
-import dev.holdfast.swarm.SwarmState;
-import dev.holdfast.swarm.services.Check;
+import dev.holdfast.swarm.cluster.CheckResult;
+import dev.holdfast.swarm.cluster.Manager;
+import dev.holdfast.swarm.cluster.SwarmState;
+import dev.holdfast.swarm.condition.BrokenNodeDiagnosis;
 import dev.holdfast.swarm.services.ServiceHealth;
 import dev.holdfast.vrrp.engine.spec.VipAddress;
 import dev.holdfast.vrrp.engine.status.InstanceStatus;
@@ -178,7 +178,7 @@ public final class HostProblems {
     }
 
     private void swarm(HealStatus swarm) {
-        Diagnosis diagnosis = swarm.diagnosis();
+        BrokenNodeDiagnosis diagnosis = swarm.diagnosis();
         if (diagnosis != null) {
             add(
                     ProblemKind.SWARM_NODE_SICK,
@@ -207,9 +207,9 @@ public final class HostProblems {
             services.faults().stream()
                     .map(ServiceHealth.Fault::check)
                     .collect(Collectors.groupingBy(
-                            check -> check.kind() == Check.Kind.TASKS || check.kind() == Check.Kind.NODE,
+                            check -> check.kind() == CheckResult.Kind.TASKS || check.kind() == CheckResult.Kind.NODE,
                             LinkedHashMap::new,
-                            Collectors.mapping(Check::text, Collectors.joining("; "))))
+                            Collectors.mapping(CheckResult::text, Collectors.joining("; "))))
                     .forEach((shared, text) -> add(
                             ProblemKind.SERVICES_NOT_WHOLE,
                             shared ? "swarm" : status.node(),

@@ -1,6 +1,6 @@
 package dev.holdfast.agent.track;
 
-import dev.holdfast.swarm.SwarmSnapshot;
+import dev.holdfast.swarm.cluster.SwarmSnapshot;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 

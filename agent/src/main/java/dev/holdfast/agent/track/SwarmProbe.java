@@ -3,10 +3,10 @@ package dev.holdfast.agent.track;
 import dev.holdfast.agent.config.TrackConfig.SwarmTracking;
 import dev.holdfast.agent.config.TrackConfig.SwarmTracking.Condition;
 import dev.holdfast.agent.config.TrackerKind;
-import dev.holdfast.swarm.EngineFault;
-import dev.holdfast.swarm.SwarmNode;
-import dev.holdfast.swarm.SwarmSnapshot;
-import dev.holdfast.swarm.SwarmState;
+import dev.holdfast.swarm.cluster.ConnectionFault;
+import dev.holdfast.swarm.cluster.SwarmNode;
+import dev.holdfast.swarm.cluster.SwarmSnapshot;
+import dev.holdfast.swarm.cluster.SwarmState;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
@@ -94,9 +94,9 @@ final class SwarmProbe implements Probe {
         return switch (seen.state()) {
             case STARTING, ELECTING -> Optional.empty();
             case DOCKER_DOWN -> {
-                EngineFault fault = seen.fault();
+                ConnectionFault fault = seen.fault();
                 // A refusal or an unreadable response shows that the engine is running.
-                boolean down = fault == EngineFault.NOT_RUNNING || fault == EngineFault.NO_ANSWER;
+                boolean down = fault == ConnectionFault.NOT_RUNNING || fault == ConnectionFault.NO_ANSWER;
                 yield down && tracking.require().contains(Condition.DOCKER) ? bad(seen.detail()) : Optional.empty();
             }
             case INACTIVE, LOCKED, BROKEN ->

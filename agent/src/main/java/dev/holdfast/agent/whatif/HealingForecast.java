@@ -2,10 +2,10 @@ package dev.holdfast.agent.whatif;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import dev.holdfast.agent.status.HostStatusText;
-import dev.holdfast.swarm.Action;
-import dev.holdfast.swarm.Plan;
-import dev.holdfast.swarm.Reason;
 import dev.holdfast.swarm.condition.Conditions;
+import dev.holdfast.swarm.plan.Action;
+import dev.holdfast.swarm.plan.Plan;
+import dev.holdfast.swarm.plan.Reason;
 import java.util.Comparator;
 import java.util.concurrent.TimeUnit;
 

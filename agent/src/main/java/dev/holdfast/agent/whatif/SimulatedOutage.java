@@ -1,30 +1,30 @@
 package dev.holdfast.agent.whatif;
 
 import com.fasterxml.jackson.databind.JsonNode;
-import dev.holdfast.swarm.AdvertiseAddress;
-import dev.holdfast.swarm.ClusterFacts;
-import dev.holdfast.swarm.Endpoint;
-import dev.holdfast.swarm.ForceAttempts;
-import dev.holdfast.swarm.ForceResult;
-import dev.holdfast.swarm.HealConfig;
-import dev.holdfast.swarm.HealMode;
-import dev.holdfast.swarm.Manager;
-import dev.holdfast.swarm.Membership;
-import dev.holdfast.swarm.Outage;
-import dev.holdfast.swarm.Plan;
-import dev.holdfast.swarm.Reason;
-import dev.holdfast.swarm.SwarmSnapshot;
-import dev.holdfast.swarm.SwarmState;
-import dev.holdfast.swarm.Witness;
-import dev.holdfast.swarm.WitnessProbe;
+import dev.holdfast.swarm.cluster.AdvertiseAddress;
+import dev.holdfast.swarm.cluster.ClusterFacts;
+import dev.holdfast.swarm.cluster.Endpoint;
+import dev.holdfast.swarm.cluster.Manager;
+import dev.holdfast.swarm.cluster.Outage;
+import dev.holdfast.swarm.cluster.Placements;
+import dev.holdfast.swarm.cluster.RaftMembership;
+import dev.holdfast.swarm.cluster.SwarmService;
+import dev.holdfast.swarm.cluster.SwarmSnapshot;
+import dev.holdfast.swarm.cluster.SwarmState;
+import dev.holdfast.swarm.cluster.TaskContainer;
 import dev.holdfast.swarm.condition.Situation;
 import dev.holdfast.swarm.condition.Situation.Evidence;
 import dev.holdfast.swarm.condition.Situation.PeerEvidence;
+import dev.holdfast.swarm.config.HealConfig;
+import dev.holdfast.swarm.config.HealMode;
+import dev.holdfast.swarm.config.Witness;
+import dev.holdfast.swarm.journal.ForceAttempts;
+import dev.holdfast.swarm.journal.ForceResult;
 import dev.holdfast.swarm.peer.AgentReport;
 import dev.holdfast.swarm.peer.StateVersion;
-import dev.holdfast.swarm.services.Placements;
-import dev.holdfast.swarm.services.SwarmService;
-import dev.holdfast.swarm.services.TaskContainer;
+import dev.holdfast.swarm.plan.Plan;
+import dev.holdfast.swarm.plan.Reason;
+import dev.holdfast.swarm.probe.WitnessProbe;
 import dev.holdfast.swarm.services.TaskMap;
 import java.net.InetAddress;
 import java.time.Duration;
@@ -73,7 +73,7 @@ record SimulatedOutage(
                 null,
                 0,
                 null,
-                Membership.of(id, managers, managers),
+                RaftMembership.of(id, managers, managers),
                 new ClusterFacts("", setup.path("autolock").asBoolean(), 0, null),
                 new Evidence(nanos, sightings(status, nanos), Set.of(), witnesses),
                 peers(status),

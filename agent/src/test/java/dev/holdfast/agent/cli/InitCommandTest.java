@@ -3,7 +3,7 @@ package dev.holdfast.agent.cli;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import dev.holdfast.agent.config.ConfigSource;
+import dev.holdfast.agent.config.ConfigLoader;
 import java.io.PrintWriter;
 import java.io.StringWriter;
 import java.nio.file.Files;
@@ -80,7 +80,7 @@ class InitCommandTest {
         assertThat(out.toString()).contains("Wrote " + file, "Stop keepalived");
         assertThat(PosixFilePermissions.toString(Files.getPosixFilePermissions(file)))
                 .isEqualTo("rw-------");
-        assertThat(ConfigSource.judge(file).config().vrrp().specs())
+        assertThat(ConfigLoader.judge(file).config().vrrp().specs())
                 .singleElement()
                 .satisfies(spec -> assertThat(spec.virtualRouterId()).isEqualTo(51));
     }
@@ -95,7 +95,7 @@ class InitCommandTest {
 
         assertThat(init(new Typist(""), keepalived, file)).isEqualTo(ExitCode.DONE);
 
-        assertThat(ConfigSource.judge(file).config().vrrp().scripts()).isEmpty();
+        assertThat(ConfigLoader.judge(file).config().vrrp().scripts()).isEmpty();
         assertThat(err.toString()).contains("/no/such does not exist");
     }
 

@@ -18,7 +18,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 
 /** Addresses with options, in HOCON and from a keepalived.conf. */
 class AddressReaderTest {
-    private static final ConfigLoader LOADER = new ConfigLoader(Map.of(), () -> "this-host");
+    private static final HoconLoader LOADER = new HoconLoader(Map.of(), () -> "this-host");
 
     private static String hocon(String addresses) {
         return """

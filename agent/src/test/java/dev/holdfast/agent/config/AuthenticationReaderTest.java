@@ -32,7 +32,7 @@ class AuthenticationReaderTest {
     Path folder;
 
     private InstanceSpec load(String authentication) throws ConfigException {
-        ConfigLoader loader = new ConfigLoader(Map.of("CREDENTIALS_DIRECTORY", folder.toString()), () -> "host");
+        HoconLoader loader = new HoconLoader(Map.of("CREDENTIALS_DIRECTORY", folder.toString()), () -> "host");
         return loader.load("f.conf", """
                         holdfast.vrrp.instances.VI_1 {
                           interface = eth0, virtual-router-id = 51, addresses = ["10.0.0.70/24"], advert-interval = 3s
@@ -92,7 +92,7 @@ class AuthenticationReaderTest {
         "credential = none, keys.1.credential, LoadCredential=NAME:PATH"
     })
     void aJudgementCanDoWithoutAKeyThatIsElsewhere(String source, String key, String text) throws ConfigException {
-        ConfigLoader loader = new ConfigLoader(Map.of(), () -> "host").toJudge();
+        HoconLoader loader = new HoconLoader(Map.of(), () -> "host").toJudge();
         LoadedConfig loaded = loader.load("f.conf", """
                 holdfast.vrrp.instances.VI_1 {
                   interface = eth0, virtual-router-id = 51, addresses = ["10.0.0.70/24"]
@@ -172,7 +172,7 @@ class AuthenticationReaderTest {
                 .replace("{ auth_type PASS; auth_pass 12345678 }", "{\nauth_type PASS\nauth_pass 12345678\n}")
                 .formatted(SECRET, key, SECRET));
 
-        HmacSettings hmac = new ConfigLoader(Map.of(), () -> "host")
+        HmacSettings hmac = new HoconLoader(Map.of(), () -> "host")
                 .load("f.conf", imported.hocon())
                 .config()
                 .vrrp()

@@ -26,7 +26,7 @@ import org.junit.jupiter.params.provider.MethodSource;
 @Tag("fuzz")
 @Timeout(60)
 class ConfigFuzzTest {
-    private static final ConfigLoader LOADER = new ConfigLoader(Map.of(), () -> "this-host");
+    private static final HoconLoader LOADER = new HoconLoader(Map.of(), () -> "this-host");
 
     @TempDir
     private static Path folder;

@@ -31,10 +31,10 @@ class ConfigHostChecksTest {
                 }
                 """);
 
-        assertThat(ConfigHostChecks.of(ConfigSource.judge(file), Host.ofThisHost()))
+        assertThat(ConfigHostChecks.of(ConfigLoader.judge(file), Host.ofThisHost()))
                 .extracting(ConfigWarning::key)
                 .containsExactly("vrrp_instance VI_1: interface");
-        assertThat(ConfigSource.isKeepalived(file)).isTrue();
+        assertThat(ConfigLoader.isKeepalived(file)).isTrue();
     }
 
     private static final String CONFIG = """
@@ -114,7 +114,7 @@ class ConfigHostChecksTest {
     }
 
     private static LoadedConfig loaded() throws ConfigException {
-        return new ConfigLoader(Map.of(), () -> "h").load("test.conf", CONFIG);
+        return new HoconLoader(Map.of(), () -> "h").load("test.conf", CONFIG);
     }
 
     @Test
@@ -131,7 +131,7 @@ class ConfigHostChecksTest {
 
     @Test
     void aPortOfABridgeHasNoAddressesAndTheBridgeIsNamed() throws ConfigException {
-        LoadedConfig loaded = new ConfigLoader(Map.of(), () -> "h").load("test.conf", """
+        LoadedConfig loaded = new HoconLoader(Map.of(), () -> "h").load("test.conf", """
                 holdfast.swarm.enabled = false
                 holdfast.vrrp.instances.VI_1 {
                   interface = port0
@@ -173,7 +173,7 @@ class ConfigHostChecksTest {
 
     @Test
     void aDirectoryOfHooksIsNoMissingScript() throws ConfigException {
-        LoadedConfig loaded = new ConfigLoader(Map.of(), () -> "this-host").load("test.conf", """
+        LoadedConfig loaded = new HoconLoader(Map.of(), () -> "this-host").load("test.conf", """
                 holdfast.vrrp.instances.VI_1 {
                   interface = eth0
                   virtual-router-id = 51
@@ -198,7 +198,7 @@ class ConfigHostChecksTest {
             """)
     void whoCanChangeWhatRunsAsRootIsNamed(String writers, String hook, String expected) throws ConfigException {
         LoadedConfig loaded =
-                new ConfigLoader(Map.of(), () -> "this-host").load("test.conf", """
+                new HoconLoader(Map.of(), () -> "this-host").load("test.conf", """
                 holdfast.vrrp.%s
                 holdfast.vrrp.instances.VI_1 {
                   interface = eth0

@@ -30,7 +30,7 @@ class GroupReaderTest {
             """;
 
     private static LoadedConfig load(String more) throws ConfigException {
-        return new ConfigLoader(Map.of(), () -> "host").load("test.conf", INSTANCES + more);
+        return new HoconLoader(Map.of(), () -> "host").load("test.conf", INSTANCES + more);
     }
 
     @Test

@@ -19,7 +19,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 
 class HookReaderTest {
     private static VrrpConfig load(String notify) throws ConfigException {
-        return new ConfigLoader(Map.of(), () -> "h")
+        return new HoconLoader(Map.of(), () -> "h")
                 .load("test.conf", """
                         holdfast.vrrp {
                           script-writers = root

@@ -41,7 +41,7 @@ class ImporterGroupsTest {
 
     private static LoadedConfig load(String more) throws ConfigException {
         KeepalivedImporter.Imported imported = KeepalivedImporter.importText("k.conf", INSTANCES + more);
-        LoadedConfig loaded = new ConfigLoader(Map.of(), () -> "host").load("imported", imported.hocon());
+        LoadedConfig loaded = new HoconLoader(Map.of(), () -> "host").load("imported", imported.hocon());
         return new LoadedConfig(loaded.config(), imported.warnings(), loaded.positions());
     }
 

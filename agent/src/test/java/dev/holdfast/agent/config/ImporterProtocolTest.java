@@ -41,7 +41,7 @@ class ImporterProtocolTest {
                 }
                 """.formatted(globals, lines));
         // What was imported is good as it stands.
-        LoadedConfig loaded = new ConfigLoader(Map.of(), () -> "host").load("imported", imported.hocon());
+        LoadedConfig loaded = new HoconLoader(Map.of(), () -> "host").load("imported", imported.hocon());
         return new LoadedConfig(loaded.config(), imported.warnings(), loaded.positions());
     }
 

@@ -35,7 +35,7 @@ class ImporterSlipsTest {
 
     private static LoadedConfig load(String text) throws ConfigException {
         KeepalivedImporter.Imported imported = KeepalivedImporter.importText("k.conf", text);
-        LoadedConfig loaded = new ConfigLoader(Map.of(), () -> "host").load("imported", imported.hocon());
+        LoadedConfig loaded = new HoconLoader(Map.of(), () -> "host").load("imported", imported.hocon());
         return new LoadedConfig(loaded.config(), imported.warnings(), loaded.positions());
     }
 
@@ -241,7 +241,7 @@ class ImporterSlipsTest {
         Path file = Files.writeString(folder.resolve("holdfast.conf"), head + BEGIN + "}\n");
         Path including = Files.writeString(folder.resolve("other.conf"), "# as it is\ninclude " + file + "\n");
 
-        assertThat(List.of(ConfigSource.judge(file), ConfigSource.judge(including)))
+        assertThat(List.of(ConfigLoader.judge(file), ConfigLoader.judge(including)))
                 .extracting(ImporterSlipsTest::held)
                 .containsOnly("VI_1 100 10.0.0.70");
     }
@@ -259,6 +259,6 @@ class ImporterSlipsTest {
                 ""
             })
     void otherFilesAreHocon(String text) {
-        assertThat(ConfigSource.isKeepalived(text)).isFalse();
+        assertThat(ConfigLoader.isKeepalived(text)).isFalse();
     }
 }

@@ -25,7 +25,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /** What keepalived.conf can do besides keywords: include files, choose lines by host, define variables, quote. */
 class ImporterSyntaxTest {
-    private static final ConfigLoader LOADER = new ConfigLoader(Map.of(), () -> "this-host");
+    private static final HoconLoader LOADER = new HoconLoader(Map.of(), () -> "this-host");
     private static final String INSTANCE = """
             vrrp_instance VI_1 {
               interface eth0
@@ -193,12 +193,12 @@ class ImporterSyntaxTest {
         Path file = write("keepalived.conf", text);
 
         InstanceSpec first = vrrp(text).specs().getFirst();
-        InstanceSpec second = ConfigSource.loadKeepalived(file, "cube02")
+        InstanceSpec second = ConfigLoader.loadKeepalived(file, "cube02")
                 .config()
                 .vrrp()
                 .specs()
                 .getFirst();
-        InstanceSpec third = ConfigSource.loadKeepalived(file, "cube03")
+        InstanceSpec third = ConfigLoader.loadKeepalived(file, "cube03")
                 .config()
                 .vrrp()
                 .specs()
@@ -224,7 +224,7 @@ class ImporterSyntaxTest {
         Path file = write(
                 "keepalived.conf", INSTANCE.formatted("@" + KeepalivedImporter.defaultConfigId() + " priority 7"));
 
-        assertThat(ConfigSource.loadKeepalived(file, KeepalivedImporter.defaultConfigId())
+        assertThat(ConfigLoader.loadKeepalived(file, KeepalivedImporter.defaultConfigId())
                         .config()
                         .vrrp()
                         .specs()

@@ -19,7 +19,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 
 /** Files, processes and the FIFO of a keepalived.conf. */
 class ImporterTrackersTest {
-    private static final ConfigLoader LOADER = new ConfigLoader(Map.of(), () -> "host");
+    private static final HoconLoader LOADER = new HoconLoader(Map.of(), () -> "host");
 
     private static KeepalivedImporter.Imported imported(String text) throws ConfigException {
         return KeepalivedImporter.importText("k.conf", text);
@@ -165,7 +165,7 @@ class ImporterTrackersTest {
                 text + "vrrp_instance VI_1 {\ninterface eth0\nvirtual_router_id 51\nvirtual_ipaddress {\n10.0.0.70\n}\n"
                         + "track_script {\n" + String.join("\n", scripts) + "\n}\n}\n");
 
-        LoadedConfig loaded = ConfigSource.loadKeepalived(file, KeepalivedImporter.defaultConfigId());
+        LoadedConfig loaded = ConfigLoader.loadKeepalived(file, KeepalivedImporter.defaultConfigId());
 
         assertThat(loaded.config().vrrp().instances().getFirst().track().scripts())
                 .extracting(TrackerReference::name)

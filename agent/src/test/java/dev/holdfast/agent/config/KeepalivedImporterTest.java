@@ -38,7 +38,7 @@ import org.junit.jupiter.params.provider.MethodSource;
 
 class KeepalivedImporterTest {
     private static final Path FIXTURES = Path.of("src/test/resources/keepalived");
-    private static final ConfigLoader LOADER = new ConfigLoader(Map.of(), () -> "this-host");
+    private static final HoconLoader LOADER = new HoconLoader(Map.of(), () -> "this-host");
 
     /** A whole instance; %s is its line 5. */
     private static final String INSTANCE = """
@@ -106,7 +106,7 @@ class KeepalivedImporterTest {
     private static LoadedConfig asItRuns(Path file) throws ConfigException {
         return KeepalivedImporter.load(
                 KeepalivedImporter.convert(file, KeepalivedImporter.defaultConfigId(), (_, _) -> Optional.empty()),
-                ConfigLoader.ofThisHost());
+                HoconLoader.ofThisHost());
     }
 
     private static VrrpConfig vrrp(String fixture) throws ConfigException {
@@ -613,9 +613,9 @@ class KeepalivedImporterTest {
                 .hasMessage("no-such.conf: can't be read; accepted: a file that exists");
         assertThat(catchThrowableOfType(
                         ConfigException.class,
-                        () -> ConfigSource.loadKeepalived(missing, KeepalivedImporter.defaultConfigId())))
+                        () -> ConfigLoader.loadKeepalived(missing, KeepalivedImporter.defaultConfigId())))
                 .hasMessageContaining("no-such.conf");
-        assertThat(catchThrowableOfType(ConfigException.class, () -> ConfigSource.load(missing)))
+        assertThat(catchThrowableOfType(ConfigException.class, () -> ConfigLoader.load(missing)))
                 .hasMessageContaining("no-such.conf");
     }
 }

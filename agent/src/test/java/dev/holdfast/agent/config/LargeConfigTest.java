@@ -118,7 +118,7 @@ class LargeConfigTest {
         }
         assertThat(judgedInTime(() -> KeepalivedImporter.importFile(folder.resolve("0.conf"), "a")))
                 .isPresent();
-        assertThat(judgedInTime(() -> new ConfigLoader(Map.of(), () -> "a").load(folder.resolve("0.hocon.conf"))))
+        assertThat(judgedInTime(() -> new HoconLoader(Map.of(), () -> "a").load(folder.resolve("0.hocon.conf"))))
                 .get()
                 .extracting(Throwable::getMessage)
                 .asString()
@@ -151,7 +151,7 @@ class LargeConfigTest {
     @ParameterizedTest(name = "{0}")
     @MethodSource("hocons")
     void aLargeHoconIsRefusedInTime(String name, String text) {
-        ConfigLoader loader = new ConfigLoader(Map.of(), () -> "a");
+        HoconLoader loader = new HoconLoader(Map.of(), () -> "a");
         assertThat(judgedInTime(() -> loader.load("h.conf", text))).isPresent();
     }
 }

@@ -30,8 +30,8 @@ class PeersReaderTest {
     @TempDir
     Path folder;
 
-    private ConfigLoader loader() {
-        return new ConfigLoader(Map.of("CREDENTIALS_DIRECTORY", folder.toString()), () -> "host");
+    private HoconLoader loader() {
+        return new HoconLoader(Map.of("CREDENTIALS_DIRECTORY", folder.toString()), () -> "host");
     }
 
     private static String config(String peers) {

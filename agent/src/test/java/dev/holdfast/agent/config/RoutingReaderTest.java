@@ -19,7 +19,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 
 /** Routes and rules, in HOCON and from a keepalived.conf. */
 class RoutingReaderTest {
-    private static final ConfigLoader LOADER = new ConfigLoader(Map.of(), () -> "this-host");
+    private static final HoconLoader LOADER = new HoconLoader(Map.of(), () -> "this-host");
 
     private static InstanceSpec load(String text) throws ConfigException {
         return LOADER.load("test.conf", text)

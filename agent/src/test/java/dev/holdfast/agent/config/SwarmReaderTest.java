@@ -6,7 +6,7 @@ import static org.assertj.core.api.Assertions.catchThrowableOfType;
 import dev.holdfast.config.report.ConfigException;
 import dev.holdfast.config.report.ConfigFault;
 import dev.holdfast.config.report.ConfigFault.FaultReason;
-import dev.holdfast.swarm.Secret;
+import dev.holdfast.swarm.cluster.Secret;
 import dev.holdfast.swarm.managers.ManagersConfig;
 import dev.holdfast.swarm.managers.ManagersConfig.MaintenanceMode;
 import dev.holdfast.swarm.managers.ManagersConfig.RejoinMode;
@@ -28,7 +28,7 @@ class SwarmReaderTest {
     Path folder;
 
     private static ManagersConfig load(Map<String, String> environment, String text) throws ConfigException {
-        return new ConfigLoader(environment, () -> "host")
+        return new HoconLoader(environment, () -> "host")
                 .load("f", "holdfast.swarm { " + text + " }")
                 .config()
                 .managers();

@@ -25,7 +25,7 @@ class SwarmTrackingReaderTest {
                 }
                 %s
                 """.formatted(value, more);
-        return new ConfigLoader(Map.of(), () -> "host")
+        return new HoconLoader(Map.of(), () -> "host")
                 .load("test.conf", config)
                 .config()
                 .vrrp()

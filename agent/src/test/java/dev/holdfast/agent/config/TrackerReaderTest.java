@@ -26,7 +26,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 class TrackerReaderTest {
-    private static final ConfigLoader LOADER = new ConfigLoader(Map.of(), () -> "this-host");
+    private static final HoconLoader LOADER = new HoconLoader(Map.of(), () -> "this-host");
     private static final Duration SECOND = Duration.ofSeconds(1);
 
     private static LoadedConfig load(String trackers, String track) throws ConfigException {

@@ -26,7 +26,7 @@ class TransportReaderTest {
             """;
 
     private static LoadedConfig load(String more) throws ConfigException {
-        return new ConfigLoader(Map.of(), () -> "host").load("test.conf", INSTANCES + more);
+        return new HoconLoader(Map.of(), () -> "host").load("test.conf", INSTANCES + more);
     }
 
     private static InstanceSpec spec(String more) throws ConfigException {

@@ -21,7 +21,7 @@ class VirtualMacReaderTest {
     private static final long IPV6_51 = 0x00005e000233L;
 
     private static List<Optional<VirtualMac>> macs(String instances) throws ConfigException {
-        return new ConfigLoader(Map.of(), () -> "host")
+        return new HoconLoader(Map.of(), () -> "host")
                         .load("test.conf", "holdfast.vrrp.instances {\n" + instances + "\n}")
                         .config()
                         .vrrp()
@@ -101,7 +101,7 @@ class VirtualMacReaderTest {
     }
 
     private static Optional<VirtualMac> macOf(KeepalivedImporter.Imported imported) throws ConfigException {
-        return new ConfigLoader(Map.of(), () -> "host")
+        return new HoconLoader(Map.of(), () -> "host")
                 .load("k.conf", imported.hocon())
                 .config()
                 .vrrp()

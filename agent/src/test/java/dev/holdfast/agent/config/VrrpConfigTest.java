@@ -19,7 +19,7 @@ class VrrpConfigTest {
                         }
                         """.formatted(id, priority, intervalMillis))
                 .collect(Collectors.joining());
-        return new ConfigLoader(Map.of(), () -> "this-host")
+        return new HoconLoader(Map.of(), () -> "this-host")
                 .load("test.conf", "holdfast.vrrp { version = 3, instances {\n" + instances + "} }")
                 .config()
                 .vrrp()

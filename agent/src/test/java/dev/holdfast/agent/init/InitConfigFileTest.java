@@ -4,9 +4,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.fasterxml.jackson.databind.ObjectMapper;
-import dev.holdfast.agent.config.ConfigSource;
+import dev.holdfast.agent.config.ConfigLoader;
 import dev.holdfast.agent.config.HoldfastConfig;
-import dev.holdfast.swarm.DefaultGateway;
+import dev.holdfast.swarm.host.DefaultGateway;
 import dev.holdfast.vrrp.engine.advert.ObservedAdvert;
 import dev.holdfast.vrrp.engine.host.NetworkCard;
 import dev.holdfast.vrrp.engine.spec.InstanceSpec;
@@ -149,7 +149,7 @@ class InitConfigFileTest {
 
     private HoldfastConfig load(InitConfigFile first) throws Exception {
         Path file = Files.writeString(folder.resolve("holdfast.conf"), first.text());
-        return ConfigSource.judge(file).config();
+        return ConfigLoader.judge(file).config();
     }
 
     private static InitConfigFile first(
@@ -203,7 +203,7 @@ class InitConfigFileTest {
         assertThat(load(alone).vrrp().specs().getFirst().preemptDelay()).isZero();
         Path file = Files.writeString(
                 folder.resolve("edited.conf"), alone.text().replace("#preempt-delay", "preempt-delay"));
-        assertThat(ConfigSource.judge(file).config().vrrp().specs().getFirst().preemptDelay())
+        assertThat(ConfigLoader.judge(file).config().vrrp().specs().getFirst().preemptDelay())
                 .hasMinutes(1);
     }
 

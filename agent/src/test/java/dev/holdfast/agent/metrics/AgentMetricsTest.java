@@ -11,17 +11,17 @@ import dev.holdfast.agent.status.PeersStatus;
 import dev.holdfast.agent.track.TrackerEffect;
 import dev.holdfast.agent.track.TrackerStatus;
 import dev.holdfast.peer.PeerRefusal;
-import dev.holdfast.swarm.Action;
-import dev.holdfast.swarm.ForceResult;
-import dev.holdfast.swarm.HealMode;
 import dev.holdfast.swarm.HealStatus;
-import dev.holdfast.swarm.Plan;
-import dev.holdfast.swarm.Reason;
-import dev.holdfast.swarm.SwarmState;
+import dev.holdfast.swarm.cluster.CheckResult;
+import dev.holdfast.swarm.cluster.SwarmState;
+import dev.holdfast.swarm.config.HealMode;
+import dev.holdfast.swarm.journal.ForceResult;
 import dev.holdfast.swarm.managers.ManagersConfig.MaintenanceMode;
 import dev.holdfast.swarm.managers.ManagersStatus;
 import dev.holdfast.swarm.peer.StateVersion;
-import dev.holdfast.swarm.services.Check;
+import dev.holdfast.swarm.plan.Action;
+import dev.holdfast.swarm.plan.Plan;
+import dev.holdfast.swarm.plan.Reason;
 import dev.holdfast.swarm.services.ServiceHealth;
 import dev.holdfast.vrrp.engine.status.EngineStatus;
 import dev.holdfast.vrrp.engine.status.EngineStatus.GroupStatus;
@@ -240,7 +240,7 @@ class AgentMetricsTest {
                 new ServiceHealth(
                         2,
                         List.of(new ServiceHealth.Fault(
-                                new Check(Check.Kind.TASKS, "s1", "s1", false, "web 1/2"), 0, 0, true))),
+                                new CheckResult(CheckResult.Kind.TASKS, "s1", "s1", false, "web 1/2"), 0, 0, true))),
                 new Plan.Nothing(Reason.AS_IT_SHOULD_BE, ""),
                 Map.of(Action.REFRESH_SERVICE, 1L),
                 null,

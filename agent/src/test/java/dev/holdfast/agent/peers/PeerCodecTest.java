@@ -6,20 +6,20 @@ import static org.assertj.core.api.Assertions.catchThrowableOfType;
 
 import dev.holdfast.agent.peers.PeerCodec.UnreadableException;
 import dev.holdfast.peer.PeerRefusal;
-import dev.holdfast.swarm.Endpoint;
-import dev.holdfast.swarm.Inventory;
-import dev.holdfast.swarm.Secret;
-import dev.holdfast.swarm.SwarmState;
+import dev.holdfast.swarm.cluster.CheckResult;
+import dev.holdfast.swarm.cluster.Endpoint;
+import dev.holdfast.swarm.cluster.Secret;
+import dev.holdfast.swarm.cluster.ServiceList;
+import dev.holdfast.swarm.cluster.SwarmObjects;
+import dev.holdfast.swarm.cluster.SwarmService;
+import dev.holdfast.swarm.cluster.SwarmState;
+import dev.holdfast.swarm.cluster.SwarmTask;
 import dev.holdfast.swarm.peer.AgentReport;
 import dev.holdfast.swarm.peer.PeerReply;
 import dev.holdfast.swarm.peer.PeerReply.NodeStatus;
 import dev.holdfast.swarm.peer.PeerRequest;
 import dev.holdfast.swarm.peer.StateVersion;
 import dev.holdfast.swarm.peer.TaskAssignments;
-import dev.holdfast.swarm.services.Check;
-import dev.holdfast.swarm.services.ServiceList;
-import dev.holdfast.swarm.services.SwarmService;
-import dev.holdfast.swarm.services.SwarmTask;
 import java.lang.reflect.RecordComponent;
 import java.time.Instant;
 import java.util.Arrays;
@@ -77,7 +77,7 @@ class PeerCodecTest {
                 new PeerReply.Done("no leader"),
                 new PeerReply.Standing("cluster", new NodeStatus(NodeStatus.Kind.LIMBO, false)),
                 new PeerReply.Tokens(new Secret("S"), true, List.of(new Endpoint("10.0.0.1", 2377))),
-                new PeerReply.Inventory("cluster", new Inventory(List.of())),
+                new PeerReply.Inventory("cluster", new SwarmObjects(List.of())),
                 new PeerReply.Yielded("nonce"),
                 new PeerReply.Services(new ServiceList(
                         List.of(new SwarmService("s", "web", 1, Map.of(), List.of(), 7, false, false, false)),
@@ -92,11 +92,11 @@ class PeerCodecTest {
                                 Instant.ofEpochSecond(9),
                                 Map.of("net", "10.0.1.2"))),
                         Set.of("n"),
-                        List.of(new Check(Check.Kind.TASKS, "s", "s", false, "web 1/2")))),
+                        List.of(new CheckResult(CheckResult.Kind.TASKS, "s", "s", false, "web 1/2")))),
                 new PeerReply.Word(new TaskAssignments(
                         "ready", List.of("t1"), List.of(), Map.of("t2", 60_000L), Map.of("db", "db"), 5_000)),
                 new PeerReply.Inventory(
-                        "cluster", new Inventory(List.of(new Inventory.Item("service", "id", "web", "f", "")))),
+                        "cluster", new SwarmObjects(List.of(new SwarmObjects.Item("service", "id", "web", "f", "")))),
                 new PeerReply.Refused("not-a-manager", "no \"manager\""));
     }
 

@@ -2,7 +2,7 @@ package dev.holdfast.agent.peers;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.holdfast.swarm.SwarmState;
+import dev.holdfast.swarm.cluster.SwarmState;
 import dev.holdfast.swarm.peer.AgentReport;
 import dev.holdfast.swarm.peer.StateVersion;
 import java.time.Duration;

@@ -10,11 +10,11 @@ import dev.holdfast.agent.config.NotifyConfig;
 import dev.holdfast.agent.config.TrackConfig;
 import dev.holdfast.agent.config.TrackConfig.SwarmTracking;
 import dev.holdfast.agent.config.TrackConfig.SwarmTracking.Condition;
-import dev.holdfast.swarm.EngineFault;
-import dev.holdfast.swarm.Manager;
-import dev.holdfast.swarm.SwarmNode;
-import dev.holdfast.swarm.SwarmSnapshot;
-import dev.holdfast.swarm.SwarmState;
+import dev.holdfast.swarm.cluster.ConnectionFault;
+import dev.holdfast.swarm.cluster.Manager;
+import dev.holdfast.swarm.cluster.SwarmNode;
+import dev.holdfast.swarm.cluster.SwarmSnapshot;
+import dev.holdfast.swarm.cluster.SwarmState;
 import dev.holdfast.vrrp.policy.EffectivePriority;
 import java.util.EnumSet;
 import java.util.List;
@@ -36,7 +36,8 @@ class SwarmProbeTest {
         return new SwarmTracking(require, List.of(ports), 2, 3, weight, leaderWeight);
     }
 
-    private static SwarmSnapshot poll(long nanos, SwarmState state, @Nullable EngineFault fault, SwarmNode... nodes) {
+    private static SwarmSnapshot poll(
+            long nanos, SwarmState state, @Nullable ConnectionFault fault, SwarmNode... nodes) {
         List<Manager> managers = List.of(nodes).stream()
                 .map(SwarmNode::manager)
                 .filter(manager -> manager != null)
@@ -112,7 +113,7 @@ class SwarmProbeTest {
         "WORKER,      ,                  well,    ill",
         "HAS_LEADER,  ,                  ill,     ill",
     })
-    void theStateCounts(SwarmState state, @Nullable EngineFault fault, String on, String all) {
+    void theStateCounts(SwarmState state, @Nullable ConnectionFault fault, String on, String all) {
         // With a leader that names no node at all: this one was removed.
         SwarmSnapshot seen = poll(1, state, fault);
         assertThat(verdict(SwarmProbe.health(new LatestSwarmSnapshot.Poll(seen, false), SwarmTracking.ON, _ -> true)))

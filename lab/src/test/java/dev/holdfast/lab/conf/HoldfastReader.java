@@ -1,6 +1,6 @@
 package dev.holdfast.lab.conf;
 
-import dev.holdfast.agent.config.ConfigSource;
+import dev.holdfast.agent.config.ConfigLoader;
 import dev.holdfast.agent.config.InstanceConfig;
 import dev.holdfast.agent.config.NotifyConfig;
 import dev.holdfast.agent.config.NotifyConfig.Hook;
@@ -39,7 +39,7 @@ final class HoldfastReader {
     static Reading read(Path conf) {
         VrrpConfig config;
         try {
-            config = ConfigSource.loadKeepalived(conf, KeepalivedReader.CONFIG_ID)
+            config = ConfigLoader.loadKeepalived(conf, KeepalivedReader.CONFIG_ID)
                     .config()
                     .vrrp();
         } catch (ConfigException e) {

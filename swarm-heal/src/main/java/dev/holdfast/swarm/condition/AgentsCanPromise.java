@@ -1,8 +1,8 @@
 package dev.holdfast.swarm.condition;
 
-import dev.holdfast.swarm.HealMode;
-import dev.holdfast.swarm.Plan;
-import dev.holdfast.swarm.Reason;
+import dev.holdfast.swarm.config.HealMode;
+import dev.holdfast.swarm.plan.Plan;
+import dev.holdfast.swarm.plan.Reason;
 import org.jspecify.annotations.Nullable;
 
 /** Policy {@code quorum} needs other agents that can promise something. The promises themselves are asked for after all conditions. */

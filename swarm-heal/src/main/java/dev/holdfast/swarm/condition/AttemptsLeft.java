@@ -1,10 +1,10 @@
 package dev.holdfast.swarm.condition;
 
-import dev.holdfast.swarm.ForceAttempts;
-import dev.holdfast.swarm.ForceResult;
-import dev.holdfast.swarm.HealConfig;
-import dev.holdfast.swarm.Plan;
-import dev.holdfast.swarm.Reason;
+import dev.holdfast.swarm.config.HealConfig;
+import dev.holdfast.swarm.journal.ForceAttempts;
+import dev.holdfast.swarm.journal.ForceResult;
+import dev.holdfast.swarm.plan.Plan;
+import dev.holdfast.swarm.plan.Reason;
 import org.jspecify.annotations.Nullable;
 
 /** A pause after a force that failed, and a long one after {@code max-attempts} forces, even successful ones. */

@@ -1,11 +1,12 @@
 package dev.holdfast.swarm.condition;
 
-import dev.holdfast.swarm.Action;
-import dev.holdfast.swarm.AdvertiseAddress;
-import dev.holdfast.swarm.HealMode;
-import dev.holdfast.swarm.Plan;
-import dev.holdfast.swarm.Reason;
-import dev.holdfast.swarm.WitnessProbe;
+import dev.holdfast.swarm.cluster.AdvertiseAddress;
+import dev.holdfast.swarm.config.HealMode;
+import dev.holdfast.swarm.plan.Action;
+import dev.holdfast.swarm.plan.Plan;
+import dev.holdfast.swarm.plan.Reason;
+import dev.holdfast.swarm.probe.WitnessProbe;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Predicate;
@@ -18,6 +19,9 @@ import org.jspecify.annotations.Nullable;
  * quorum the services keep running, but a wrong force destroys the cluster.
  */
 public final class Conditions {
+
+    /** Poll interval while MASTER without a leader. */
+    public static final Duration URGENT_POLL = Duration.ofSeconds(1);
 
     /** In the order in which they are checked. */
     private static final List<Condition> ALL = List.of(

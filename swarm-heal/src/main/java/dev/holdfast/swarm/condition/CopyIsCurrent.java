@@ -1,8 +1,7 @@
 package dev.holdfast.swarm.condition;
 
-import dev.holdfast.swarm.Diagnosis;
-import dev.holdfast.swarm.Plan;
-import dev.holdfast.swarm.Reason;
+import dev.holdfast.swarm.plan.Plan;
+import dev.holdfast.swarm.plan.Reason;
 import org.jspecify.annotations.Nullable;
 
 /** Forcing an old backup would lose later changes that another manager may still have. */
@@ -15,7 +14,7 @@ final class CopyIsCurrent implements OverridableCondition {
 
     @Override
     public @Nullable Plan objection(Situation now) {
-        Diagnosis diagnosis = now.diagnosis();
+        BrokenNodeDiagnosis diagnosis = now.diagnosis();
         return diagnosis != null && diagnosis.reason() == Reason.COPY_OLD
                 ? new Plan.Refuse(diagnosis.reason(), diagnosis.detail())
                 : null;

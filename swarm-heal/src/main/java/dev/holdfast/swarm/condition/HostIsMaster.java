@@ -1,7 +1,7 @@
 package dev.holdfast.swarm.condition;
 
-import dev.holdfast.swarm.Plan;
-import dev.holdfast.swarm.Reason;
+import dev.holdfast.swarm.plan.Plan;
+import dev.holdfast.swarm.plan.Reason;
 import org.jspecify.annotations.Nullable;
 
 /** Only a host that holds a virtual address heals, or one that such a host has asked to. */

@@ -1,9 +1,9 @@
 package dev.holdfast.swarm.condition;
 
-import dev.holdfast.swarm.EngineFault;
-import dev.holdfast.swarm.Plan;
-import dev.holdfast.swarm.Reason;
-import dev.holdfast.swarm.SwarmSnapshot;
+import dev.holdfast.swarm.cluster.ConnectionFault;
+import dev.holdfast.swarm.cluster.SwarmSnapshot;
+import dev.holdfast.swarm.plan.Plan;
+import dev.holdfast.swarm.plan.Reason;
 import org.jspecify.annotations.Nullable;
 
 /** The engine itself says that there is no leader; every other answer, also none, forbids a force. */
@@ -27,7 +27,7 @@ final class LeaderLost implements Condition {
                         : null;
             case HAS_LEADER -> new Plan.Nothing(Reason.HAS_LEADER, seen.detail());
             case DOCKER_DOWN ->
-                seen.fault() == EngineFault.PERMISSION_DENIED
+                seen.fault() == ConnectionFault.PERMISSION_DENIED
                         ? refuse(Reason.SOCKET_NOT_PERMITTED, seen)
                         : refuse(Reason.ENGINE_DOWN, seen);
             case INACTIVE -> refuse(Reason.NOT_IN_SWARM, seen);

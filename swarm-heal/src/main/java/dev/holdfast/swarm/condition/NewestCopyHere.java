@@ -1,8 +1,7 @@
 package dev.holdfast.swarm.condition;
 
-import dev.holdfast.swarm.Plan;
-import dev.holdfast.swarm.Reason;
-import dev.holdfast.swarm.SwarmHealer;
+import dev.holdfast.swarm.plan.Plan;
+import dev.holdfast.swarm.plan.Reason;
 import org.jspecify.annotations.Nullable;
 
 /** Only the survivor with the newest state may force, and only if it has not given another agent a promise. */
@@ -23,7 +22,7 @@ final class NewestCopyHere implements OverridableCondition {
                     : new Plan.Wait(
                             Reason.BETTER_CANDIDATE,
                             better.agent() + " says: " + better.answer(),
-                            better.agreedNanos() + SwarmHealer.URGENT_POLL.toNanos());
+                            better.agreedNanos() + Conditions.URGENT_POLL.toNanos());
         }
         return peers.promisedTo().isEmpty()
                 ? null

@@ -1,12 +1,11 @@
 package dev.holdfast.swarm.condition;
 
-import dev.holdfast.swarm.Diagnosis;
-import dev.holdfast.swarm.Plan;
-import dev.holdfast.swarm.Reason;
-import dev.holdfast.swarm.SwarmState;
+import dev.holdfast.swarm.cluster.SwarmState;
+import dev.holdfast.swarm.plan.Plan;
+import dev.holdfast.swarm.plan.Reason;
 import org.jspecify.annotations.Nullable;
 
-/** A force makes some problems worse, above all a changed host address. See {@link Diagnosis}. */
+/** A force makes some problems worse, above all a changed host address. See {@link BrokenNodeDiagnosis}. */
 final class NoManualRepairNeeded implements Condition {
 
     @Override
@@ -16,7 +15,7 @@ final class NoManualRepairNeeded implements Condition {
 
     @Override
     public @Nullable Plan objection(Situation now) {
-        Diagnosis diagnosis = now.diagnosis();
+        BrokenNodeDiagnosis diagnosis = now.diagnosis();
         return diagnosis == null
                         || diagnosis.reason() == Reason.COPY_OLD
                         || now.snapshot() == null

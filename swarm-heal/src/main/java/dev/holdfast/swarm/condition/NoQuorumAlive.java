@@ -1,9 +1,8 @@
 package dev.holdfast.swarm.condition;
 
-import dev.holdfast.swarm.HealPreview;
-import dev.holdfast.swarm.Manager;
-import dev.holdfast.swarm.Plan;
-import dev.holdfast.swarm.Reason;
+import dev.holdfast.swarm.cluster.Manager;
+import dev.holdfast.swarm.plan.Plan;
+import dev.holdfast.swarm.plan.Reason;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;

@@ -1,11 +1,11 @@
 package dev.holdfast.swarm.condition;
 
-import dev.holdfast.swarm.Manager;
-import dev.holdfast.swarm.Plan;
-import dev.holdfast.swarm.Reason;
-import dev.holdfast.swarm.SwarmSnapshot;
+import dev.holdfast.swarm.cluster.Manager;
+import dev.holdfast.swarm.cluster.SwarmSnapshot;
 import dev.holdfast.swarm.peer.AgentReport;
 import dev.holdfast.swarm.peer.StateVersion;
+import dev.holdfast.swarm.plan.Plan;
+import dev.holdfast.swarm.plan.Reason;
 import org.jspecify.annotations.Nullable;
 
 /**

@@ -1,21 +1,19 @@
 package dev.holdfast.swarm.condition;
 
-import dev.holdfast.swarm.AdvertiseAddress;
-import dev.holdfast.swarm.ClusterFacts;
-import dev.holdfast.swarm.Diagnosis;
-import dev.holdfast.swarm.Endpoint;
-import dev.holdfast.swarm.ForceAttempts;
-import dev.holdfast.swarm.HealConfig;
-import dev.holdfast.swarm.HealPreview;
-import dev.holdfast.swarm.Manager;
-import dev.holdfast.swarm.ManagerProbe;
-import dev.holdfast.swarm.Membership;
-import dev.holdfast.swarm.Outage;
-import dev.holdfast.swarm.SwarmSnapshot;
-import dev.holdfast.swarm.SwarmState;
-import dev.holdfast.swarm.WitnessProbe;
+import dev.holdfast.swarm.cluster.AdvertiseAddress;
+import dev.holdfast.swarm.cluster.ClusterFacts;
+import dev.holdfast.swarm.cluster.Endpoint;
+import dev.holdfast.swarm.cluster.Manager;
+import dev.holdfast.swarm.cluster.Outage;
+import dev.holdfast.swarm.cluster.RaftMembership;
+import dev.holdfast.swarm.cluster.SwarmSnapshot;
+import dev.holdfast.swarm.cluster.SwarmState;
+import dev.holdfast.swarm.config.HealConfig;
+import dev.holdfast.swarm.journal.ForceAttempts;
 import dev.holdfast.swarm.peer.AgentReport;
 import dev.holdfast.swarm.peer.StateVersion;
+import dev.holdfast.swarm.probe.ManagerProbe;
+import dev.holdfast.swarm.probe.WitnessProbe;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -43,10 +41,10 @@ public record Situation(
         HealConfig config,
         @Nullable Long masterSinceNanos,
         @Nullable SwarmSnapshot snapshot,
-        @Nullable Diagnosis diagnosis,
+        @Nullable BrokenNodeDiagnosis diagnosis,
         long stateSinceNanos,
         @Nullable Long graceUntilNanos,
-        Membership membership,
+        RaftMembership membership,
         @Nullable ClusterFacts cluster,
         @Nullable Evidence evidence,
         PeerEvidence peers,

@@ -1,10 +1,10 @@
 package dev.holdfast.swarm.condition;
 
-import dev.holdfast.swarm.HealMode;
-import dev.holdfast.swarm.Plan;
-import dev.holdfast.swarm.Reason;
-import dev.holdfast.swarm.Witness;
-import dev.holdfast.swarm.WitnessProbe;
+import dev.holdfast.swarm.config.HealMode;
+import dev.holdfast.swarm.config.Witness;
+import dev.holdfast.swarm.plan.Plan;
+import dev.holdfast.swarm.plan.Reason;
+import dev.holdfast.swarm.probe.WitnessProbe;
 import org.jspecify.annotations.Nullable;
 
 /** Checks that this host is not cut off from the Swarm's network. */

@@ -1,10 +1,10 @@
 package dev.holdfast.swarm.condition;
 
-import dev.holdfast.swarm.HealMode;
-import dev.holdfast.swarm.Manager;
-import dev.holdfast.swarm.Outage;
-import dev.holdfast.swarm.Plan;
-import dev.holdfast.swarm.Reason;
+import dev.holdfast.swarm.cluster.Manager;
+import dev.holdfast.swarm.cluster.Outage;
+import dev.holdfast.swarm.config.HealMode;
+import dev.holdfast.swarm.plan.Plan;
+import dev.holdfast.swarm.plan.Reason;
 import org.jspecify.annotations.Nullable;
 
 /**

@@ -9,9 +9,9 @@ import com.fasterxml.jackson.databind.ObjectMapper;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import com.github.dockerjava.httpclient5.ApacheDockerHttpClient;
 import com.github.dockerjava.transport.DockerHttpClient;
-import dev.holdfast.swarm.ApiReply;
-import dev.holdfast.swarm.EngineFault;
-import dev.holdfast.swarm.services.TaskContainer;
+import dev.holdfast.swarm.api.ApiReply;
+import dev.holdfast.swarm.cluster.ConnectionFault;
+import dev.holdfast.swarm.cluster.TaskContainer;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.io.InputStream;
@@ -147,7 +147,7 @@ final class DockerApi implements AutoCloseable {
     ApiReply<String> update(String path, String options, Consumer<ObjectNode> change) {
         return get(path, item -> item).then(item -> {
             if (!(item.path("Spec") instanceof ObjectNode spec)) {
-                return new ApiReply.Failed<>(EngineFault.NOT_UNDERSTOOD, "there is no spec");
+                return new ApiReply.Failed<>(ConnectionFault.NOT_UNDERSTOOD, "there is no spec");
             }
             change.accept(spec);
             String version = item.path("Version").path("Index").asText();
@@ -217,10 +217,11 @@ final class DockerApi implements AutoCloseable {
         try {
             return answer.get(readTimeout.toMillis() + 500, TimeUnit.MILLISECONDS);
         } catch (TimeoutException e) {
-            return new ApiReply.Failed<>(EngineFault.NO_ANSWER, "no answer within " + readTimeout.toSeconds() + " s");
+            return new ApiReply.Failed<>(
+                    ConnectionFault.NO_ANSWER, "no answer within " + readTimeout.toSeconds() + " s");
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
-            return new ApiReply.Failed<>(EngineFault.NO_ANSWER, "interrupted");
+            return new ApiReply.Failed<>(ConnectionFault.NO_ANSWER, "interrupted");
         } catch (ExecutionException e) {
             throw new IllegalStateException(e.getCause());
         } finally {
@@ -245,7 +246,7 @@ final class DockerApi implements AutoCloseable {
                 InputStream stream = response.getBody()) {
             byte[] bytes = stream.readNBytes(MAX_BODY + 1);
             if (bytes.length > MAX_BODY) {
-                return new ApiReply.Failed<>(EngineFault.NOT_UNDERSTOOD, TOO_LONG);
+                return new ApiReply.Failed<>(ConnectionFault.NOT_UNDERSTOOD, TOO_LONG);
             }
             int status = response.getStatusCode();
             return status >= 200 && status < 300
@@ -267,30 +268,30 @@ final class DockerApi implements AutoCloseable {
         return text.length() > MAX_MESSAGE ? text.substring(0, MAX_MESSAGE) + "..." : text;
     }
 
-    private EngineFault fault(Throwable failure) {
+    private ConnectionFault fault(Throwable failure) {
         if (isUnixSocketForbidden()) {
-            return EngineFault.PERMISSION_DENIED;
+            return ConnectionFault.PERMISSION_DENIED;
         }
         for (Throwable t = failure; t != null; t = t.getCause()) {
             String text = String.valueOf(t.getMessage()).toLowerCase(Locale.ROOT);
             if (t instanceof AccessDeniedException || text.contains("permission denied")) {
-                return EngineFault.PERMISSION_DENIED;
+                return ConnectionFault.PERMISSION_DENIED;
             }
             if (text.contains("connect timed out")) {
-                return EngineFault.NOT_RUNNING;
+                return ConnectionFault.NOT_RUNNING;
             }
             if (t instanceof SocketTimeoutException || text.contains("timed out") || text.contains("timeout")) {
-                return EngineFault.NO_ANSWER;
+                return ConnectionFault.NO_ANSWER;
             }
             if (t instanceof SocketException
                     || t instanceof UnknownHostException
                     || t instanceof NoSuchFileException
                     || text.contains("no such file")
                     || text.contains("connection refused")) {
-                return EngineFault.NOT_RUNNING;
+                return ConnectionFault.NOT_RUNNING;
             }
         }
-        return EngineFault.NOT_UNDERSTOOD;
+        return ConnectionFault.NOT_UNDERSTOOD;
     }
 
     private boolean isUnixSocketForbidden() {
@@ -313,14 +314,14 @@ final class DockerApi implements AutoCloseable {
         try {
             JsonNode node = JSON.readTree(answer);
             return node == null || node.isMissingNode()
-                    ? new ApiReply.Failed<>(EngineFault.NOT_UNDERSTOOD, "an empty answer")
+                    ? new ApiReply.Failed<>(ConnectionFault.NOT_UNDERSTOOD, "an empty answer")
                     : new ApiReply.Ok<>(reader.apply(node));
         } catch (StreamConstraintsException e) {
-            return new ApiReply.Failed<>(EngineFault.NOT_UNDERSTOOD, TOO_LONG);
+            return new ApiReply.Failed<>(ConnectionFault.NOT_UNDERSTOOD, TOO_LONG);
         } catch (IOException e) {
-            return new ApiReply.Failed<>(EngineFault.NOT_UNDERSTOOD, "the answer is not JSON");
+            return new ApiReply.Failed<>(ConnectionFault.NOT_UNDERSTOOD, "the answer is not JSON");
         } catch (IllegalArgumentException e) {
-            return new ApiReply.Failed<>(EngineFault.NOT_UNDERSTOOD, String.valueOf(e.getMessage()));
+            return new ApiReply.Failed<>(ConnectionFault.NOT_UNDERSTOOD, String.valueOf(e.getMessage()));
         }
     }
 }

@@ -5,11 +5,11 @@ import static dev.holdfast.swarm.docker.DockerApi.items;
 import static dev.holdfast.swarm.docker.DockerApi.text;
 
 import com.fasterxml.jackson.databind.JsonNode;
-import dev.holdfast.swarm.ApiReply;
-import dev.holdfast.swarm.Endpoint;
+import dev.holdfast.swarm.api.ApiReply;
+import dev.holdfast.swarm.cluster.Endpoint;
+import dev.holdfast.swarm.cluster.TaskContainer;
 import dev.holdfast.swarm.once.OnceEngine;
 import dev.holdfast.swarm.peer.TaskAssignments;
-import dev.holdfast.swarm.services.TaskContainer;
 import java.net.URI;
 import java.time.Duration;
 import java.time.Instant;

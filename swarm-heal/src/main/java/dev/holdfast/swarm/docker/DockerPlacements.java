@@ -4,8 +4,8 @@ import static dev.holdfast.swarm.docker.DockerApi.items;
 import static dev.holdfast.swarm.docker.DockerApi.text;
 
 import com.fasterxml.jackson.databind.JsonNode;
-import dev.holdfast.swarm.ApiReply;
-import dev.holdfast.swarm.services.Placements;
+import dev.holdfast.swarm.api.ApiReply;
+import dev.holdfast.swarm.cluster.Placements;
 import java.net.URI;
 import java.time.Duration;
 import java.util.Comparator;

@@ -7,13 +7,13 @@ import static dev.holdfast.swarm.docker.DockerApi.text;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
-import dev.holdfast.swarm.ApiReply;
-import dev.holdfast.swarm.EngineFault;
-import dev.holdfast.swarm.services.Placements;
-import dev.holdfast.swarm.services.ServiceGateway;
-import dev.holdfast.swarm.services.SwarmService;
-import dev.holdfast.swarm.services.SwarmTask;
-import dev.holdfast.swarm.services.TaskContainer;
+import dev.holdfast.swarm.api.ApiReply;
+import dev.holdfast.swarm.api.ServiceGateway;
+import dev.holdfast.swarm.cluster.ConnectionFault;
+import dev.holdfast.swarm.cluster.Placements;
+import dev.holdfast.swarm.cluster.SwarmService;
+import dev.holdfast.swarm.cluster.SwarmTask;
+import dev.holdfast.swarm.cluster.TaskContainer;
 import java.net.URI;
 import java.time.Duration;
 import java.time.Instant;
@@ -71,7 +71,7 @@ public final class DockerServiceGateway implements ServiceGateway {
     public ApiReply<List<SwarmTask>> tasks() {
         ApiReply<List<SwarmTask>> tasks = tasks(historyIsLong ? WANTED_ALONE : "");
         if (!historyIsLong
-                && tasks instanceof ApiReply.Failed<List<SwarmTask>>(EngineFault _, String detail)
+                && tasks instanceof ApiReply.Failed<List<SwarmTask>>(ConnectionFault _, String detail)
                 && detail.equals(DockerApi.TOO_LONG)) {
             historyIsLong = true;
             return tasks(WANTED_ALONE);
@@ -170,63 +170,7 @@ public final class DockerServiceGateway implements ServiceGateway {
 
     @Override
     public ApiReply<String> restartRisk(String serviceId) {
-        return restartRisk(api, serviceId);
-    }
-
-    static ApiReply<String> restartRisk(DockerApi api, String serviceId) {
-        return api.get("/services/" + serviceId, service -> service.path("Spec"))
-                .then(spec -> {
-                    String risk = riskOf(spec);
-                    return new ApiReply.Ok<>(
-                            risk.isEmpty() ? riskOfImage(api, spec.at("/TaskTemplate/ContainerSpec")) : risk);
-                });
-    }
-
-    /** Each new container gets a fresh volume for a VOLUME of its image, unless the service mounts something there. */
-    private static String riskOfImage(DockerApi api, JsonNode container) {
-        ApiReply<JsonNode> image =
-                api.get("/images/" + text(container, "Image") + "/json", found -> found.at("/Config/Volumes"));
-        if (!(image instanceof ApiReply.Ok<JsonNode>(JsonNode volumes))) {
-            return "the volumes of its image are unknown on this host (" + image.text() + "); to allow it: docker pull "
-                    + text(container, "Image");
-        }
-        List<String> mounted = container
-                .path("Mounts")
-                .valueStream()
-                .map(mount -> text(mount, "Target").replaceFirst("/$", ""))
-                .toList();
-        return volumes.propertyStream()
-                .map(volume -> volume.getKey().replaceFirst("/$", ""))
-                .filter(path -> !mounted.contains(path))
-                .findFirst()
-                .map(path -> "a new task would lose the data in " + path + ", a volume of its image")
-                .orElse("");
-    }
-
-    static String riskOf(JsonNode spec) {
-        JsonNode task = spec.path("TaskTemplate");
-        JsonNode restart = task.path("RestartPolicy");
-        int replicas = replicas(spec.path("Mode"));
-        if (replicas == SwarmService.JOB) {
-            return "it is a job, which would run again";
-        }
-        if (!restart.path("Condition").asText("any").equals("any")
-                || restart.path("MaxAttempts").asLong() > 0) {
-            return "its restart policy does not replace every task that ends";
-        }
-        boolean pinned = replicas == SwarmService.GLOBAL
-                || task.path("Placement")
-                        .path("Constraints")
-                        .valueStream()
-                        .anyMatch(rule -> rule.asText().matches("\\s*node\\.(id|hostname)\\s*==.*"));
-        // A volume without a name belongs to one container, also on the same host.
-        boolean losesData = task.path("ContainerSpec")
-                .path("Mounts")
-                .valueStream()
-                .filter(mount -> !mount.path("ReadOnly").asBoolean()
-                        && !text(mount, "Type").equals("tmpfs"))
-                .anyMatch(mount -> !pinned || text(mount, "Source").isEmpty());
-        return losesData ? "a new task may start without the data of its volumes" : "";
+        return RestartRisk.ofRestart(api, serviceId);
     }
 
     @Override
@@ -287,7 +231,7 @@ public final class DockerServiceGateway implements ServiceGateway {
                         .equals(before.deepCopy().without("ForceUpdate"));
     }
 
-    private static int replicas(JsonNode mode) {
+    static int replicas(JsonNode mode) {
         if (mode.has("Global")) {
             return SwarmService.GLOBAL;
         }

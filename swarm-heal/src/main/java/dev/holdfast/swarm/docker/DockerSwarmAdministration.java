@@ -5,13 +5,13 @@ import static dev.holdfast.swarm.docker.DockerApi.text;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
-import dev.holdfast.swarm.ApiReply;
-import dev.holdfast.swarm.EngineFault;
-import dev.holdfast.swarm.Inventory;
-import dev.holdfast.swarm.Secret;
-import dev.holdfast.swarm.StateFolder;
-import dev.holdfast.swarm.SwarmAdministration;
-import dev.holdfast.swarm.services.Placements;
+import dev.holdfast.swarm.api.ApiReply;
+import dev.holdfast.swarm.api.SwarmAdministration;
+import dev.holdfast.swarm.cluster.ConnectionFault;
+import dev.holdfast.swarm.cluster.Placements;
+import dev.holdfast.swarm.cluster.Secret;
+import dev.holdfast.swarm.cluster.SwarmObjects;
+import dev.holdfast.swarm.host.StateFolder;
 import java.net.InetAddress;
 import java.net.URI;
 import java.time.Duration;
@@ -80,8 +80,8 @@ public final class DockerSwarmAdministration implements SwarmAdministration {
     }
 
     @Override
-    public ApiReply<Inventory> inventory() {
-        ApiReply<List<Inventory.Item>> all = new ApiReply.Ok<>(List.of());
+    public ApiReply<SwarmObjects> inventory() {
+        ApiReply<List<SwarmObjects.Item>> all = new ApiReply.Ok<>(List.of());
         for (String kind : List.of("service", "secret", "config", "network")) {
             String path = "/" + kind + "s" + (kind.equals("network") ? filter("scope", "swarm") : "");
             // Stops at the first failure.
@@ -89,10 +89,10 @@ public final class DockerSwarmAdministration implements SwarmAdministration {
                     path,
                     list -> Stream.concat(before.stream(), items(kind, list)).toList()));
         }
-        return all.then(items -> new ApiReply.Ok<>(new Inventory(items)));
+        return all.then(items -> new ApiReply.Ok<>(new SwarmObjects(items)));
     }
 
-    private static Stream<Inventory.Item> items(String kind, JsonNode list) {
+    private static Stream<SwarmObjects.Item> items(String kind, JsonNode list) {
         return DockerApi.items(list, item -> item).stream()
                 // The engine makes the network for its mesh itself, for each cluster.
                 .filter(item -> !item.path("Ingress").asBoolean(false))
@@ -100,14 +100,14 @@ public final class DockerSwarmAdministration implements SwarmAdministration {
                     JsonNode spec = item.path("Spec");
                     // A network has no spec: it can't be changed, only recreated under another id.
                     boolean hasSpec = spec.isObject();
-                    return new Inventory.Item(
+                    return new SwarmObjects.Item(
                             kind,
                             text(item, hasSpec ? "ID" : "Id"),
                             text(hasSpec ? spec : item, "Name"),
                             hasSpec ? StateFolder.checksum(spec.toString()).substring(0, 16) : "",
                             text(item, "UpdatedAt"));
                 })
-                .sorted(Comparator.comparing(Inventory.Item::name).thenComparing(Inventory.Item::id));
+                .sorted(Comparator.comparing(SwarmObjects.Item::name).thenComparing(SwarmObjects.Item::id));
     }
 
     @Override
@@ -126,22 +126,7 @@ public final class DockerSwarmAdministration implements SwarmAdministration {
 
     @Override
     public ApiReply<String> moveRisk(String serviceId) {
-        return api.get("/services/" + serviceId, service -> moveRisk(service.path("Spec")))
-                .then(risk ->
-                        risk.isEmpty() ? DockerServiceGateway.restartRisk(api, serviceId) : new ApiReply.Ok<>(risk));
-    }
-
-    private static String moveRisk(JsonNode spec) {
-        if (!spec.at("/TaskTemplate/Placement/Preferences").isEmpty()) {
-            return "its placement preferences may want it that way";
-        }
-        // Docker's default is one task at a time, and 0 means all.
-        int atOnce = spec.at("/UpdateConfig/Parallelism").asInt(1);
-        boolean allAtOnce =
-                atOnce == 0 || atOnce >= spec.at("/Mode/Replicated/Replicas").asInt();
-        return allAtOnce && !spec.at("/UpdateConfig/Order").asText().equals("start-first")
-                ? "its update would stop all its tasks at once; --update-order start-first avoids that"
-                : "";
+        return RestartRisk.ofMove(api, serviceId);
     }
 
     @Override
@@ -164,7 +149,7 @@ public final class DockerSwarmAdministration implements SwarmAdministration {
         return switch (reply) {
             case ApiReply.Refused<String>(int status, String message) ->
                 new ApiReply.Refused<>(status, secret.hiddenIn(message));
-            case ApiReply.Failed<String>(EngineFault fault, String detail) ->
+            case ApiReply.Failed<String>(ConnectionFault fault, String detail) ->
                 new ApiReply.Failed<>(fault, secret.hiddenIn(detail));
             case ApiReply.Ok<String> _, ApiReply.NotAsked<String> _ -> reply;
         };

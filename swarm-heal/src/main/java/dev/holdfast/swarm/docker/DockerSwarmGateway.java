@@ -4,15 +4,15 @@ import static dev.holdfast.swarm.docker.DockerApi.text;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
-import dev.holdfast.swarm.ApiReply;
-import dev.holdfast.swarm.ClusterFacts;
-import dev.holdfast.swarm.Endpoint;
-import dev.holdfast.swarm.EngineFault;
-import dev.holdfast.swarm.EngineReplies;
-import dev.holdfast.swarm.EngineReplies.EngineInfo;
-import dev.holdfast.swarm.Manager;
-import dev.holdfast.swarm.SwarmGateway;
-import dev.holdfast.swarm.SwarmNode;
+import dev.holdfast.swarm.api.ApiReply;
+import dev.holdfast.swarm.api.EngineReplies;
+import dev.holdfast.swarm.api.EngineReplies.EngineInfo;
+import dev.holdfast.swarm.api.SwarmGateway;
+import dev.holdfast.swarm.cluster.ClusterFacts;
+import dev.holdfast.swarm.cluster.ConnectionFault;
+import dev.holdfast.swarm.cluster.Endpoint;
+import dev.holdfast.swarm.cluster.Manager;
+import dev.holdfast.swarm.cluster.SwarmNode;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.ServerSocket;
@@ -69,8 +69,8 @@ public final class DockerSwarmGateway implements SwarmGateway {
             dataFolder = folder.isEmpty() ? dataFolder : folder;
             return info(answer);
         });
-        if (here && info instanceof ApiReply.Failed<EngineInfo>(EngineFault fault, String detail)) {
-            String words = fault == EngineFault.NOT_RUNNING ? log.lastWords() : "";
+        if (here && info instanceof ApiReply.Failed<EngineInfo>(ConnectionFault fault, String detail)) {
+            String words = fault == ConnectionFault.NOT_RUNNING ? log.lastWords() : "";
             return new EngineReplies(
                     words.isEmpty() ? info : new ApiReply.Failed<>(fault, detail + "; its log ends with: " + words),
                     new ApiReply.NotAsked<>());
@@ -116,7 +116,7 @@ public final class DockerSwarmGateway implements SwarmGateway {
                 return ended;
             }
         } catch (IOException e) {
-            return new ApiReply.Failed<>(EngineFault.NOT_RUNNING, "no free port: " + e.getMessage());
+            return new ApiReply.Failed<>(ConnectionFault.NOT_RUNNING, "no free port: " + e.getMessage());
         }
         // Make the second call even during shutdown: the engine must not be left without its node.
         boolean interrupted = false;

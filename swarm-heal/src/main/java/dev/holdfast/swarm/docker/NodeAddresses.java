@@ -4,8 +4,8 @@ import static dev.holdfast.swarm.docker.DockerApi.text;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
-import dev.holdfast.swarm.Endpoint;
-import dev.holdfast.swarm.LocalAddresses;
+import dev.holdfast.swarm.cluster.Endpoint;
+import dev.holdfast.swarm.host.LocalAddresses;
 import java.io.IOException;
 import java.net.Inet6Address;
 import java.net.InetAddress;

@@ -1,14 +1,14 @@
 package dev.holdfast.swarm.managers;
 
-import dev.holdfast.swarm.Endpoint;
-import dev.holdfast.swarm.Plan;
-import dev.holdfast.swarm.Reason;
-import dev.holdfast.swarm.Secret;
-import dev.holdfast.swarm.SwarmAdministration.JoinRequest;
-import dev.holdfast.swarm.SwarmCa;
+import dev.holdfast.swarm.api.SwarmAdministration.JoinRequest;
+import dev.holdfast.swarm.cluster.Endpoint;
+import dev.holdfast.swarm.cluster.Secret;
+import dev.holdfast.swarm.cluster.SwarmCa;
 import dev.holdfast.swarm.peer.AgentReport;
 import dev.holdfast.swarm.peer.PeerReply;
 import dev.holdfast.swarm.peer.PeerRequest;
+import dev.holdfast.swarm.plan.Plan;
+import dev.holdfast.swarm.plan.Reason;
 import java.net.InetAddress;
 import java.time.Duration;
 import java.util.List;

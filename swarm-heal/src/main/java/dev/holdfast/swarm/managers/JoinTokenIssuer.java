@@ -1,22 +1,22 @@
 package dev.holdfast.swarm.managers;
 
-import dev.holdfast.swarm.Action;
-import dev.holdfast.swarm.ApiReply;
-import dev.holdfast.swarm.Endpoint;
-import dev.holdfast.swarm.Inventory;
-import dev.holdfast.swarm.Manager;
-import dev.holdfast.swarm.Plan;
-import dev.holdfast.swarm.Reason;
-import dev.holdfast.swarm.StateFolder;
-import dev.holdfast.swarm.SwarmAdministration;
-import dev.holdfast.swarm.SwarmNode;
-import dev.holdfast.swarm.SwarmSnapshot;
-import dev.holdfast.swarm.SwarmState;
+import dev.holdfast.swarm.api.ApiReply;
+import dev.holdfast.swarm.api.SwarmAdministration;
+import dev.holdfast.swarm.cluster.Endpoint;
+import dev.holdfast.swarm.cluster.Manager;
+import dev.holdfast.swarm.cluster.SwarmNode;
+import dev.holdfast.swarm.cluster.SwarmObjects;
+import dev.holdfast.swarm.cluster.SwarmSnapshot;
+import dev.holdfast.swarm.cluster.SwarmState;
+import dev.holdfast.swarm.host.StateFolder;
 import dev.holdfast.swarm.managers.ManagersConfig.RejoinMode;
 import dev.holdfast.swarm.peer.PeerReply;
 import dev.holdfast.swarm.peer.PeerReply.NodeStatus;
 import dev.holdfast.swarm.peer.PeerRequest;
 import dev.holdfast.swarm.peer.Peers;
+import dev.holdfast.swarm.plan.Action;
+import dev.holdfast.swarm.plan.Plan;
+import dev.holdfast.swarm.plan.Reason;
 import java.time.Duration;
 import java.util.Comparator;
 import java.util.List;
@@ -69,7 +69,8 @@ final class JoinTokenIssuer {
             case PeerRequest.Standing(String nodeId) -> new PeerReply.Standing(cluster, standing(nodeId, seen));
             case PeerRequest.Inventory() ->
                 switch (ports.administration().inventory()) {
-                    case ApiReply.Ok<Inventory>(Inventory inventory) -> new PeerReply.Inventory(cluster, inventory);
+                    case ApiReply.Ok<SwarmObjects>(SwarmObjects inventory) ->
+                        new PeerReply.Inventory(cluster, inventory);
                     default -> PeerReply.refused(Reason.INVENTORY_UNKNOWN, "");
                 };
             case PeerRequest.Tokens(String wanted, String formerNodeId) -> {

@@ -1,7 +1,6 @@
 package dev.holdfast.swarm.managers;
 
-import dev.holdfast.swarm.Maintenance;
-import dev.holdfast.swarm.Plan;
+import dev.holdfast.swarm.plan.Plan;
 import java.io.IOException;
 import org.jspecify.annotations.Nullable;
 

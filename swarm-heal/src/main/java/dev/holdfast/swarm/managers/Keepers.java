@@ -1,19 +1,18 @@
 package dev.holdfast.swarm.managers;
 
-import dev.holdfast.swarm.Action;
-import dev.holdfast.swarm.AdvertiseAddress;
-import dev.holdfast.swarm.Journal;
-import dev.holdfast.swarm.LocalAddresses;
-import dev.holdfast.swarm.Maintenance;
-import dev.holdfast.swarm.Plan;
-import dev.holdfast.swarm.Reason;
-import dev.holdfast.swarm.StateFolder;
-import dev.holdfast.swarm.SwarmConfig;
+import dev.holdfast.swarm.cluster.AdvertiseAddress;
+import dev.holdfast.swarm.config.SwarmConfig;
+import dev.holdfast.swarm.host.LocalAddresses;
+import dev.holdfast.swarm.host.StateFolder;
+import dev.holdfast.swarm.journal.Journal;
 import dev.holdfast.swarm.managers.ManagersConfig.MaintenanceMode;
 import dev.holdfast.swarm.managers.ManagersStatus.MaintenanceTask;
 import dev.holdfast.swarm.peer.PeerReply;
 import dev.holdfast.swarm.peer.PeerRequest;
 import dev.holdfast.swarm.peer.PeerRequestHandler;
+import dev.holdfast.swarm.plan.Action;
+import dev.holdfast.swarm.plan.Plan;
+import dev.holdfast.swarm.plan.Reason;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.util.ArrayList;

@@ -1,9 +1,8 @@
 package dev.holdfast.swarm.managers;
 
-import dev.holdfast.swarm.Maintenance;
-import dev.holdfast.swarm.Manager;
-import dev.holdfast.swarm.SwarmSnapshot;
-import dev.holdfast.swarm.SwarmState;
+import dev.holdfast.swarm.cluster.Manager;
+import dev.holdfast.swarm.cluster.SwarmSnapshot;
+import dev.holdfast.swarm.cluster.SwarmState;
 import dev.holdfast.swarm.peer.AgentReport;
 import dev.holdfast.swarm.peer.PeerReply;
 import dev.holdfast.swarm.peer.PeerReply.NodeStatus;

@@ -1,10 +1,9 @@
 package dev.holdfast.swarm.managers;
 
-import dev.holdfast.swarm.Action;
-import dev.holdfast.swarm.Maintenance;
-import dev.holdfast.swarm.Plan;
-import dev.holdfast.swarm.Reason;
 import dev.holdfast.swarm.peer.Peers;
+import dev.holdfast.swarm.plan.Action;
+import dev.holdfast.swarm.plan.Plan;
+import dev.holdfast.swarm.plan.Reason;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.Map;

@@ -1,7 +1,7 @@
 package dev.holdfast.swarm.managers;
 
-import dev.holdfast.swarm.Labelled;
-import dev.holdfast.swarm.Secret;
+import dev.holdfast.swarm.cluster.Secret;
+import dev.holdfast.swarm.plan.LabelledEnum;
 import java.time.Duration;
 import org.jspecify.annotations.Nullable;
 
@@ -53,7 +53,7 @@ public record ManagersConfig(
     }
 
     /** {@code swarm.managers.mode}. */
-    public enum MaintenanceMode implements Labelled {
+    public enum MaintenanceMode implements LabelledEnum {
         /** Never promotes and never demotes. The default. */
         OFF,
         /** Reports what {@link #ON} would do. */

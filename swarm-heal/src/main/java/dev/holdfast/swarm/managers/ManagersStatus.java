@@ -1,8 +1,8 @@
 package dev.holdfast.swarm.managers;
 
-import dev.holdfast.swarm.Action;
-import dev.holdfast.swarm.Labelled;
 import dev.holdfast.swarm.managers.ManagersConfig.MaintenanceMode;
+import dev.holdfast.swarm.plan.Action;
+import dev.holdfast.swarm.plan.LabelledEnum;
 import java.time.Instant;
 import java.util.List;
 import java.util.Map;
@@ -50,7 +50,7 @@ public record ManagersStatus(MaintenanceMode mode, int wanted, List<Task> tasks,
     }
 
     /** The maintenance tasks, in the order in which they run. */
-    public enum MaintenanceTask implements Labelled {
+    public enum MaintenanceTask implements LabelledEnum {
         /** A locked Swarm is opened. */
         UNLOCK,
         /** A manager that dropped out leaves and joins again. */

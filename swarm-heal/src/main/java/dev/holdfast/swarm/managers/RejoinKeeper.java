@@ -1,25 +1,24 @@
 package dev.holdfast.swarm.managers;
 
 import com.fasterxml.jackson.databind.DeserializationFeature;
-import dev.holdfast.swarm.Action;
-import dev.holdfast.swarm.AdvertiseAddress;
-import dev.holdfast.swarm.ApiReply;
-import dev.holdfast.swarm.Endpoint;
-import dev.holdfast.swarm.Inventory;
-import dev.holdfast.swarm.Maintenance;
-import dev.holdfast.swarm.Manager;
-import dev.holdfast.swarm.Plan;
-import dev.holdfast.swarm.Reason;
-import dev.holdfast.swarm.Secret;
-import dev.holdfast.swarm.StateFolder;
-import dev.holdfast.swarm.SwarmAdministration;
-import dev.holdfast.swarm.SwarmNode;
-import dev.holdfast.swarm.SwarmSnapshot;
-import dev.holdfast.swarm.SwarmState;
+import dev.holdfast.swarm.api.ApiReply;
+import dev.holdfast.swarm.api.SwarmAdministration;
+import dev.holdfast.swarm.cluster.AdvertiseAddress;
+import dev.holdfast.swarm.cluster.Endpoint;
+import dev.holdfast.swarm.cluster.Manager;
+import dev.holdfast.swarm.cluster.Secret;
+import dev.holdfast.swarm.cluster.SwarmNode;
+import dev.holdfast.swarm.cluster.SwarmObjects;
+import dev.holdfast.swarm.cluster.SwarmSnapshot;
+import dev.holdfast.swarm.cluster.SwarmState;
+import dev.holdfast.swarm.host.StateFolder;
 import dev.holdfast.swarm.managers.RejoinPolicy.OwnNode;
 import dev.holdfast.swarm.peer.AgentReport;
 import dev.holdfast.swarm.peer.PeerReply;
 import dev.holdfast.swarm.peer.PeerRequest;
+import dev.holdfast.swarm.plan.Action;
+import dev.holdfast.swarm.plan.Plan;
+import dev.holdfast.swarm.plan.Reason;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.time.Duration;
@@ -224,7 +223,7 @@ final class RejoinKeeper implements Keeper {
             Maintenance.Round round,
             ManagersConfig config,
             RejoinPolicy.@Nullable Survivor survivor,
-            @Nullable List<Inventory.Item> lost)
+            @Nullable List<SwarmObjects.Item> lost)
             throws IOException {
         return new RejoinPolicy.Inputs(
                 config.rejoin(),
@@ -249,13 +248,14 @@ final class RejoinKeeper implements Keeper {
                 && ports.addresses().insteadOf(address) != null;
     }
 
-    private @Nullable List<Inventory.Item> lost(RejoinPolicy.Survivor survivor) {
-        if (!(ports.administration().inventory() instanceof ApiReply.Ok<Inventory>(Inventory here))) {
+    private @Nullable List<SwarmObjects.Item> lost(RejoinPolicy.Survivor survivor) {
+        if (!(ports.administration().inventory() instanceof ApiReply.Ok<SwarmObjects>(SwarmObjects here))) {
             return null;
         }
         PeerReply reply =
                 ports.peers().ask(survivor.report().agent(), new PeerRequest.Inventory(), LeaderSearch.PATIENCE);
-        return reply instanceof PeerReply.Inventory(String cluster, Inventory there) && cluster.equals(own.clusterId())
+        return reply instanceof PeerReply.Inventory(String cluster, SwarmObjects there)
+                        && cluster.equals(own.clusterId())
                 ? here.missingFrom(there)
                 : null;
     }

@@ -1,20 +1,20 @@
 package dev.holdfast.swarm.managers;
 
-import dev.holdfast.swarm.Action;
-import dev.holdfast.swarm.AdvertiseAddress;
-import dev.holdfast.swarm.Diagnosis;
-import dev.holdfast.swarm.Endpoint;
-import dev.holdfast.swarm.Inventory;
-import dev.holdfast.swarm.Manager;
-import dev.holdfast.swarm.Plan;
-import dev.holdfast.swarm.Reason;
-import dev.holdfast.swarm.SwarmCa;
-import dev.holdfast.swarm.SwarmSnapshot;
-import dev.holdfast.swarm.SwarmState;
+import dev.holdfast.swarm.cluster.AdvertiseAddress;
+import dev.holdfast.swarm.cluster.Endpoint;
+import dev.holdfast.swarm.cluster.Manager;
+import dev.holdfast.swarm.cluster.SwarmCa;
+import dev.holdfast.swarm.cluster.SwarmObjects;
+import dev.holdfast.swarm.cluster.SwarmSnapshot;
+import dev.holdfast.swarm.cluster.SwarmState;
+import dev.holdfast.swarm.condition.BrokenNodeDiagnosis;
 import dev.holdfast.swarm.managers.ManagersConfig.RejoinMode;
 import dev.holdfast.swarm.peer.AgentReport;
 import dev.holdfast.swarm.peer.PeerReply.NodeStatus;
 import dev.holdfast.swarm.peer.StateVersion;
+import dev.holdfast.swarm.plan.Action;
+import dev.holdfast.swarm.plan.Plan;
+import dev.holdfast.swarm.plan.Reason;
 import java.time.Duration;
 import java.util.List;
 import java.util.Objects;
@@ -76,7 +76,7 @@ final class RejoinPolicy {
             @Nullable Survivor survivor,
             @Nullable Long caseSinceNanos,
             boolean moved,
-            @Nullable List<Inventory.Item> lost,
+            @Nullable List<SwarmObjects.Item> lost,
             AdvertiseAddress advertise,
             int repairsLately,
             long nowNanos) {}
@@ -192,7 +192,7 @@ final class RejoinPolicy {
 
     private static Plan repair(Reason name, Inputs in) {
         Long since = in.caseSinceNanos();
-        Diagnosis known = Diagnosis.of(in.snapshot(), Diagnosis.Known.NOTHING);
+        BrokenNodeDiagnosis known = BrokenNodeDiagnosis.of(in.snapshot(), BrokenNodeDiagnosis.Known.NOTHING);
         if (known != null && known.reason() == Reason.CLOCK_WRONG) {
             return new Plan.Refuse(known.reason(), known.text());
         }
@@ -222,7 +222,7 @@ final class RejoinPolicy {
                 ? leave(name)
                 : new Plan.Refuse(
                         Reason.WOULD_BE_LOST,
-                        in.lost().stream().map(Inventory.Item::displayName).collect(Collectors.joining(", ")));
+                        in.lost().stream().map(SwarmObjects.Item::displayName).collect(Collectors.joining(", ")));
     }
 
     private static @Nullable NodeStatus standing(Inputs in) {

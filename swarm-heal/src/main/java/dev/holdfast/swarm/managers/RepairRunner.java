@@ -1,12 +1,12 @@
 package dev.holdfast.swarm.managers;
 
-import dev.holdfast.swarm.Action;
-import dev.holdfast.swarm.ApiReply;
-import dev.holdfast.swarm.HealClock;
-import dev.holdfast.swarm.Journal;
-import dev.holdfast.swarm.Plan;
-import dev.holdfast.swarm.Reason;
-import dev.holdfast.swarm.SwarmAdministration;
+import dev.holdfast.swarm.api.ApiReply;
+import dev.holdfast.swarm.api.SwarmAdministration;
+import dev.holdfast.swarm.host.HealClock;
+import dev.holdfast.swarm.journal.Journal;
+import dev.holdfast.swarm.plan.Action;
+import dev.holdfast.swarm.plan.Plan;
+import dev.holdfast.swarm.plan.Reason;
 import java.time.Duration;
 import java.util.EnumMap;
 import java.util.Map;

@@ -1,8 +1,8 @@
 package dev.holdfast.swarm.managers;
 
-import dev.holdfast.swarm.Manager;
-import dev.holdfast.swarm.StateFolder;
-import dev.holdfast.swarm.SwarmNode;
+import dev.holdfast.swarm.cluster.Manager;
+import dev.holdfast.swarm.cluster.SwarmNode;
+import dev.holdfast.swarm.host.StateFolder;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;

@@ -1,11 +1,10 @@
 package dev.holdfast.swarm.managers;
 
-import dev.holdfast.swarm.ApiReply;
-import dev.holdfast.swarm.Maintenance;
-import dev.holdfast.swarm.Plan;
-import dev.holdfast.swarm.Reason;
-import dev.holdfast.swarm.SwarmAdministration;
-import dev.holdfast.swarm.services.Placements;
+import dev.holdfast.swarm.api.ApiReply;
+import dev.holdfast.swarm.api.SwarmAdministration;
+import dev.holdfast.swarm.cluster.Placements;
+import dev.holdfast.swarm.plan.Plan;
+import dev.holdfast.swarm.plan.Reason;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.Map;

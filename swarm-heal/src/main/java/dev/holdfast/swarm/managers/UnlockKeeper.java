@@ -1,12 +1,11 @@
 package dev.holdfast.swarm.managers;
 
-import dev.holdfast.swarm.Action;
-import dev.holdfast.swarm.Maintenance;
-import dev.holdfast.swarm.Plan;
-import dev.holdfast.swarm.Reason;
-import dev.holdfast.swarm.Secret;
-import dev.holdfast.swarm.StateFolder;
-import dev.holdfast.swarm.SwarmState;
+import dev.holdfast.swarm.cluster.Secret;
+import dev.holdfast.swarm.cluster.SwarmState;
+import dev.holdfast.swarm.host.StateFolder;
+import dev.holdfast.swarm.plan.Action;
+import dev.holdfast.swarm.plan.Plan;
+import dev.holdfast.swarm.plan.Reason;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.Objects;

@@ -1,8 +1,8 @@
 package dev.holdfast.swarm.once;
 
-import dev.holdfast.swarm.Endpoint;
+import dev.holdfast.swarm.cluster.Endpoint;
+import dev.holdfast.swarm.cluster.TaskContainer;
 import dev.holdfast.swarm.peer.TaskAssignments;
-import dev.holdfast.swarm.services.TaskContainer;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 

@@ -1,11 +1,10 @@
 package dev.holdfast.swarm.once;
 
-import dev.holdfast.swarm.Endpoint;
-import dev.holdfast.swarm.HostUptime;
-import dev.holdfast.swarm.Labelled;
-import dev.holdfast.swarm.Reason;
-import dev.holdfast.swarm.StateFolder;
-import dev.holdfast.swarm.SwarmState;
+import dev.holdfast.swarm.cluster.Endpoint;
+import dev.holdfast.swarm.cluster.SwarmState;
+import dev.holdfast.swarm.cluster.TaskContainer;
+import dev.holdfast.swarm.host.HostUptime;
+import dev.holdfast.swarm.host.StateFolder;
 import dev.holdfast.swarm.managers.ManagersStatus;
 import dev.holdfast.swarm.managers.ManagersStatus.MaintenanceTask;
 import dev.holdfast.swarm.peer.PeerReply;
@@ -13,7 +12,8 @@ import dev.holdfast.swarm.peer.PeerRequest;
 import dev.holdfast.swarm.peer.PeerRequestHandler;
 import dev.holdfast.swarm.peer.Peers;
 import dev.holdfast.swarm.peer.TaskAssignments;
-import dev.holdfast.swarm.services.TaskContainer;
+import dev.holdfast.swarm.plan.LabelledEnum;
+import dev.holdfast.swarm.plan.Reason;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -64,7 +64,7 @@ public final class OnceKeeper implements PeerRequestHandler, AutoCloseable {
             @Nullable Boolean manager) {}
 
     /** The state of a task that must not run twice. */
-    public enum State implements Labelled {
+    public enum State implements LabelledEnum {
         /** It runs, and would be frozen in time. */
         RUNNING,
         FROZEN,

@@ -1,6 +1,6 @@
 package dev.holdfast.swarm.peer;
 
-import dev.holdfast.swarm.SwarmState;
+import dev.holdfast.swarm.cluster.SwarmState;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 

@@ -1,9 +1,9 @@
 package dev.holdfast.swarm.peer;
 
-import dev.holdfast.swarm.Endpoint;
-import dev.holdfast.swarm.Reason;
-import dev.holdfast.swarm.Secret;
-import dev.holdfast.swarm.services.ServiceList;
+import dev.holdfast.swarm.cluster.Endpoint;
+import dev.holdfast.swarm.cluster.Secret;
+import dev.holdfast.swarm.cluster.ServiceList;
+import dev.holdfast.swarm.plan.Reason;
 import java.util.List;
 
 /** The reply to a {@link PeerRequest}. */
@@ -57,7 +57,7 @@ public sealed interface PeerReply {
     record Services(ServiceList list) implements PeerReply {}
 
     /** What the Swarm holds. */
-    record Inventory(String clusterId, dev.holdfast.swarm.Inventory inventory) implements PeerReply {}
+    record Inventory(String clusterId, dev.holdfast.swarm.cluster.SwarmObjects inventory) implements PeerReply {}
 
     /**
      * The other has promised, and its promise is on its disk.
@@ -70,7 +70,7 @@ public sealed interface PeerReply {
     /**
      * The other does not promise.
      *
-     * @param reason a label, as of {@link dev.holdfast.swarm.Reason}
+     * @param reason a label, as of {@link dev.holdfast.swarm.plan.Reason}
      * @param highest the greatest epoch it knows of
      */
     record NotPromised(String reason, String detail, long highest) implements PeerReply {}

@@ -1,7 +1,7 @@
 package dev.holdfast.swarm.peer;
 
-import dev.holdfast.swarm.Endpoint;
-import dev.holdfast.swarm.Manager;
+import dev.holdfast.swarm.cluster.Endpoint;
+import dev.holdfast.swarm.cluster.Manager;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;

@@ -1,11 +1,11 @@
 package dev.holdfast.swarm.promise;
 
-import dev.holdfast.swarm.Manager;
-import dev.holdfast.swarm.Membership;
-import dev.holdfast.swarm.Plan;
-import dev.holdfast.swarm.Reason;
+import dev.holdfast.swarm.cluster.Manager;
+import dev.holdfast.swarm.cluster.RaftMembership;
 import dev.holdfast.swarm.peer.PeerReply;
 import dev.holdfast.swarm.peer.PeerRequest;
+import dev.holdfast.swarm.plan.Plan;
+import dev.holdfast.swarm.plan.Reason;
 import java.util.ArrayList;
 import java.util.EnumSet;
 import java.util.List;
@@ -21,7 +21,7 @@ import org.jspecify.annotations.Nullable;
  * @param request what every agent was asked
  * @param members the managers of the copy that would be forced
  */
-record Ballot(PeerRequest.Promise request, Membership members) {
+record Ballot(PeerRequest.Promise request, RaftMembership members) {
 
     /** The order in which refusal reasons are reported. */
     private static final List<Reason> ORDER = List.of(

@@ -1,9 +1,9 @@
 package dev.holdfast.swarm.promise;
 
-import dev.holdfast.swarm.Reason;
-import dev.holdfast.swarm.SwarmState;
+import dev.holdfast.swarm.cluster.SwarmState;
 import dev.holdfast.swarm.peer.PeerRequest;
 import dev.holdfast.swarm.peer.StateVersion;
+import dev.holdfast.swarm.plan.Reason;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;

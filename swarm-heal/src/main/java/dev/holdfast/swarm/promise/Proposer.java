@@ -1,14 +1,14 @@
 package dev.holdfast.swarm.promise;
 
-import dev.holdfast.swarm.HealClock;
-import dev.holdfast.swarm.Membership;
-import dev.holdfast.swarm.Plan;
-import dev.holdfast.swarm.Reason;
-import dev.holdfast.swarm.SwarmSnapshot;
+import dev.holdfast.swarm.cluster.RaftMembership;
+import dev.holdfast.swarm.cluster.SwarmSnapshot;
+import dev.holdfast.swarm.host.HealClock;
 import dev.holdfast.swarm.peer.AgentReport;
 import dev.holdfast.swarm.peer.PeerReply;
 import dev.holdfast.swarm.peer.PeerRequest;
 import dev.holdfast.swarm.peer.Peers;
+import dev.holdfast.swarm.plan.Plan;
+import dev.holdfast.swarm.plan.Reason;
 import java.time.Duration;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
@@ -74,7 +74,7 @@ public final class Proposer {
      * @param members the managers that this copy may have, as far as the node knows
      * @return null if a majority has promised, or else why it has not
      */
-    public Plan.@Nullable Refuse ask(PromiseState.LocalSwarmView own, Membership members) {
+    public Plan.@Nullable Refuse ask(PromiseState.LocalSwarmView own, RaftMembership members) {
         if (last != null && pauseUntil - clock.nanos() > 0) {
             return last;
         }
@@ -91,7 +91,7 @@ public final class Proposer {
         return last;
     }
 
-    private Plan.@Nullable Refuse vote(PromiseState.LocalSwarmView own, Membership members) {
+    private Plan.@Nullable Refuse vote(PromiseState.LocalSwarmView own, RaftMembership members) {
         promised = null;
         int agents = peers.configured();
         if (agents < 2) {

@@ -1,12 +1,14 @@
 package dev.holdfast.swarm.services;
 
-import dev.holdfast.swarm.Action;
-import dev.holdfast.swarm.HealMode;
-import dev.holdfast.swarm.Manager;
-import dev.holdfast.swarm.Plan;
-import dev.holdfast.swarm.Reason;
-import dev.holdfast.swarm.SwarmSnapshot;
-import dev.holdfast.swarm.SwarmState;
+import dev.holdfast.swarm.api.ServiceGateway;
+import dev.holdfast.swarm.cluster.CheckResult;
+import dev.holdfast.swarm.cluster.Manager;
+import dev.holdfast.swarm.cluster.SwarmSnapshot;
+import dev.holdfast.swarm.cluster.SwarmState;
+import dev.holdfast.swarm.config.HealMode;
+import dev.holdfast.swarm.plan.Action;
+import dev.holdfast.swarm.plan.Plan;
+import dev.holdfast.swarm.plan.Reason;
 import java.time.Duration;
 import java.util.Comparator;
 import java.util.List;
@@ -68,9 +70,9 @@ public final class CurePolicy {
                 .filter(fault -> isCurable(fault.check(), seen.nodeId()))
                 // A worker knows the tasks only from another agent, and stops none on its word.
                 .filter(fault ->
-                        seen.state() != SwarmState.WORKER || fault.check().kind() == Check.Kind.NETWORK)
+                        seen.state() != SwarmState.WORKER || fault.check().kind() == CheckResult.Kind.NETWORK)
                 // Without the engine's network no name is right, so nothing else is tried.
-                .filter(fault -> health.networkUp() || fault.check().kind() == Check.Kind.NETWORK)
+                .filter(fault -> health.networkUp() || fault.check().kind() == CheckResult.Kind.NETWORK)
                 .sorted(Comparator.comparing((ServiceHealth.Fault fault) -> !fault.worked())
                         .thenComparing(fault -> cure(fault.check())))
                 .map(fault -> {
@@ -94,13 +96,13 @@ public final class CurePolicy {
     private static Plan ifSafe(Plan.Act act, String serviceId, ServiceHealth health, UnaryOperator<String> risk) {
         boolean lacksTasks = health.faults().stream()
                 .map(ServiceHealth.Fault::check)
-                .anyMatch(check ->
-                        check.kind() == Check.Kind.TASKS && check.subject().equals(serviceId));
+                .anyMatch(check -> check.kind() == CheckResult.Kind.TASKS
+                        && check.subject().equals(serviceId));
         String why = lacksTasks ? "not all of its tasks start" : risk.apply(serviceId);
         return why.isEmpty() ? act : new Plan.Refuse(Reason.RESTART_UNSAFE, act.detail() + "; " + why);
     }
 
-    private static Action cure(Check check) {
+    private static Action cure(CheckResult check) {
         return switch (check.kind()) {
             case NETWORK -> Action.RESTART_ENGINE;
             case LOCAL_TASK -> Action.RESTART_TASK;
@@ -116,10 +118,10 @@ public final class CurePolicy {
             boolean canRestart,
             ToIntFunction<Action> begun,
             long nowNanos) {
-        Check check = fault.check();
+        CheckResult check = fault.check();
         Action action = cure(check);
         boolean task = action == Action.RESTART_TASK;
-        boolean network = check.kind() == Check.Kind.NETWORK;
+        boolean network = check.kind() == CheckResult.Kind.NETWORK;
         long until = fault.sinceNanos()
                 + (network ? NETWORK_PERSISTS : PERSISTS).toNanos()
                 + (task ? 0 : turn(seen, health)) * (network ? ENGINE_TURN : SERVICE_TURN).toNanos();
@@ -150,7 +152,7 @@ public final class CurePolicy {
                 action, task ? check.target() : check.subject(), reason, check.text(), mode == HealMode.OBSERVE);
     }
 
-    private static boolean isCurable(Check check, String here) {
+    private static boolean isCurable(CheckResult check, String here) {
         return switch (check.kind()) {
             case NODE, OVERLAY, TASKS, PORT, CONTAINER, ADDRESS, NOT_CHECKED -> false;
             case NETWORK, NAME, LOCAL_TASK -> true;

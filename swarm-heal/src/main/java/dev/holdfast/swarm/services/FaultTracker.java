@@ -1,6 +1,8 @@
 package dev.holdfast.swarm.services;
 
-import dev.holdfast.swarm.StateFolder;
+import dev.holdfast.swarm.cluster.CheckResult;
+import dev.holdfast.swarm.cluster.SwarmService;
+import dev.holdfast.swarm.host.StateFolder;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -24,7 +26,7 @@ final class FaultTracker {
     private Set<String> worked = new HashSet<>();
     private Restart restart;
 
-    /** What is on disk: {@link Check#key} of each check that ever passed. */
+    /** What is on disk: {@link CheckResult#key} of each check that ever passed. */
     private record Worked(Set<String> checks) {}
 
     /** @param inVain whether the engine's network port has stayed closed since the agent restarted the engine */
@@ -43,7 +45,7 @@ final class FaultTracker {
      * @param kinds the kinds that were checked; their old faults are replaced
      * @param services the current services; a change to one restarts its fault timers
      */
-    void enter(Set<Check.Kind> kinds, List<Check> checks, List<SwarmService> services, long now) {
+    void enter(Set<CheckResult.Kind> kinds, List<CheckResult> checks, List<SwarmService> services, long now) {
         Map<String, Long> current =
                 services.stream().collect(Collectors.toMap(SwarmService::id, SwarmService::version));
         Set<String> changing = ids(services, SwarmService::changing);
@@ -52,11 +54,16 @@ final class FaultTracker {
         faults.values().removeIf(fault -> kinds.contains(fault.check().kind()));
         Set<String> right = new HashSet<>(worked);
         // Checks on several networks share a key. It has passed only if all of them have.
-        Set<String> failed =
-                checks.stream().filter(check -> !check.good()).map(Check::key).collect(Collectors.toSet());
-        checks.stream().map(Check::key).filter(key -> !failed.contains(key)).forEach(right::add);
-        for (Check check : checks) {
-            boolean network = check.kind() == Check.Kind.NETWORK;
+        Set<String> failed = checks.stream()
+                .filter(check -> !check.good())
+                .map(CheckResult::key)
+                .collect(Collectors.toSet());
+        checks.stream()
+                .map(CheckResult::key)
+                .filter(key -> !failed.contains(key))
+                .forEach(right::add);
+        for (CheckResult check : checks) {
+            boolean network = check.kind() == CheckResult.Kind.NETWORK;
             if (!check.good()) {
                 ServiceHealth.Fault known = before.get(check.key());
                 long since = known == null || !known.check().target().equals(check.target()) ? now : known.sinceNanos();
@@ -111,7 +118,7 @@ final class FaultTracker {
                 .map(ServiceHealth.Fault::check)
                 .filter(check ->
                         check.target().equals(target) || check.subject().equals(target))
-                .map(Check::subject)
+                .map(CheckResult::subject)
                 .collect(Collectors.toSet());
         faults.values().removeIf(fault -> subjects.contains(fault.check().subject()));
         if (worked.removeIf(key -> subjects.contains(key.split(" ", -1)[1]))) {

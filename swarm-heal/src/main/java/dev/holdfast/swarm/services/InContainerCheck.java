@@ -1,6 +1,11 @@
 package dev.holdfast.swarm.services;
 
-import dev.holdfast.swarm.ApiReply;
+import dev.holdfast.swarm.api.ApiReply;
+import dev.holdfast.swarm.api.ServiceGateway;
+import dev.holdfast.swarm.cluster.CheckResult;
+import dev.holdfast.swarm.cluster.SwarmService;
+import dev.holdfast.swarm.cluster.SwarmTask;
+import dev.holdfast.swarm.cluster.TaskContainer;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashMap;
@@ -87,9 +92,9 @@ final class InContainerCheck {
 
     private InContainerCheck() {}
 
-    static List<Check> run(ServiceGateway gateway, List<SwarmService> services, List<SwarmTask> tasks) {
+    static List<CheckResult> run(ServiceGateway gateway, List<SwarmService> services, List<SwarmTask> tasks) {
         if (!(gateway.containers() instanceof ApiReply.Ok<List<TaskContainer>>(List<TaskContainer> running))) {
-            return List.of(Check.notChecked("names and tasks, because the engine does not list its containers"));
+            return List.of(CheckResult.notChecked("names and tasks, because the engine does not list its containers"));
         }
         Map<String, Map<String, String>> addresses = tasks.stream()
                 .filter(SwarmTask::isRunning)
@@ -99,7 +104,7 @@ final class InContainerCheck {
                 .map(container -> new Inside(container, addresses.getOrDefault(container.taskId(), Map.of())))
                 .sorted(Comparator.comparing(inside -> inside.container().container()))
                 .toList();
-        List<Check> checks = new ArrayList<>();
+        List<CheckResult> checks = new ArrayList<>();
         Set<String> asked = new HashSet<>();
         Set<String> done = new HashSet<>();
         int failures = 0;
@@ -129,13 +134,13 @@ final class InContainerCheck {
             failures += done.containsAll(inside.networks()) ? 0 : 5;
         }
         if (here.stream().anyMatch(inside -> !asked.containsAll(inside.networks()))) {
-            checks.add(Check.notChecked(NOT_TRIED));
+            checks.add(CheckResult.notChecked(NOT_TRIED));
         }
         return List.copyOf(checks);
     }
 
     /** {@return one line for the names and one for the tasks that the script did not try, if there are any} */
-    private static List<Check> leftOut(
+    private static List<CheckResult> leftOut(
             Inside inside, List<SwarmService> services, List<SwarmTask> tasks, Answer answer) {
         Set<String> unresolved = new TreeSet<>();
         Set<String> unpinged = new TreeSet<>();
@@ -152,13 +157,13 @@ final class InContainerCheck {
         }
         String from = ", asked in " + inside.container().service();
         String limit = " (a check ends after " + MOST_WORDS + " of them or 8 s)";
-        List<Check> checks = new ArrayList<>();
+        List<CheckResult> checks = new ArrayList<>();
         if (!unresolved.isEmpty()) {
-            checks.add(Check.notChecked("names of " + String.join(", ", unresolved) + from + limit));
+            checks.add(CheckResult.notChecked("names of " + String.join(", ", unresolved) + from + limit));
         }
         if (!unpinged.isEmpty()) {
             String why = answer.addresses().isEmpty() ? " (it has no working ping, or time ran out)" : limit;
-            checks.add(Check.notChecked("tasks of " + String.join(", ", unpinged) + from + why));
+            checks.add(CheckResult.notChecked("tasks of " + String.join(", ", unpinged) + from + why));
         }
         return checks;
     }
@@ -172,8 +177,8 @@ final class InContainerCheck {
                         answer.addresses().contains(address) && !answer.silent().contains(address));
     }
 
-    private static List<Check> localTasks(Inside asked, String network, List<Inside> here, Answer answer) {
-        List<Check> checks = new ArrayList<>();
+    private static List<CheckResult> localTasks(Inside asked, String network, List<Inside> here, Answer answer) {
+        List<CheckResult> checks = new ArrayList<>();
         for (Inside local : here) {
             String address = local.addresses().getOrDefault(network, "");
             if (answer.addresses().contains(address)) {
@@ -182,7 +187,8 @@ final class InContainerCheck {
                 String text = "task %s of %s on this host, asked in %s: %s"
                         .formatted(
                                 address, task.service(), asked.container().service(), good ? "reached" : "no answer");
-                checks.add(new Check(Check.Kind.LOCAL_TASK, task.serviceId(), task.container(), good, text));
+                checks.add(
+                        new CheckResult(CheckResult.Kind.LOCAL_TASK, task.serviceId(), task.container(), good, text));
             }
         }
         return checks;
@@ -260,7 +266,7 @@ final class InContainerCheck {
         return (ROOM_OF_ANSWER - name) / (name + 16);
     }
 
-    private static List<Check> evaluate(
+    private static List<CheckResult> evaluate(
             TaskContainer asked,
             Set<String> networks,
             List<SwarmService> services,
@@ -268,14 +274,14 @@ final class InContainerCheck {
             Answer answer) {
         String from = ", asked in " + asked.service();
         if (answer.isDeaf()) {
-            return List.of(
-                    Check.of(Check.Kind.CONTAINER, asked.serviceId(), false, "no name of a service is found" + from));
+            return List.of(CheckResult.of(
+                    CheckResult.Kind.CONTAINER, asked.serviceId(), false, "no name of a service is found" + from));
         }
         Set<String> tasksOfAll = services.stream()
                 .flatMap(service -> addresses(service, tasks, networks).stream())
                 .flatMap(Set::stream)
                 .collect(Collectors.toSet());
-        List<Check> checks = new ArrayList<>();
+        List<CheckResult> checks = new ArrayList<>();
         for (SwarmService service : services) {
             List<Set<String>> wanted = addresses(service, tasks, networks);
             Set<String> listed = answer.names().get(service.name());
@@ -292,8 +298,11 @@ final class InContainerCheck {
             String verdict = !right
                     ? "leads to " + listed + ", while its tasks have " + wanted.getFirst()
                     : found ? "right" : "not found, although its tasks are";
-            checks.add(Check.of(
-                    Check.Kind.NAME, service.id(), right && found, "name " + service.name() + from + ": " + verdict));
+            checks.add(CheckResult.of(
+                    CheckResult.Kind.NAME,
+                    service.id(),
+                    right && found,
+                    "name " + service.name() + from + ": " + verdict));
             Set<String> silent = wanted.stream()
                     .flatMap(Set::stream)
                     .filter(answer.silent()::contains)
@@ -301,14 +310,14 @@ final class InContainerCheck {
             if (silent.isEmpty() && !wanted.stream().allMatch(answer.addresses()::containsAll)) {
                 continue;
             }
-            checks.add(Check.of(
-                    Check.Kind.ADDRESS,
+            checks.add(CheckResult.of(
+                    CheckResult.Kind.ADDRESS,
                     service.id(),
                     silent.isEmpty(),
                     "tasks of " + service.name() + from
                             + (silent.isEmpty() ? ": reached" : ": no answer from " + silent)));
         }
-        checks.add(Check.of(Check.Kind.CONTAINER, asked.serviceId(), true, "names are found" + from));
+        checks.add(CheckResult.of(CheckResult.Kind.CONTAINER, asked.serviceId(), true, "names are found" + from));
         return List.copyOf(checks);
     }
 }

@@ -1,10 +1,15 @@
 package dev.holdfast.swarm.services;
 
-import dev.holdfast.swarm.Endpoint;
-import dev.holdfast.swarm.ManagerProbe;
-import dev.holdfast.swarm.SwarmNode;
-import dev.holdfast.swarm.SwarmSnapshot;
-import dev.holdfast.swarm.SwarmState;
+import dev.holdfast.swarm.api.ServiceGateway;
+import dev.holdfast.swarm.cluster.CheckResult;
+import dev.holdfast.swarm.cluster.Endpoint;
+import dev.holdfast.swarm.cluster.ServiceList;
+import dev.holdfast.swarm.cluster.SwarmNode;
+import dev.holdfast.swarm.cluster.SwarmService;
+import dev.holdfast.swarm.cluster.SwarmSnapshot;
+import dev.holdfast.swarm.cluster.SwarmState;
+import dev.holdfast.swarm.cluster.SwarmTask;
+import dev.holdfast.swarm.probe.ManagerProbe;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -38,15 +43,15 @@ public final class ServiceCheck {
      * @param probe connects to a port
      * @param executor runs the blocking connects
      */
-    public static List<Check> run(
+    public static List<CheckResult> run(
             ServiceGateway gateway, SwarmSnapshot seen, ServiceList list, ManagerProbe probe, Executor executor) {
         List<SwarmService> services = list.services();
         List<SwarmTask> tasks = SwarmTask.heard(list.tasks(), seen.nodes());
-        List<Check> checks = new ArrayList<>(list.checks());
-        Map<Check, Endpoint> ports = new LinkedHashMap<>();
+        List<CheckResult> checks = new ArrayList<>(list.checks());
+        Map<CheckResult, Endpoint> ports = new LinkedHashMap<>();
         if (seen.state() == SwarmState.WORKER && !seen.nodeAddress().isEmpty()) {
             ports.put(
-                    Check.of(Check.Kind.NETWORK, seen.nodeId(), true, "overlay network of this worker"),
+                    CheckResult.of(CheckResult.Kind.NETWORK, seen.nodeId(), true, "overlay network of this worker"),
                     new Endpoint(seen.nodeAddress(), ServiceWatcher.NETWORK_PORT));
         }
         for (SwarmNode node : seen.nodes()) {
@@ -54,9 +59,10 @@ public final class ServiceCheck {
             if (!node.isReady() || host.isEmpty()) {
                 continue;
             }
-            Check.Kind kind = node.id().equals(seen.nodeId()) ? Check.Kind.NETWORK : Check.Kind.OVERLAY;
+            CheckResult.Kind kind =
+                    node.id().equals(seen.nodeId()) ? CheckResult.Kind.NETWORK : CheckResult.Kind.OVERLAY;
             String overlay = "overlay network of " + node.hostname();
-            ports.put(Check.of(kind, node.id(), true, overlay), new Endpoint(host, ServiceWatcher.NETWORK_PORT));
+            ports.put(CheckResult.of(kind, node.id(), true, overlay), new Endpoint(host, ServiceWatcher.NETWORK_PORT));
             for (SwarmService service : services) {
                 for (SwarmService.PublishedPort port : service.ports()) {
                     boolean runs = tasks.stream()
@@ -65,19 +71,19 @@ public final class ServiceCheck {
                                     && (port.ingress() || task.nodeId().equals(node.id())));
                     if (port.protocol().equals("tcp") && runs) {
                         String what = service.name() + " at " + node.hostname() + ", port " + port.port();
-                        Check.Kind kindOfPort = port.ingress() ? Check.Kind.MESH : Check.Kind.PORT;
+                        CheckResult.Kind kindOfPort = port.ingress() ? CheckResult.Kind.MESH : CheckResult.Kind.PORT;
                         ports.put(
-                                new Check(kindOfPort, service.id(), node.id() + ":" + port.port(), true, what),
+                                new CheckResult(kindOfPort, service.id(), node.id() + ":" + port.port(), true, what),
                                 new Endpoint(host, port.port()));
                     }
                 }
             }
         }
-        Map<Check, CompletableFuture<Boolean>> asked = new LinkedHashMap<>();
+        Map<CheckResult, CompletableFuture<Boolean>> asked = new LinkedHashMap<>();
         ports.forEach((check, port) -> asked.put(
                 check,
                 CompletableFuture.supplyAsync(
-                        () -> check.kind() == Check.Kind.NETWORK ? probe.listensHere(port) : probe.answers(port),
+                        () -> check.kind() == CheckResult.Kind.NETWORK ? probe.listensHere(port) : probe.answers(port),
                         executor)));
         Set<String> reached = asked.entrySet().stream()
                 .filter(each -> each.getValue().exceptionally(_ -> false).join())
@@ -87,40 +93,40 @@ public final class ServiceCheck {
             boolean good = answer.exceptionally(_ -> false).join();
             String text = check.text() + (good ? ": answers" : ": does not answer");
             // If the port answers nowhere, the mesh is not the cause.
-            Check.Kind kind = check.kind() == Check.Kind.MESH && !reached.contains(publishedPort(check))
-                    ? Check.Kind.PORT
+            CheckResult.Kind kind = check.kind() == CheckResult.Kind.MESH && !reached.contains(publishedPort(check))
+                    ? CheckResult.Kind.PORT
                     : check.kind();
-            checks.add(new Check(kind, check.subject(), check.target(), good, text));
+            checks.add(new CheckResult(kind, check.subject(), check.target(), good, text));
         });
         for (SwarmService service : services) {
             service.ports().stream()
                     .filter(port -> service.wantsTasks() && !port.protocol().equals("tcp"))
-                    .forEach(port -> checks.add(Check.notChecked("port " + port.port() + "/" + port.protocol() + " of "
-                            + service.name() + ", because only TCP ports can be tried")));
+                    .forEach(port -> checks.add(CheckResult.notChecked("port " + port.port() + "/" + port.protocol()
+                            + " of " + service.name() + ", because only TCP ports can be tried")));
         }
         checks.addAll(InContainerCheck.run(gateway, services, tasks));
         return checks;
     }
 
     /** {@return the service and the port of a check, without the node} */
-    private static String publishedPort(Check check) {
+    private static String publishedPort(CheckResult check) {
         return check.subject() + check.target().replaceFirst("^[^:]*", "");
     }
 
     /** One failed check for each node that is not ready. */
-    static List<Check> nodes(SwarmSnapshot seen) {
+    static List<CheckResult> nodes(SwarmSnapshot seen) {
         return seen.nodes().stream()
                 .filter(node -> !node.isReady())
-                .map(node ->
-                        Check.of(Check.Kind.NODE, node.id(), false, "node " + node.hostname() + " is " + node.state()))
+                .map(node -> CheckResult.of(
+                        CheckResult.Kind.NODE, node.id(), false, "node " + node.hostname() + " is " + node.state()))
                 .toList();
     }
 
     /** One check for each service that wants tasks, and for each job that fails. */
-    static List<Check> tasks(List<SwarmService> services, List<SwarmTask> tasks, Instant now) {
-        List<Check> checks = new ArrayList<>();
+    static List<CheckResult> tasks(List<SwarmService> services, List<SwarmTask> tasks, Instant now) {
+        List<CheckResult> checks = new ArrayList<>();
         for (SwarmService service : services) {
-            Check check = tasks(service, tasks, now);
+            CheckResult check = tasks(service, tasks, now);
             if (service.wantsTasks() || !check.good()) {
                 checks.add(check);
             }
@@ -132,7 +138,7 @@ public final class ServiceCheck {
      * A global service has a task for each node that may run it. A service whose newest tasks have completed passes. One whose
      * tasks keep failing does not, even if they run right now.
      */
-    private static Check tasks(SwarmService service, List<SwarmTask> tasks, Instant now) {
+    private static CheckResult tasks(SwarmService service, List<SwarmTask> tasks, Instant now) {
         List<SwarmTask> own = tasks.stream()
                 .filter(task -> task.serviceId().equals(service.id()))
                 .toList();
@@ -164,8 +170,8 @@ public final class ServiceCheck {
                 .max(Comparator.comparing(SwarmTask::at))
                 .map(task -> " (last error" + age(task.at(), now) + ": " + task.message() + ")")
                 .orElse("");
-        return Check.of(
-                Check.Kind.TASKS,
+        return CheckResult.of(
+                CheckResult.Kind.TASKS,
                 service.id(),
                 good,
                 service.name()

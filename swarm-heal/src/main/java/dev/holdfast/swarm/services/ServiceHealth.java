@@ -1,5 +1,6 @@
 package dev.holdfast.swarm.services;
 
+import dev.holdfast.swarm.cluster.CheckResult;
 import java.time.Instant;
 import java.util.List;
 import java.util.Set;
@@ -30,7 +31,7 @@ public record ServiceHealth(
      * @param seenNanos when it last failed, on the same clock
      * @param worked whether it ever passed on this host; for the engine's network, false only after a restart that did not help
      */
-    public record Fault(Check check, long sinceNanos, long seenNanos, boolean worked) {}
+    public record Fault(CheckResult check, long sinceNanos, long seenNanos, boolean worked) {}
 
     public ServiceHealth {
         faults = List.copyOf(faults);
@@ -42,19 +43,19 @@ public record ServiceHealth(
 
     /** {@return the services with fewer running tasks than wanted, by name, with both numbers} */
     public List<String> missing() {
-        return texts(Check.Kind.TASKS);
+        return texts(CheckResult.Kind.TASKS);
     }
 
     /** {@return whether this node's part of the overlay networks is alive: without it no name is found, and no new task starts} */
     public boolean networkUp() {
-        return texts(Check.Kind.NETWORK).isEmpty();
+        return texts(CheckResult.Kind.NETWORK).isEmpty();
     }
 
-    private List<String> texts(Check.Kind kind) {
+    private List<String> texts(CheckResult.Kind kind) {
         return faults.stream()
                 .map(Fault::check)
                 .filter(check -> check.kind() == kind)
-                .map(Check::text)
+                .map(CheckResult::text)
                 .toList();
     }
 
@@ -62,7 +63,7 @@ public record ServiceHealth(
     public long unreached() {
         return faults.stream()
                 .map(fault -> fault.check().kind())
-                .filter(kind -> kind != Check.Kind.TASKS && kind != Check.Kind.NODE)
+                .filter(kind -> kind != CheckResult.Kind.TASKS && kind != CheckResult.Kind.NODE)
                 .count();
     }
 

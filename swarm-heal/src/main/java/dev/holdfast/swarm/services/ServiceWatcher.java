@@ -1,20 +1,27 @@
 package dev.holdfast.swarm.services;
 
 import com.fasterxml.jackson.databind.DeserializationFeature;
-import dev.holdfast.swarm.ApiReply;
-import dev.holdfast.swarm.Endpoint;
-import dev.holdfast.swarm.EngineFault;
-import dev.holdfast.swarm.HealClock;
-import dev.holdfast.swarm.ManagerProbe;
-import dev.holdfast.swarm.Outage;
-import dev.holdfast.swarm.Reason;
-import dev.holdfast.swarm.StateFolder;
-import dev.holdfast.swarm.SwarmNode;
-import dev.holdfast.swarm.SwarmSnapshot;
-import dev.holdfast.swarm.SwarmState;
+import dev.holdfast.swarm.api.ApiReply;
+import dev.holdfast.swarm.api.ServiceGateway;
+import dev.holdfast.swarm.cluster.CheckResult;
+import dev.holdfast.swarm.cluster.ConnectionFault;
+import dev.holdfast.swarm.cluster.Endpoint;
+import dev.holdfast.swarm.cluster.Outage;
+import dev.holdfast.swarm.cluster.Placements;
+import dev.holdfast.swarm.cluster.ServiceList;
+import dev.holdfast.swarm.cluster.SwarmNode;
+import dev.holdfast.swarm.cluster.SwarmService;
+import dev.holdfast.swarm.cluster.SwarmSnapshot;
+import dev.holdfast.swarm.cluster.SwarmState;
+import dev.holdfast.swarm.cluster.SwarmTask;
+import dev.holdfast.swarm.cluster.TaskContainer;
+import dev.holdfast.swarm.host.HealClock;
+import dev.holdfast.swarm.host.StateFolder;
 import dev.holdfast.swarm.peer.AgentReport;
 import dev.holdfast.swarm.peer.PeerReply;
 import dev.holdfast.swarm.peer.Peers;
+import dev.holdfast.swarm.plan.Reason;
+import dev.holdfast.swarm.probe.ManagerProbe;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -67,7 +74,8 @@ public final class ServiceWatcher {
 
     private static final String NOT_YET = "not checked yet: names and ports, since the last change";
     /** Checked at every poll. The Swarm itself handles missing tasks and nodes. */
-    private static final Set<Check.Kind> SWARMS_OWN = Set.of(Check.Kind.TASKS, Check.Kind.NODE, Check.Kind.NETWORK);
+    private static final Set<CheckResult.Kind> SWARMS_OWN =
+            Set.of(CheckResult.Kind.TASKS, CheckResult.Kind.NODE, CheckResult.Kind.NETWORK);
 
     /** In these states the engine lists its containers, but no tasks. */
     private static final Set<SwarmState> WITHOUT_TASK_LIST =
@@ -149,8 +157,9 @@ public final class ServiceWatcher {
         if (refreshed != null && now - refreshed < EVERY.toNanos() && !isRequestDue(now)) {
             return;
         }
-        ServiceList list = worker ? ServiceList.ask(peers, seen) : ServiceList.read(gateway, seen, clock.now());
-        forWorkers = worker || list == null ? null : list.forWorkers();
+        ServiceList list =
+                worker ? ServiceListReader.ask(peers, seen) : ServiceListReader.read(gateway, seen, clock.now());
+        forWorkers = worker || list == null ? null : ServiceListReader.forWorkers(list);
         if (list == null) {
             if (worker) {
                 forget();
@@ -165,7 +174,7 @@ public final class ServiceWatcher {
             answered.clear();
             remember(seen, services, list.tasks());
         }
-        List<Check> checks = new ArrayList<>(list.checks());
+        List<CheckResult> checks = new ArrayList<>(list.checks());
         checkNetwork(seen).ifPresent(checks::add);
         networkDeadNanos = null;
         tracker.enter(SWARMS_OWN, checks, services, now);
@@ -173,8 +182,8 @@ public final class ServiceWatcher {
         Set<String> before = missing;
         missing = tracker.faults().stream()
                 .map(ServiceHealth.Fault::check)
-                .filter(check -> check.kind() == Check.Kind.TASKS)
-                .map(Check::subject)
+                .filter(check -> check.kind() == CheckResult.Kind.TASKS)
+                .map(CheckResult::subject)
                 .collect(Collectors.toSet());
         if (!missing.containsAll(before)) {
             // Check that clients reach the service that has just returned.
@@ -206,17 +215,17 @@ public final class ServiceWatcher {
                 confirming && last != null ? last.checkedAt() : checkedAt);
     }
 
-    private Optional<Check> checkNetwork(SwarmSnapshot seen) {
+    private Optional<CheckResult> checkNetwork(SwarmSnapshot seen) {
         if (seen.nodeAddress().isEmpty()) {
             return Optional.empty();
         }
         boolean up = probe.listensHere(new Endpoint(seen.nodeAddress(), NETWORK_PORT));
-        return Optional.of(Check.of(Check.Kind.NETWORK, seen.nodeId(), up, up ? "" : NETWORK_DEAD));
+        return Optional.of(CheckResult.of(CheckResult.Kind.NETWORK, seen.nodeId(), up, up ? "" : NETWORK_DEAD));
     }
 
     /** A worker without a list of the services still knows its own port. {@return null unless that port stays closed} */
     private @Nullable ServiceHealth checkNetworkAlone(SwarmSnapshot seen, long now) {
-        Check failed = checkNetwork(seen).filter(check -> !check.good()).orElse(null);
+        CheckResult failed = checkNetwork(seen).filter(check -> !check.good()).orElse(null);
         long since = Objects.requireNonNullElse(networkDeadNanos, now);
         networkDeadNanos = failed == null ? null : since;
         return failed == null || now - since < STAYS.toNanos()
@@ -279,15 +288,15 @@ public final class ServiceWatcher {
         }
         requested.set(false);
         boolean wasTrying = trying;
-        List<Check> checks = ServiceCheck.run(gateway, seen, list, probe, executor);
-        tracker.enter(Set.of(Check.Kind.values()), checks, list.services(), clock.nanos());
+        List<CheckResult> checks = ServiceCheck.run(gateway, seen, list, probe, executor);
+        tracker.enter(Set.of(CheckResult.Kind.values()), checks, list.services(), clock.nanos());
         reportNotChecked(checks);
         checkedAt = clock.now();
         checkedNanos = clock.nanos();
         Duration since = Duration.ofNanos(clock.nanos() - eventNanos);
         trying = tracker.faults().stream()
                 .map(fault -> fault.check().kind())
-                .anyMatch(kind -> kind == Check.Kind.NETWORK || !SWARMS_OWN.contains(kind));
+                .anyMatch(kind -> kind == CheckResult.Kind.NETWORK || !SWARMS_OWN.contains(kind));
         nextNanos = clock.nanos() + Math.clamp(since.toNanos() / 4, SETTLE.toNanos(), LONGEST_PAUSE.toNanos());
         if (wasTrying && !trying) {
             LOG.info(
@@ -318,11 +327,11 @@ public final class ServiceWatcher {
                 && (checkedAt == null || now - checkedNanos >= EVERY.toNanos() / 2);
     }
 
-    private void reportNotChecked(List<Check> checks) {
+    private void reportNotChecked(List<CheckResult> checks) {
         List<String> before = notChecked;
         notChecked = checks.stream()
-                .filter(check -> check.kind() == Check.Kind.NOT_CHECKED)
-                .map(Check::text)
+                .filter(check -> check.kind() == CheckResult.Kind.NOT_CHECKED)
+                .map(CheckResult::text)
                 .distinct()
                 .toList();
         notChecked.stream().filter(text -> !before.contains(text)).forEach(text -> LOG.info("Swarm: {}", text));
@@ -331,7 +340,7 @@ public final class ServiceWatcher {
     /** Logs services that keep lacking tasks, and their recovery. */
     private void reportMissing(long now) {
         Map<String, String> lasting = tracker.faults().stream()
-                .filter(fault -> fault.check().kind() == Check.Kind.TASKS)
+                .filter(fault -> fault.check().kind() == CheckResult.Kind.TASKS)
                 .filter(fault -> now - fault.sinceNanos() >= STAYS.toNanos()
                         || told.containsKey(fault.check().subject()))
                 .collect(Collectors.toMap(
@@ -390,7 +399,7 @@ public final class ServiceWatcher {
     /**
      * Schedules a new check after a fix. The fix is repeated only if it helped.
      *
-     * @param subject {@link Check#subject}
+     * @param subject {@link CheckResult#subject}
      */
     public void cured(String subject) {
         tracker.cured(subject);
@@ -402,7 +411,8 @@ public final class ServiceWatcher {
         tracker.setEngineRestarted(true);
         ApiReply<String> reply = command.get();
         // A command that ran and failed may have stopped the containers all the same.
-        if (reply instanceof ApiReply.Failed<String>(EngineFault fault, String _) && fault == EngineFault.NOT_RUNNING) {
+        if (reply instanceof ApiReply.Failed<String>(ConnectionFault fault, String _)
+                && fault == ConnectionFault.NOT_RUNNING) {
             tracker.setEngineRestarted(false);
         }
         return reply;

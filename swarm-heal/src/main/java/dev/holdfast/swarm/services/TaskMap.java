@@ -1,6 +1,10 @@
 package dev.holdfast.swarm.services;
 
-import dev.holdfast.swarm.Outage;
+import dev.holdfast.swarm.cluster.Outage;
+import dev.holdfast.swarm.cluster.Placements;
+import dev.holdfast.swarm.cluster.SwarmService;
+import dev.holdfast.swarm.cluster.SwarmTask;
+import dev.holdfast.swarm.cluster.TaskContainer;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;

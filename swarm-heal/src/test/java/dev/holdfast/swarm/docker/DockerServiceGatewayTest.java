@@ -28,7 +28,7 @@ class DockerServiceGatewayTest {
                 {"Mode":{"%s":{}},"TaskTemplate":{"RestartPolicy":{%s},
                  "ContainerSpec":{"Mounts":[{%s}]},"Placement":{"Constraints":["%s"]}}}
                 """.formatted(mode, restart, mount, constraint);
-        assertThat(DockerServiceGateway.riskOf(DockerApi.JSON.readTree(spec))).containsPattern(risk);
+        assertThat(RestartRisk.riskOf(DockerApi.JSON.readTree(spec))).containsPattern(risk);
     }
 
     @Test

@@ -3,14 +3,14 @@ package dev.holdfast.swarm.docker;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.sun.net.httpserver.HttpServer;
-import dev.holdfast.swarm.ApiReply;
-import dev.holdfast.swarm.Endpoint;
-import dev.holdfast.swarm.EngineFault;
-import dev.holdfast.swarm.Inventory;
-import dev.holdfast.swarm.Secret;
-import dev.holdfast.swarm.StateFolder;
-import dev.holdfast.swarm.SwarmAdministration;
-import dev.holdfast.swarm.SwarmAdministration.JoinRequest;
+import dev.holdfast.swarm.api.ApiReply;
+import dev.holdfast.swarm.api.SwarmAdministration;
+import dev.holdfast.swarm.api.SwarmAdministration.JoinRequest;
+import dev.holdfast.swarm.cluster.ConnectionFault;
+import dev.holdfast.swarm.cluster.Endpoint;
+import dev.holdfast.swarm.cluster.Secret;
+import dev.holdfast.swarm.cluster.SwarmObjects;
+import dev.holdfast.swarm.host.StateFolder;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
@@ -202,7 +202,7 @@ class DockerSwarmAdministrationTest {
         assertThat(administration.tokens())
                 .isInstanceOfSatisfying(
                         ApiReply.Failed.class,
-                        failed -> assertThat(failed.fault()).isEqualTo(EngineFault.NOT_UNDERSTOOD));
+                        failed -> assertThat(failed.fault()).isEqualTo(ConnectionFault.NOT_UNDERSTOOD));
     }
 
     @Test
@@ -220,8 +220,8 @@ class DockerSwarmAdministrationTest {
         assertThat(administration.inventory())
                 .isInstanceOfSatisfying(
                         ApiReply.Ok.class,
-                        ok -> assertThat(((Inventory) ok.value()).items())
-                                .extracting(Inventory.Item::displayName, Inventory.Item::id)
+                        ok -> assertThat(((SwarmObjects) ok.value()).items())
+                                .extracting(SwarmObjects.Item::displayName, SwarmObjects.Item::id)
                                 .containsExactly(
                                         org.assertj.core.groups.Tuple.tuple("service web", "s1"),
                                         org.assertj.core.groups.Tuple.tuple("secret password", "x1"),

@@ -3,13 +3,13 @@ package dev.holdfast.swarm.docker;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.sun.net.httpserver.HttpServer;
-import dev.holdfast.swarm.ApiReply;
-import dev.holdfast.swarm.EngineFault;
-import dev.holdfast.swarm.Manager;
-import dev.holdfast.swarm.SwarmClassifier;
-import dev.holdfast.swarm.SwarmGateway.ForceRequest;
-import dev.holdfast.swarm.SwarmSnapshot;
-import dev.holdfast.swarm.SwarmState;
+import dev.holdfast.swarm.api.ApiReply;
+import dev.holdfast.swarm.api.SwarmClassifier;
+import dev.holdfast.swarm.api.SwarmGateway.ForceRequest;
+import dev.holdfast.swarm.cluster.ConnectionFault;
+import dev.holdfast.swarm.cluster.Manager;
+import dev.holdfast.swarm.cluster.SwarmSnapshot;
+import dev.holdfast.swarm.cluster.SwarmState;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
@@ -163,16 +163,16 @@ class DockerSwarmGatewayTest {
     @Test
     void whatIsNoEngineIsNotUnderstood() {
         answer("/info", 200, "<html>hello</html>");
-        assertThat(poll().fault()).isEqualTo(EngineFault.NOT_UNDERSTOOD);
+        assertThat(poll().fault()).isEqualTo(ConnectionFault.NOT_UNDERSTOOD);
         server.removeContext("/info");
         answer("/info", 200, "{}");
-        assertThat(poll().fault()).isEqualTo(EngineFault.NOT_UNDERSTOOD);
+        assertThat(poll().fault()).isEqualTo(ConnectionFault.NOT_UNDERSTOOD);
         server.removeContext("/info");
         answer("/info", 200, "");
-        assertThat(poll().fault()).isEqualTo(EngineFault.NOT_UNDERSTOOD);
+        assertThat(poll().fault()).isEqualTo(ConnectionFault.NOT_UNDERSTOOD);
         server.removeContext("/info");
         answer("/info", 404, "page not found");
-        assertThat(poll().fault()).isEqualTo(EngineFault.NOT_UNDERSTOOD);
+        assertThat(poll().fault()).isEqualTo(ConnectionFault.NOT_UNDERSTOOD);
         assertThat(poll().detail()).contains("404").contains("page not found");
     }
 
@@ -181,7 +181,7 @@ class DockerSwarmGatewayTest {
         try (ServerSocket mute = new ServerSocket(0, 5, InetAddress.getLoopbackAddress());
                 DockerSwarmGateway asked = new DockerSwarmGateway(
                         URI.create("tcp://127.0.0.1:" + mute.getLocalPort()), Duration.ofMillis(300))) {
-            assertThat(SwarmClassifier.classify(asked.observe(), 0).fault()).isEqualTo(EngineFault.NO_ANSWER);
+            assertThat(SwarmClassifier.classify(asked.observe(), 0).fault()).isEqualTo(ConnectionFault.NO_ANSWER);
         }
     }
 
@@ -206,7 +206,7 @@ class DockerSwarmGatewayTest {
     @Test
     void aClosedPortIsNotRunning() {
         server.stop(0);
-        assertThat(poll().fault()).isEqualTo(EngineFault.NOT_RUNNING);
+        assertThat(poll().fault()).isEqualTo(ConnectionFault.NOT_RUNNING);
     }
 
     @Test
@@ -214,7 +214,7 @@ class DockerSwarmGatewayTest {
         try (DockerSwarmGateway asked =
                 new DockerSwarmGateway(URI.create("unix://" + directory.resolve("docker.sock")))) {
             SwarmSnapshot snapshot = SwarmClassifier.classify(asked.observe(), 0);
-            assertThat(snapshot.fault()).as(snapshot.detail()).isEqualTo(EngineFault.NOT_RUNNING);
+            assertThat(snapshot.fault()).as(snapshot.detail()).isEqualTo(ConnectionFault.NOT_RUNNING);
         }
     }
 
@@ -226,7 +226,7 @@ class DockerSwarmGatewayTest {
         }
         try (DockerSwarmGateway asked = new DockerSwarmGateway(URI.create("unix://" + socket))) {
             SwarmSnapshot snapshot = SwarmClassifier.classify(asked.observe(), 0);
-            assertThat(snapshot.fault()).as(snapshot.detail()).isEqualTo(EngineFault.NOT_RUNNING);
+            assertThat(snapshot.fault()).as(snapshot.detail()).isEqualTo(ConnectionFault.NOT_RUNNING);
         }
     }
 

@@ -4,8 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.sun.net.httpserver.HttpServer;
-import dev.holdfast.swarm.ApiReply;
-import dev.holdfast.swarm.EngineFault;
+import dev.holdfast.swarm.api.ApiReply;
+import dev.holdfast.swarm.cluster.ConnectionFault;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
@@ -49,7 +49,7 @@ class EngineAnswerLimitsTest {
 
     private void assertTooLong() {
         assertThat(api.get("/tasks", JsonNode::size)).isInstanceOfSatisfying(ApiReply.Failed.class, failed -> {
-            assertThat(failed.fault()).isEqualTo(EngineFault.NOT_UNDERSTOOD);
+            assertThat(failed.fault()).isEqualTo(ConnectionFault.NOT_UNDERSTOOD);
             assertThat(failed.detail()).contains("too large");
         });
     }

@@ -4,27 +4,27 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
-import dev.holdfast.swarm.ApiReply;
-import dev.holdfast.swarm.Endpoint;
-import dev.holdfast.swarm.EngineFault;
-import dev.holdfast.swarm.HealClock;
-import dev.holdfast.swarm.HealConfig;
 import dev.holdfast.swarm.HealDependencies;
 import dev.holdfast.swarm.HealListener;
-import dev.holdfast.swarm.HealMode;
 import dev.holdfast.swarm.HealStatus;
-import dev.holdfast.swarm.Manager;
-import dev.holdfast.swarm.Secret;
-import dev.holdfast.swarm.StateFolder;
-import dev.holdfast.swarm.SwarmAdministration.JoinRequest;
-import dev.holdfast.swarm.SwarmClassifier;
-import dev.holdfast.swarm.SwarmConfig;
-import dev.holdfast.swarm.SwarmGateway.ForceRequest;
 import dev.holdfast.swarm.SwarmHealer;
-import dev.holdfast.swarm.SwarmSnapshot;
-import dev.holdfast.swarm.SwarmState;
-import dev.holdfast.swarm.WitnessProbe;
+import dev.holdfast.swarm.api.ApiReply;
+import dev.holdfast.swarm.api.SwarmAdministration.JoinRequest;
+import dev.holdfast.swarm.api.SwarmClassifier;
+import dev.holdfast.swarm.api.SwarmGateway.ForceRequest;
+import dev.holdfast.swarm.cluster.ConnectionFault;
+import dev.holdfast.swarm.cluster.Endpoint;
+import dev.holdfast.swarm.cluster.Manager;
+import dev.holdfast.swarm.cluster.Secret;
+import dev.holdfast.swarm.cluster.SwarmSnapshot;
+import dev.holdfast.swarm.cluster.SwarmState;
+import dev.holdfast.swarm.config.HealConfig;
+import dev.holdfast.swarm.config.HealMode;
+import dev.holdfast.swarm.config.SwarmConfig;
+import dev.holdfast.swarm.host.HealClock;
+import dev.holdfast.swarm.host.StateFolder;
 import dev.holdfast.swarm.peer.NoPeers;
+import dev.holdfast.swarm.probe.WitnessProbe;
 import dev.holdfast.swarm.services.FakeServices;
 import dev.holdfast.swarm.services.ServiceWatcher;
 import java.io.IOException;
@@ -253,7 +253,7 @@ class RealEngineTest {
                     System.getProperty("surefire.test.class.path", System.getProperty("java.class.path")),
                     Poll.class.getName(),
                     engine.uri().toString());
-            assertThat(seen).contains(SwarmState.DOCKER_DOWN + " " + EngineFault.PERMISSION_DENIED);
+            assertThat(seen).contains(SwarmState.DOCKER_DOWN + " " + ConnectionFault.PERMISSION_DENIED);
         }
     }
 

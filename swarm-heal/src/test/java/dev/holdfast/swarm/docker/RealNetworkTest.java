@@ -3,12 +3,12 @@ package dev.holdfast.swarm.docker;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
-import dev.holdfast.swarm.Endpoint;
-import dev.holdfast.swarm.LocalAddresses;
-import dev.holdfast.swarm.ManagerProbe.TcpManagerProbe;
-import dev.holdfast.swarm.Witness;
-import dev.holdfast.swarm.WitnessProbe;
-import dev.holdfast.swarm.WitnessProbe.NetworkWitnessProbe;
+import dev.holdfast.swarm.cluster.Endpoint;
+import dev.holdfast.swarm.config.Witness;
+import dev.holdfast.swarm.host.LocalAddresses;
+import dev.holdfast.swarm.probe.ManagerProbe.TcpManagerProbe;
+import dev.holdfast.swarm.probe.WitnessProbe;
+import dev.holdfast.swarm.probe.WitnessProbe.NetworkWitnessProbe;
 import java.net.InetAddress;
 import java.util.Objects;
 import org.junit.jupiter.api.Test;

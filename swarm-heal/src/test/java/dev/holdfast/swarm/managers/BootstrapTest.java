@@ -2,18 +2,16 @@ package dev.holdfast.swarm.managers;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.holdfast.swarm.Action;
-import dev.holdfast.swarm.ApiReply;
-import dev.holdfast.swarm.ClusterFacts;
-import dev.holdfast.swarm.Endpoint;
 import dev.holdfast.swarm.FakeClock;
-import dev.holdfast.swarm.Journal;
-import dev.holdfast.swarm.Maintenance;
-import dev.holdfast.swarm.Manager;
-import dev.holdfast.swarm.StateFolder;
-import dev.holdfast.swarm.SwarmNode;
-import dev.holdfast.swarm.SwarmSnapshot;
-import dev.holdfast.swarm.SwarmState;
+import dev.holdfast.swarm.api.ApiReply;
+import dev.holdfast.swarm.cluster.ClusterFacts;
+import dev.holdfast.swarm.cluster.Endpoint;
+import dev.holdfast.swarm.cluster.Manager;
+import dev.holdfast.swarm.cluster.SwarmNode;
+import dev.holdfast.swarm.cluster.SwarmSnapshot;
+import dev.holdfast.swarm.cluster.SwarmState;
+import dev.holdfast.swarm.host.StateFolder;
+import dev.holdfast.swarm.journal.Journal;
 import dev.holdfast.swarm.managers.ManagersConfig.MaintenanceMode;
 import dev.holdfast.swarm.managers.ManagersConfig.RejoinMode;
 import dev.holdfast.swarm.managers.ManagersStatus.MaintenanceTask;
@@ -22,6 +20,7 @@ import dev.holdfast.swarm.peer.PeerReply;
 import dev.holdfast.swarm.peer.PeerRequest;
 import dev.holdfast.swarm.peer.Peers;
 import dev.holdfast.swarm.peer.StateVersion;
+import dev.holdfast.swarm.plan.Action;
 import java.net.InetAddress;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -292,7 +291,7 @@ class BootstrapTest {
         Host first = hosts.get(1);
         var works = first.engine.answer;
         // The answer never came, and nothing was made.
-        first.engine.answer = _ -> new ApiReply.Failed<>(dev.holdfast.swarm.EngineFault.NO_ANSWER, "");
+        first.engine.answer = _ -> new ApiReply.Failed<>(dev.holdfast.swarm.cluster.ConnectionFault.NO_ANSWER, "");
         rounds(2);
         assertThat(first.engine.calls).hasSize(1);
         first.start();

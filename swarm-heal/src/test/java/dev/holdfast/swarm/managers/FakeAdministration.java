@@ -1,10 +1,10 @@
 package dev.holdfast.swarm.managers;
 
-import dev.holdfast.swarm.ApiReply;
-import dev.holdfast.swarm.Inventory;
-import dev.holdfast.swarm.Secret;
-import dev.holdfast.swarm.SwarmAdministration;
-import dev.holdfast.swarm.services.Placements;
+import dev.holdfast.swarm.api.ApiReply;
+import dev.holdfast.swarm.api.SwarmAdministration;
+import dev.holdfast.swarm.cluster.Placements;
+import dev.holdfast.swarm.cluster.Secret;
+import dev.holdfast.swarm.cluster.SwarmObjects;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Function;
@@ -17,7 +17,7 @@ final class FakeAdministration implements SwarmAdministration {
     ApiReply<JoinTokens> tokens = new ApiReply.Ok<>(Looks.tokens(Looks.TRUST_ROOT));
     ApiReply<Placements> placed = new ApiReply.NotAsked<>();
     ApiReply<String> risk = new ApiReply.Ok<>("");
-    ApiReply<Inventory> inventory = new ApiReply.Ok<>(new Inventory(List.of()));
+    ApiReply<SwarmObjects> inventory = new ApiReply.Ok<>(new SwarmObjects(List.of()));
 
     private ApiReply<String> called(String call) {
         calls.add(call);
@@ -52,7 +52,7 @@ final class FakeAdministration implements SwarmAdministration {
     }
 
     @Override
-    public ApiReply<Inventory> inventory() {
+    public ApiReply<SwarmObjects> inventory() {
         return inventory;
     }
 

@@ -2,20 +2,18 @@ package dev.holdfast.swarm.managers;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.holdfast.swarm.ApiReply;
-import dev.holdfast.swarm.Endpoint;
 import dev.holdfast.swarm.FakeClock;
-import dev.holdfast.swarm.Inventory;
-import dev.holdfast.swarm.LocalAddresses;
-import dev.holdfast.swarm.ManagerProbe;
-import dev.holdfast.swarm.Reason;
-import dev.holdfast.swarm.Secret;
-import dev.holdfast.swarm.StateFolder;
-import dev.holdfast.swarm.SwarmAdministration;
-import dev.holdfast.swarm.SwarmCa;
-import dev.holdfast.swarm.SwarmNode;
-import dev.holdfast.swarm.SwarmSnapshot;
-import dev.holdfast.swarm.SwarmState;
+import dev.holdfast.swarm.api.ApiReply;
+import dev.holdfast.swarm.api.SwarmAdministration;
+import dev.holdfast.swarm.cluster.Endpoint;
+import dev.holdfast.swarm.cluster.Secret;
+import dev.holdfast.swarm.cluster.SwarmCa;
+import dev.holdfast.swarm.cluster.SwarmNode;
+import dev.holdfast.swarm.cluster.SwarmObjects;
+import dev.holdfast.swarm.cluster.SwarmSnapshot;
+import dev.holdfast.swarm.cluster.SwarmState;
+import dev.holdfast.swarm.host.LocalAddresses;
+import dev.holdfast.swarm.host.StateFolder;
 import dev.holdfast.swarm.managers.ManagersConfig.MaintenanceMode;
 import dev.holdfast.swarm.managers.ManagersConfig.RejoinMode;
 import dev.holdfast.swarm.managers.ManagersStatus.MaintenanceTask;
@@ -26,6 +24,8 @@ import dev.holdfast.swarm.peer.PeerReply.NodeStatus;
 import dev.holdfast.swarm.peer.PeerRequest;
 import dev.holdfast.swarm.peer.Peers;
 import dev.holdfast.swarm.peer.StateVersion;
+import dev.holdfast.swarm.plan.Reason;
+import dev.holdfast.swarm.probe.ManagerProbe;
 import java.net.InetAddress;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -82,7 +82,7 @@ class LyingAgentTest {
                 case PeerRequest.Standing _ ->
                     new PeerReply.Standing("c1", new NodeStatus(lies ? NodeStatus.Kind.LIMBO : honestWord, false));
                 case PeerRequest.Inventory _ ->
-                    engine.inventory instanceof ApiReply.Ok<Inventory>(Inventory own)
+                    engine.inventory instanceof ApiReply.Ok<SwarmObjects>(SwarmObjects own)
                             ? new PeerReply.Inventory("c1", own)
                             : new PeerReply.NoAnswer("");
                 case PeerRequest.Tokens _ when lies && laterLie != null -> laterLie;

@@ -8,12 +8,12 @@ import static dev.holdfast.swarm.managers.Looks.worker;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.params.provider.Arguments.arguments;
 
-import dev.holdfast.swarm.Plan;
-import dev.holdfast.swarm.SwarmNode;
-import dev.holdfast.swarm.SwarmSnapshot;
-import dev.holdfast.swarm.SwarmState;
+import dev.holdfast.swarm.cluster.SwarmNode;
+import dev.holdfast.swarm.cluster.SwarmSnapshot;
+import dev.holdfast.swarm.cluster.SwarmState;
 import dev.holdfast.swarm.managers.ManagersConfig.MaintenanceMode;
 import dev.holdfast.swarm.managers.ManagersConfig.RejoinMode;
+import dev.holdfast.swarm.plan.Plan;
 import java.time.Duration;
 import java.util.List;
 import java.util.Set;

@@ -3,17 +3,17 @@ package dev.holdfast.swarm.managers;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.params.provider.Arguments.arguments;
 
-import dev.holdfast.swarm.AdvertiseAddress;
-import dev.holdfast.swarm.Inventory;
-import dev.holdfast.swarm.Plan;
-import dev.holdfast.swarm.Reason;
-import dev.holdfast.swarm.SwarmSnapshot;
-import dev.holdfast.swarm.SwarmState;
+import dev.holdfast.swarm.cluster.AdvertiseAddress;
+import dev.holdfast.swarm.cluster.SwarmObjects;
+import dev.holdfast.swarm.cluster.SwarmSnapshot;
+import dev.holdfast.swarm.cluster.SwarmState;
 import dev.holdfast.swarm.managers.ManagersConfig.RejoinMode;
 import dev.holdfast.swarm.managers.RejoinPolicy.OwnNode;
 import dev.holdfast.swarm.peer.AgentReport;
 import dev.holdfast.swarm.peer.PeerReply.NodeStatus;
 import dev.holdfast.swarm.peer.StateVersion;
+import dev.holdfast.swarm.plan.Plan;
+import dev.holdfast.swarm.plan.Reason;
 import java.net.InetAddress;
 import java.time.Duration;
 import java.util.List;
@@ -50,7 +50,7 @@ class RejoinPolicyTest {
         boolean moved;
 
         @Nullable
-        List<Inventory.Item> lost = List.of();
+        List<SwarmObjects.Item> lost = List.of();
 
         AdvertiseAddress advertise = USABLE;
         int repairs;
@@ -217,7 +217,7 @@ class RejoinPolicyTest {
     void aForkThatHoldsSomethingIsKeptUnlessToldOtherwise() {
         Given given = new Given(SwarmState.HAS_LEADER, NodeStatus.Kind.UNREACHABLE);
         given.theirEpoch = 1;
-        given.lost = List.of(new Inventory.Item("service", "s1", "web", "", ""));
+        given.lost = List.of(new SwarmObjects.Item("service", "s1", "web", "", ""));
         assertThat(given.plan()).isEqualTo("refuse would-be-lost");
         given.lost = null;
         assertThat(given.plan()).isEqualTo("refuse inventory-unknown");

@@ -2,15 +2,14 @@ package dev.holdfast.swarm.managers;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.holdfast.swarm.ApiReply;
-import dev.holdfast.swarm.Endpoint;
 import dev.holdfast.swarm.FakeClock;
-import dev.holdfast.swarm.Journal;
-import dev.holdfast.swarm.Maintenance;
-import dev.holdfast.swarm.StateFolder;
-import dev.holdfast.swarm.SwarmNode;
-import dev.holdfast.swarm.SwarmSnapshot;
-import dev.holdfast.swarm.SwarmState;
+import dev.holdfast.swarm.api.ApiReply;
+import dev.holdfast.swarm.cluster.Endpoint;
+import dev.holdfast.swarm.cluster.SwarmNode;
+import dev.holdfast.swarm.cluster.SwarmSnapshot;
+import dev.holdfast.swarm.cluster.SwarmState;
+import dev.holdfast.swarm.host.StateFolder;
+import dev.holdfast.swarm.journal.Journal;
 import dev.holdfast.swarm.managers.ManagersStatus.MaintenanceTask;
 import dev.holdfast.swarm.peer.AgentReport;
 import dev.holdfast.swarm.peer.PeerReply;
@@ -347,7 +346,8 @@ class RejoinTest {
                 "10.0.0.1",
                 12,
                 Set.of(),
-                new dev.holdfast.swarm.Manager("n9", "host1", new Endpoint("10.0.0.1", 2377), "reachable", false));
+                new dev.holdfast.swarm.cluster.Manager(
+                        "n9", "host1", new Endpoint("10.0.0.1", 2377), "reachable", false));
         rounds(Duration.ofSeconds(30), SwarmState.WORKER, old, fresh, Looks.manager(2, "reachable", true));
         assertThat(leaders.calls).isEmpty();
         rounds(Duration.ofSeconds(2), SwarmState.WORKER, old, fresh, Looks.manager(2, "reachable", true));

@@ -2,10 +2,10 @@ package dev.holdfast.swarm.managers;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.holdfast.swarm.Plan;
-import dev.holdfast.swarm.SwarmNode;
-import dev.holdfast.swarm.services.Placements;
-import dev.holdfast.swarm.services.SwarmService;
+import dev.holdfast.swarm.cluster.Placements;
+import dev.holdfast.swarm.cluster.SwarmNode;
+import dev.holdfast.swarm.cluster.SwarmService;
+import dev.holdfast.swarm.plan.Plan;
 import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Test;

@@ -2,17 +2,17 @@ package dev.holdfast.swarm.managers;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.holdfast.swarm.Action;
-import dev.holdfast.swarm.ApiReply;
 import dev.holdfast.swarm.FakeClock;
-import dev.holdfast.swarm.Journal;
-import dev.holdfast.swarm.Reason;
-import dev.holdfast.swarm.Secret;
-import dev.holdfast.swarm.StateFolder;
-import dev.holdfast.swarm.SwarmState;
+import dev.holdfast.swarm.api.ApiReply;
+import dev.holdfast.swarm.cluster.Secret;
+import dev.holdfast.swarm.cluster.SwarmState;
+import dev.holdfast.swarm.host.StateFolder;
+import dev.holdfast.swarm.journal.Journal;
 import dev.holdfast.swarm.managers.ManagersConfig.MaintenanceMode;
 import dev.holdfast.swarm.managers.ManagersConfig.RejoinMode;
 import dev.holdfast.swarm.peer.NoPeers;
+import dev.holdfast.swarm.plan.Action;
+import dev.holdfast.swarm.plan.Reason;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;

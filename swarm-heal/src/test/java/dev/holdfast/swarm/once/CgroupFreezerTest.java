@@ -2,7 +2,7 @@ package dev.holdfast.swarm.once;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.holdfast.swarm.HostUptime;
+import dev.holdfast.swarm.host.HostUptime;
 import java.io.IOException;
 import java.io.Writer;
 import java.nio.file.Files;

@@ -2,10 +2,11 @@ package dev.holdfast.swarm.once;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.holdfast.swarm.Endpoint;
 import dev.holdfast.swarm.MemoryFiles;
-import dev.holdfast.swarm.StateFolder;
-import dev.holdfast.swarm.SwarmState;
+import dev.holdfast.swarm.cluster.Endpoint;
+import dev.holdfast.swarm.cluster.SwarmState;
+import dev.holdfast.swarm.cluster.TaskContainer;
+import dev.holdfast.swarm.host.StateFolder;
 import dev.holdfast.swarm.once.OnceKeeper.Freezer;
 import dev.holdfast.swarm.peer.AgentReport;
 import dev.holdfast.swarm.peer.PeerReply;
@@ -13,7 +14,6 @@ import dev.holdfast.swarm.peer.PeerRequest;
 import dev.holdfast.swarm.peer.Peers;
 import dev.holdfast.swarm.peer.StateVersion;
 import dev.holdfast.swarm.peer.TaskAssignments;
-import dev.holdfast.swarm.services.TaskContainer;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;

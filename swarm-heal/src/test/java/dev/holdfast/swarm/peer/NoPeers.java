@@ -1,6 +1,6 @@
 package dev.holdfast.swarm.peer;
 
-import dev.holdfast.swarm.Endpoint;
+import dev.holdfast.swarm.cluster.Endpoint;
 import java.time.Duration;
 import java.util.List;
 

@@ -1,6 +1,6 @@
 package dev.holdfast.swarm.promise;
 
-import dev.holdfast.swarm.StateFolder;
+import dev.holdfast.swarm.host.StateFolder;
 import java.io.IOException;
 import org.jspecify.annotations.Nullable;
 

@@ -1,11 +1,11 @@
 package dev.holdfast.swarm.promise;
 
-import dev.holdfast.swarm.Membership;
-import dev.holdfast.swarm.Reason;
-import dev.holdfast.swarm.SwarmState;
+import dev.holdfast.swarm.cluster.RaftMembership;
+import dev.holdfast.swarm.cluster.SwarmState;
 import dev.holdfast.swarm.peer.PeerReply;
 import dev.holdfast.swarm.peer.PeerRequest;
 import dev.holdfast.swarm.peer.StateVersion;
+import dev.holdfast.swarm.plan.Reason;
 import dev.holdfast.swarm.promise.PromiseState.LocalSwarmView;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -247,7 +247,7 @@ final class PromiseModel {
                         "agent" + other, new PeerReply.Promised(vote.request().epoch(), "node" + other, false));
             }
         }
-        boolean majority = new Ballot(vote.request(), Membership.UNKNOWN).count(replies, a -> true) == null;
+        boolean majority = new Ballot(vote.request(), RaftMembership.UNKNOWN).count(replies, a -> true) == null;
         boolean half = mutant == Mutant.HALF_IS_ENOUGH && 2 * (replies.size() + 1) >= bounds.agents();
         long epoch = vote.request().epoch();
         boolean holds = agent.book().holds(epoch, "node" + i)

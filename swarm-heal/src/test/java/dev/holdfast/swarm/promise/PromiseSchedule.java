@@ -1,12 +1,12 @@
 package dev.holdfast.swarm.promise;
 
-import dev.holdfast.swarm.HealClock;
-import dev.holdfast.swarm.Membership;
-import dev.holdfast.swarm.Reason;
-import dev.holdfast.swarm.SwarmState;
+import dev.holdfast.swarm.cluster.RaftMembership;
+import dev.holdfast.swarm.cluster.SwarmState;
+import dev.holdfast.swarm.host.HealClock;
 import dev.holdfast.swarm.peer.PeerReply;
 import dev.holdfast.swarm.peer.PeerRequest;
 import dev.holdfast.swarm.peer.StateVersion;
+import dev.holdfast.swarm.plan.Reason;
 import dev.holdfast.swarm.promise.PromiseState.LocalSwarmView;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -124,7 +124,7 @@ final class PromiseSchedule {
         PromiseStore.Proposal mine = survive(agent, () -> agent.desk.propose(agent.view(), agents.size()));
         PeerRequest.Promise request = mine == null ? null : mine.request();
         if (request != null) {
-            agent.ballot = new Ballot(request, Membership.UNKNOWN);
+            agent.ballot = new Ballot(request, RaftMembership.UNKNOWN);
             agent.sawNoLeader = withoutLeader();
             broadcast(agent, request);
         }

@@ -3,13 +3,13 @@ package dev.holdfast.swarm.promise;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatIOException;
 
-import dev.holdfast.swarm.HealClock;
-import dev.holdfast.swarm.Reason;
-import dev.holdfast.swarm.StateFolder;
-import dev.holdfast.swarm.SwarmState;
+import dev.holdfast.swarm.cluster.SwarmState;
+import dev.holdfast.swarm.host.HealClock;
+import dev.holdfast.swarm.host.StateFolder;
 import dev.holdfast.swarm.peer.PeerReply;
 import dev.holdfast.swarm.peer.PeerRequest;
 import dev.holdfast.swarm.peer.StateVersion;
+import dev.holdfast.swarm.plan.Reason;
 import dev.holdfast.swarm.promise.PromiseState.LocalSwarmView;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;

@@ -2,18 +2,18 @@ package dev.holdfast.swarm.promise;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.holdfast.swarm.Endpoint;
-import dev.holdfast.swarm.HealClock;
-import dev.holdfast.swarm.Manager;
-import dev.holdfast.swarm.Membership;
-import dev.holdfast.swarm.Plan;
-import dev.holdfast.swarm.Reason;
-import dev.holdfast.swarm.SwarmState;
+import dev.holdfast.swarm.cluster.Endpoint;
+import dev.holdfast.swarm.cluster.Manager;
+import dev.holdfast.swarm.cluster.RaftMembership;
+import dev.holdfast.swarm.cluster.SwarmState;
+import dev.holdfast.swarm.host.HealClock;
 import dev.holdfast.swarm.peer.AgentReport;
 import dev.holdfast.swarm.peer.PeerReply;
 import dev.holdfast.swarm.peer.PeerRequest;
 import dev.holdfast.swarm.peer.Peers;
 import dev.holdfast.swarm.peer.StateVersion;
+import dev.holdfast.swarm.plan.Plan;
+import dev.holdfast.swarm.plan.Reason;
 import dev.holdfast.swarm.promise.PromiseState.LocalSwarmView;
 import java.time.Duration;
 import java.time.Instant;
@@ -80,7 +80,7 @@ class ProposerTest {
         }
 
         Plan.@Nullable Refuse ask() {
-            return proposer.ask(view(), Membership.UNKNOWN);
+            return proposer.ask(view(), RaftMembership.UNKNOWN);
         }
 
         @Override
@@ -287,10 +287,10 @@ class ProposerTest {
         assertThat(refused(a.ask())).isEqualTo(Reason.PEERS_DIFFER);
     }
 
-    private static Membership managers(String... nodes) {
+    private static RaftMembership managers(String... nodes) {
         List<Manager> managers =
                 Stream.of(nodes).map(id -> new Manager(id, id, null, "", false)).toList();
-        return new Membership(List.of(managers));
+        return new RaftMembership(List.of(managers));
     }
 
     @Test

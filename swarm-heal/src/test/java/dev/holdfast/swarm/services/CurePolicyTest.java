@@ -2,12 +2,13 @@ package dev.holdfast.swarm.services;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.holdfast.swarm.Action;
-import dev.holdfast.swarm.HealMode;
-import dev.holdfast.swarm.Manager;
-import dev.holdfast.swarm.Plan;
-import dev.holdfast.swarm.SwarmSnapshot;
-import dev.holdfast.swarm.SwarmState;
+import dev.holdfast.swarm.cluster.CheckResult;
+import dev.holdfast.swarm.cluster.Manager;
+import dev.holdfast.swarm.cluster.SwarmSnapshot;
+import dev.holdfast.swarm.cluster.SwarmState;
+import dev.holdfast.swarm.config.HealMode;
+import dev.holdfast.swarm.plan.Action;
+import dev.holdfast.swarm.plan.Plan;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -32,7 +33,8 @@ class CurePolicyTest {
 
     private static ServiceHealth.Fault fault(String kind, int seconds, boolean worked) {
         String[] where = kind.split("@", 2);
-        Check check = new Check(Check.Kind.valueOf(where[0]), "web", where[where.length - 1], false, kind);
+        CheckResult check =
+                new CheckResult(CheckResult.Kind.valueOf(where[0]), "web", where[where.length - 1], false, kind);
         return new ServiceHealth.Fault(check, NOW - Duration.ofSeconds(seconds).toNanos(), NOW, worked);
     }
 

@@ -1,6 +1,11 @@
 package dev.holdfast.swarm.services;
 
-import dev.holdfast.swarm.ApiReply;
+import dev.holdfast.swarm.api.ApiReply;
+import dev.holdfast.swarm.api.ServiceGateway;
+import dev.holdfast.swarm.cluster.Placements;
+import dev.holdfast.swarm.cluster.SwarmService;
+import dev.holdfast.swarm.cluster.SwarmTask;
+import dev.holdfast.swarm.cluster.TaskContainer;
 import java.util.List;
 
 /** An engine that tells nothing; tests override what they need. */

@@ -2,7 +2,12 @@ package dev.holdfast.swarm.services;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.holdfast.swarm.ApiReply;
+import dev.holdfast.swarm.api.ApiReply;
+import dev.holdfast.swarm.api.ServiceGateway;
+import dev.holdfast.swarm.cluster.CheckResult;
+import dev.holdfast.swarm.cluster.SwarmService;
+import dev.holdfast.swarm.cluster.SwarmTask;
+import dev.holdfast.swarm.cluster.TaskContainer;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -29,7 +34,7 @@ class InContainerCheckTest {
     private final List<List<String>> asked = new ArrayList<>();
     private final Set<String> withoutShell = new HashSet<>();
     private final Map<String, String> silentIn = new HashMap<>();
-    private List<Check> checks = List.of();
+    private List<CheckResult> checks = List.of();
 
     private static SwarmService service(String name) {
         return new SwarmService(name, name, 1, Map.of(), List.of(), 1, false, false, false);
@@ -40,7 +45,7 @@ class InContainerCheckTest {
                 service + slot, service, "n1", 1, "running", "running", "", Instant.EPOCH, Map.of("n", address));
     }
 
-    private List<Check> faults(String... lines) {
+    private List<CheckResult> faults(String... lines) {
         ServiceGateway gateway = new FakeServices() {
             @Override
             public ApiReply<List<TaskContainer>> containers() {
@@ -72,7 +77,7 @@ class InContainerCheckTest {
 
     @Test
     void everyNameAndAddressOfTheNetworkIsAskedFor() {
-        List<Check> faults =
+        List<CheckResult> faults =
                 faults(found("web", "10.0.1.3", "10.0.1.4"), "name db", "10.0.1.7  STREAM tasks.db", "asked");
         assertThat(faults).isEmpty();
         assertThat(asked).containsExactly(List.of("web", "db", "10.0.1.3", "10.0.1.4", "10.0.1.7"));
@@ -87,33 +92,35 @@ class InContainerCheckTest {
         assertThat(faults(found("web", "10.0.1.9"), "asked")).isNotEmpty();
         withoutShell.add("c4");
         assertThat(faults("asked")).isEmpty();
-        assertThat(checks).containsExactly(Check.notChecked(InContainerCheck.NOT_TRIED));
+        assertThat(checks).containsExactly(CheckResult.notChecked(InContainerCheck.NOT_TRIED));
     }
 
     @Test
     void aNameThatLeadsElsewhereAndATaskThatIsSilentAreFaults() {
-        List<Check> faults = faults(
+        List<CheckResult> faults = faults(
                 found("web", "10.0.1.3", "10.0.1.9"),
                 found("db", "10.0.1.7"),
                 "address 10.0.1.7",
                 "silent 10.0.1.7",
                 "asked");
-        assertThat(faults).extracting(Check::kind).containsExactly(Check.Kind.NAME, Check.Kind.ADDRESS);
-        assertThat(faults).extracting(Check::subject).containsExactly("web", "db");
+        assertThat(faults)
+                .extracting(CheckResult::kind)
+                .containsExactly(CheckResult.Kind.NAME, CheckResult.Kind.ADDRESS);
+        assertThat(faults).extracting(CheckResult::subject).containsExactly("web", "db");
         assertThat(faults.getFirst().text()).contains("[10.0.1.3, 10.0.1.9]", "[10.0.1.3, 10.0.1.4]");
     }
 
     /** Clients ask for {@code web}, which Docker keeps apart from {@code tasks.web}. */
     @Test
     void theNameThatClientsUseMustBeFoundToo() {
-        List<Check> faults = faults(
+        List<CheckResult> faults = faults(
                 found("web", "10.0.1.3", "10.0.1.4"),
                 "service web\n" + NSLOOKUP + "** server can't find web.: NXDOMAIN",
                 found("db", "10.0.1.7"),
                 "service db\n" + NSLOOKUP + "Name: db.\nAddress: 10.0.1.6",
                 "asked");
         assertThat(faults)
-                .extracting(Check::text)
+                .extracting(CheckResult::text)
                 .containsExactly("name web, asked in web: not found, although its tasks are");
     }
 
@@ -123,8 +130,8 @@ class InContainerCheckTest {
         silentIn.put("c1", silentInWeb.replaceAll("(\\d) ?", "silent 10.0.1.$1\n"));
         silentIn.put("c2", silentInDb.replaceAll("(\\d) ?", "silent 10.0.1.$1\n"));
         return faults("address 10.0.1.3", "address 10.0.1.4", "address 10.0.1.7", "asked").stream()
-                .filter(check -> check.kind() == Check.Kind.LOCAL_TASK)
-                .map(Check::target)
+                .filter(check -> check.kind() == CheckResult.Kind.LOCAL_TASK)
+                .map(CheckResult::target)
                 .toList();
     }
 
@@ -152,15 +159,15 @@ class InContainerCheckTest {
     @Test
     void aSilentTaskIsAFaultEvenIfTheOthersWereNotTried() {
         assertThat(faults(found("web", "10.0.1.3", "10.0.1.4"), "address 10.0.1.4", "silent 10.0.1.4", "asked"))
-                .extracting(Check::kind)
-                .containsExactly(Check.Kind.ADDRESS);
+                .extracting(CheckResult::kind)
+                .containsExactly(CheckResult.Kind.ADDRESS);
     }
 
     @Test
     void aContainerThatFindsNoNameAtAllIsTheFaultAndNotEachName() {
         assertThat(faults("name db", ";; connection timed out", "asked"))
                 .singleElement()
-                .satisfies(check -> assertThat(check.kind()).isEqualTo(Check.Kind.CONTAINER));
+                .satisfies(check -> assertThat(check.kind()).isEqualTo(CheckResult.Kind.CONTAINER));
     }
 
     @Test
@@ -211,7 +218,7 @@ class InContainerCheckTest {
     void whatTheScriptDidNotGetToIsNamed() {
         assertThat(faults(found("web", "10.0.1.3", "10.0.1.4"), "asked")).isEmpty();
         assertThat(checks)
-                .extracting(Check::text)
+                .extracting(CheckResult::text)
                 .anyMatch(text -> text.startsWith("not checked: names of db,"))
                 .anyMatch(text -> text.startsWith("not checked: tasks of db, web,"));
     }

@@ -2,6 +2,8 @@ package dev.holdfast.swarm.services;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.holdfast.swarm.cluster.SwarmService;
+import dev.holdfast.swarm.cluster.SwarmTask;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;

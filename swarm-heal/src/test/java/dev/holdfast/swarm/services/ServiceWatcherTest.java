@@ -2,26 +2,33 @@ package dev.holdfast.swarm.services;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.holdfast.swarm.ApiReply;
-import dev.holdfast.swarm.ClusterFacts;
-import dev.holdfast.swarm.Endpoint;
-import dev.holdfast.swarm.EngineFault;
 import dev.holdfast.swarm.FakeClock;
-import dev.holdfast.swarm.HealMode;
-import dev.holdfast.swarm.Manager;
-import dev.holdfast.swarm.ManagerProbe;
-import dev.holdfast.swarm.Outage;
-import dev.holdfast.swarm.Plan;
-import dev.holdfast.swarm.Reason;
-import dev.holdfast.swarm.StateFolder;
-import dev.holdfast.swarm.SwarmNode;
-import dev.holdfast.swarm.SwarmSnapshot;
-import dev.holdfast.swarm.SwarmState;
+import dev.holdfast.swarm.api.ApiReply;
+import dev.holdfast.swarm.api.ServiceGateway;
+import dev.holdfast.swarm.cluster.CheckResult;
+import dev.holdfast.swarm.cluster.ClusterFacts;
+import dev.holdfast.swarm.cluster.ConnectionFault;
+import dev.holdfast.swarm.cluster.Endpoint;
+import dev.holdfast.swarm.cluster.Manager;
+import dev.holdfast.swarm.cluster.Outage;
+import dev.holdfast.swarm.cluster.Placements;
+import dev.holdfast.swarm.cluster.ServiceList;
+import dev.holdfast.swarm.cluster.SwarmNode;
+import dev.holdfast.swarm.cluster.SwarmService;
+import dev.holdfast.swarm.cluster.SwarmSnapshot;
+import dev.holdfast.swarm.cluster.SwarmState;
+import dev.holdfast.swarm.cluster.SwarmTask;
+import dev.holdfast.swarm.cluster.TaskContainer;
+import dev.holdfast.swarm.config.HealMode;
+import dev.holdfast.swarm.host.StateFolder;
 import dev.holdfast.swarm.peer.AgentReport;
 import dev.holdfast.swarm.peer.PeerReply;
 import dev.holdfast.swarm.peer.PeerRequest;
 import dev.holdfast.swarm.peer.Peers;
 import dev.holdfast.swarm.peer.StateVersion;
+import dev.holdfast.swarm.plan.Plan;
+import dev.holdfast.swarm.plan.Reason;
+import dev.holdfast.swarm.probe.ManagerProbe;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -98,7 +105,9 @@ class ServiceWatcherTest {
 
             @Override
             public ApiReply<List<SwarmService>> services() {
-                return engineAnswers ? new ApiReply.Ok<>(services) : new ApiReply.Failed<>(EngineFault.NO_ANSWER, "");
+                return engineAnswers
+                        ? new ApiReply.Ok<>(services)
+                        : new ApiReply.Failed<>(ConnectionFault.NO_ANSWER, "");
             }
 
             @Override
@@ -122,7 +131,7 @@ class ServiceWatcherTest {
                 return containersAreListed
                         ? new ApiReply.Ok<>(
                                 List.of(new TaskContainer("c1", "webn1", "web", "web.1", "n1", false, false)))
-                        : new ApiReply.Failed<>(EngineFault.NO_ANSWER, "");
+                        : new ApiReply.Failed<>(ConnectionFault.NO_ANSWER, "");
             }
         };
         watcher = new ServiceWatcher(
@@ -401,7 +410,11 @@ class ServiceWatcherTest {
                         new ServiceList(List.of(service("-debug", 1)), tasks, self, List.of()),
                         new ServiceList(List.of(service("web", 1), service("web", 2)), tasks, self, List.of()),
                         new ServiceList(services, List.of(option), self, List.of()),
-                        new ServiceList(services, tasks, self, List.of(Check.of(Check.Kind.NETWORK, "n2", false, "")))))
+                        new ServiceList(
+                                services,
+                                tasks,
+                                self,
+                                List.of(CheckResult.of(CheckResult.Kind.NETWORK, "n2", false, "")))))
                 .allSatisfy(list ->
                         assertThat(healthOfWorker(new PeerReply.Services(list))).isNull());
     }
@@ -469,21 +482,22 @@ class ServiceWatcherTest {
                 new SwarmService.PublishedPort("tcp", 80, true), new SwarmService.PublishedPort("tcp", 443, true));
         services.set(0, new SwarmService("web", "web", 2, Map.of(), ports, 1, false, false, false));
         ServiceList list = new ServiceList(services, tasks, Set.of(), List.of());
-        List<Check> checks = ServiceCheck.run(
+        List<CheckResult> checks = ServiceCheck.run(
                 new FakeServices(), poll(SwarmState.HAS_LEADER, ""), list, to -> to.port() != 443, Runnable::run);
         assertThat(checks)
                 .filteredOn(check -> !check.good())
                 .hasSize(3)
-                .allMatch(check -> check.kind() == Check.Kind.PORT);
-        assertThat(checks).extracting(Check::key).doesNotHaveDuplicates();
+                .allMatch(check -> check.kind() == CheckResult.Kind.PORT);
+        assertThat(checks).extracting(CheckResult::key).doesNotHaveDuplicates();
     }
 
     @Test
     void aNameThatIsRightOnOnlyOneOfItsNetworksHasNotWorked() {
         FaultTracker tracker = new FaultTracker(StateFolder.in(folder));
-        List<Check> checks =
-                List.of(Check.of(Check.Kind.NAME, "web", true, ""), Check.of(Check.Kind.NAME, "web", false, ""));
-        tracker.enter(Set.of(Check.Kind.NAME), checks, services, 0);
+        List<CheckResult> checks = List.of(
+                CheckResult.of(CheckResult.Kind.NAME, "web", true, ""),
+                CheckResult.of(CheckResult.Kind.NAME, "web", false, ""));
+        tracker.enter(Set.of(CheckResult.Kind.NAME), checks, services, 0);
         assertThat(tracker.faults()).extracting(ServiceHealth.Fault::worked).containsExactly(false);
     }
 
@@ -491,18 +505,18 @@ class ServiceWatcherTest {
     void aMeshPortThatIsDeadOnlyHereCanBeCured() {
         assertThat(checkPort("tcp", to -> to.port() != 80 || !to.host().equals("10.0.0.1")))
                 .filteredOn(check -> !check.good())
-                .extracting(Check::key)
+                .extracting(CheckResult::key)
                 .containsExactly("MESH web n1:80");
     }
 
     @Test
     void aUdpPortIsNamedAsNotChecked() {
         assertThat(checkPort("udp", _ -> true))
-                .extracting(Check::text)
+                .extracting(CheckResult::text)
                 .containsOnlyOnce("not checked: port 80/udp of web, because only TCP ports can be tried");
     }
 
-    private List<Check> checkPort(String protocol, ManagerProbe probe) {
+    private List<CheckResult> checkPort(String protocol, ManagerProbe probe) {
         var ports = List.of(new SwarmService.PublishedPort(protocol, 80, true));
         services.set(0, new SwarmService("web", "web", 2, Map.of(), ports, 1, false, false, false));
         ServiceList list = new ServiceList(services, tasks, Set.of(), List.of());

@@ -1,0 +1,196 @@
+package dev.holdfast.agent.config;
+
+import com.typesafe.config.ConfigException.Parse;
+import com.typesafe.config.ConfigObject;
+import com.typesafe.config.ConfigSyntax;
+import dev.holdfast.agent.config.HoldfastConfig.HttpConfig;
+import dev.holdfast.agent.config.HoldfastConfig.PeersConfig;
+import dev.holdfast.agent.config.UnsafeScriptPath.ScriptWritePolicy;
+import dev.holdfast.config.report.ConfigException;
+import dev.holdfast.config.report.ConfigFault;
+import dev.holdfast.config.report.ConfigFault.FaultReason;
+import dev.holdfast.config.report.ConfigWarning.WarningReason;
+import dev.holdfast.config.report.Position;
+import dev.holdfast.swarm.config.SwarmConfig;
+import dev.holdfast.swarm.managers.ManagersConfig;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.function.Supplier;
+import java.util.regex.Pattern;
+
+/**
+ * Turns HOCON into records, or into a list of all errors. {@link ConfigHostChecks} checks separately whether this host has
+ * the interfaces and scripts.
+ */
+public final class HoconLoader {
+    private static final Pattern SECRET_LINE = Pattern.compile("(?i)pass|secret|\\bkey");
+    private static final String NODE = "a name of 1..253 letters, digits, dots, - and _";
+
+    private final Map<String, String> environment;
+    private final Supplier<String> hostName;
+    private final boolean keysElsewhere;
+
+    /**
+     * @param environment for DOCKER_HOST and CREDENTIALS_DIRECTORY
+     * @param hostName the default of {@code node}
+     */
+    public HoconLoader(Map<String, String> environment, Supplier<String> hostName) {
+        this(environment, hostName, false);
+    }
+
+    private HoconLoader(Map<String, String> environment, Supplier<String> hostName, boolean keysElsewhere) {
+        this.environment = Map.copyOf(environment);
+        this.hostName = hostName;
+        this.keysElsewhere = keysElsewhere;
+    }
+
+    /**
+     * Returns a loader for checking a configuration without running it. An unreadable key file or credential is only a
+     * warning, and a placeholder replaces the key.
+     */
+    public HoconLoader toJudge() {
+        return new HoconLoader(environment, hostName, true);
+    }
+
+    /** A loader for this process and host. */
+    public static HoconLoader ofThisHost() {
+        return new HoconLoader(System.getenv(), HoconLoader::kernelHostName);
+    }
+
+    /** Reads the host name from the kernel, without DNS. */
+    public static String kernelHostName() {
+        try {
+            return Files.readString(Path.of("/proc/sys/kernel/hostname")).strip();
+        } catch (IOException e) {
+            return "localhost";
+        }
+    }
+
+    /**
+     * Loads a file. Includes are relative to its directory.
+     *
+     * @throws ConfigException with all faults
+     */
+    public LoadedConfig load(Path file) throws ConfigException {
+        return load(file, ConfigFileReader.read(file));
+    }
+
+    /** Like {@link #load(Path)}, for a file that was already read. */
+    LoadedConfig load(Path file, String text) throws ConfigException {
+        return load(file.toString(), text, Optional.of(file.resolveSibling("")));
+    }
+
+    /**
+     * Loads a text that does not come from a file. It can't include files.
+     *
+     * @param name the file name to show in messages
+     * @throws ConfigException with all faults
+     */
+    public LoadedConfig load(String name, String text) throws ConfigException {
+        return load(name, text, Optional.empty());
+    }
+
+    private LoadedConfig load(String name, String text, Optional<Path> folder) throws ConfigException {
+        ConfigObject root = parse(name, text, HoconIncludes.of(name, folder));
+        ConfigReport report = new ConfigReport(name);
+        HoconSection top = HoconSection.root(report, root);
+        top.requirePresent("holdfast", "all keys inside holdfast { ... }; holdfast init writes a first configuration");
+        HoconSection holdfast = top.section("holdfast");
+        HoldfastConfig config = holdfast(holdfast, report);
+        top.finish();
+        report.throwIfFaulty();
+        return new LoadedConfig(config, report.warnings(), report.positions());
+    }
+
+    private static ConfigObject parse(String name, String text, HoconIncludes includes) throws ConfigException {
+        String accepted;
+        Position position;
+        try {
+            return includes.parse(text, ConfigSyntax.CONF).toConfig().resolve().root();
+        } catch (HoconIncludes.RefusedException e) {
+            throw e.why();
+        } catch (com.typesafe.config.ConfigException e) {
+            position = KeyPositions.ofOrigin(name, e.origin());
+            String culprit = includes.text(position.file()).orElse(text);
+            accepted = "HOCON" + (mayShow(culprit, position.line(), e) ? " (" + plain(name, e) + ")" : "");
+        } catch (StackOverflowError e) {
+            position = Position.of(name);
+            accepted = "HOCON (this is nested too deeply)";
+        }
+        throw new ConfigException(List.of(new ConfigFault(FaultReason.SYNTAX, position, "", "", accepted)));
+    }
+
+    /**
+     * Whether the parser's message is safe to show. It quotes the input, which may contain a password, and an unclosed
+     * quote can span many lines.
+     */
+    private static boolean mayShow(String text, int line, com.typesafe.config.ConfigException e) {
+        boolean atPassword = text.lines()
+                .skip(Math.max(0, line - 3))
+                .limit(line == 0 ? Long.MAX_VALUE : 4)
+                .anyMatch(candidate -> SECRET_LINE.matcher(candidate).find());
+        return !atPassword && (!(e instanceof Parse) || line > 0);
+    }
+
+    private static String plain(String name, com.typesafe.config.ConfigException e) {
+        String message = Optional.ofNullable(e.getMessage()).orElse("no further details");
+        String ownWords = message.replaceFirst("^" + Pattern.quote(name) + ": (\\d+: )?", "")
+                .replaceFirst("^[^ ]+: \\d+: ", "")
+                .replaceAll("\\s+", " ");
+        return ownWords.length() <= 200 ? ownWords : ownWords.substring(0, 200) + "...";
+    }
+
+    private HoldfastConfig holdfast(HoconSection holdfast, ConfigReport report) {
+        String node = holdfast.scalar("node", NODE, HoconLoader::node).orElseGet(hostName);
+
+        HoconSection http = holdfast.section("http");
+        HttpConfig httpConfig = new HttpConfig(
+                http.scalar("listen", SocketAddresses.LISTEN_FORM, SocketAddresses::listen)
+                        .orElseGet(() -> SocketAddresses.listen("0.0.0.0:9651")),
+                http.bool("keepalived-metrics", false));
+        http.finish();
+
+        SecretFileReader keys = new SecretFileReader(report, environment, keysElsewhere);
+        HoconSection vrrp = holdfast.section("vrrp");
+        ScriptWritePolicy writers =
+                vrrp.choice("script-writers", List.of(ScriptWritePolicy.values()), ScriptWritePolicy.GROUP);
+        InstanceReader reader = new InstanceReader(
+                report,
+                node,
+                new TrackerReader(vrrp, writers, report),
+                new AuthenticationReader(report, keys),
+                new HookReader(writers));
+        VrrpConfig vrrpConfig = reader.instances(vrrp);
+        vrrp.finish();
+
+        HoconSection watched = holdfast.section("swarm");
+        HoconSection healing = watched.section("heal");
+        SwarmReader swarmReader = new SwarmReader(report, keys, environment);
+        ManagersConfig managers = swarmReader.managers(watched, healing);
+        SwarmConfig swarm = swarmReader.swarm(watched, healing, reader.virtualAddresses());
+        PeersConfig peers = new PeersReader(report, keys).read(holdfast.section("peers"), reader.virtualAddresses());
+        holdfast.finish();
+        if (!swarm.enabled() && vrrpConfig.tracksSwarm()) {
+            report.fault(
+                    FaultReason.CONFLICT,
+                    holdfast.path("swarm") + ".enabled",
+                    "false",
+                    "true where an instance or a group tracks the Swarm");
+        }
+        if (vrrpConfig.instances().isEmpty()) {
+            report.warn(WarningReason.NO_INSTANCES, vrrp.path("instances"), "no virtual router is configured");
+        }
+        return new HoldfastConfig(node, httpConfig, vrrpConfig, swarm, managers, peers);
+    }
+
+    private static String node(String text) {
+        if (!text.matches("[A-Za-z0-9._-]{1,253}")) {
+            throw new IllegalArgumentException(NODE);
+        }
+        return text;
+    }
+}

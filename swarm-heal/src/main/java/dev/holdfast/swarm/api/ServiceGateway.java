@@ -1,0 +1,45 @@
+package dev.holdfast.swarm.api;
+
+import dev.holdfast.swarm.cluster.Placements;
+import dev.holdfast.swarm.cluster.SwarmService;
+import dev.holdfast.swarm.cluster.SwarmTask;
+import dev.holdfast.swarm.cluster.TaskContainer;
+import java.util.List;
+
+/**
+ * The engine's service API. Methods may block for the engine's time-outs, and throw nothing: a failure is a return
+ * value.
+ */
+public interface ServiceGateway extends AutoCloseable {
+
+    /** Every service; only a manager with a leader answers. */
+    ApiReply<List<SwarmService>> services();
+
+    /** Where the services may run, without their tasks; only a manager with a leader answers. */
+    ApiReply<Placements> placements();
+
+    /** Every task, old ones too; only a manager with a leader answers. */
+    ApiReply<List<SwarmTask>> tasks();
+
+    /** The running containers of services on this engine; every engine answers, in any Swarm state. */
+    ApiReply<List<TaskContainer>> containers();
+
+    /**
+     * Runs a shell script inside a running container, with what its image has; {@return what it printed}
+     *
+     * @param words the script's arguments
+     */
+    ApiReply<String> runInside(String containerId, String script, List<String> words);
+
+    /** Replaces every task of a service, following its update settings; only a manager with a leader can. */
+    ApiReply<String> refresh(String serviceId);
+
+    /** Stops the container of a task on this engine, with the task's own signal and grace period. The Swarm then starts another. */
+    ApiReply<String> stop(String containerId);
+
+    /** Why replacing a task of the service could do harm as text; empty if its settings show no risk. */
+    ApiReply<String> restartRisk(String serviceId);
+
+    @Override
+    default void close() {}
+}

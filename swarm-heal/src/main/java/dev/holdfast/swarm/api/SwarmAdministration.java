@@ -1,0 +1,93 @@
+package dev.holdfast.swarm.api;
+
+import dev.holdfast.swarm.cluster.Endpoint;
+import dev.holdfast.swarm.cluster.Placements;
+import dev.holdfast.swarm.cluster.Secret;
+import dev.holdfast.swarm.cluster.SwarmObjects;
+import java.net.InetAddress;
+import java.util.List;
+
+/**
+ * The calls that change the members of a Swarm and their roles. Implementations may block for as long as the engine
+ * does, about half a minute, but never for ever. No answer proves anything: read the state afterwards. No token or key
+ * is ever part of a failure.
+ */
+public interface SwarmAdministration extends AutoCloseable {
+
+    /** Takes this node out of its Swarm, with force: the engine forgets all it knew of it, and its tasks stop. */
+    ApiReply<String> leave();
+
+    /**
+     * Creates a Swarm with only this node.
+     *
+     * @param advertise a local address that is not a VIP
+     * @param port the raft port, 1 to 65535
+     */
+    ApiReply<String> init(InetAddress advertise, int port);
+
+    /** Joins a Swarm. This node must not be in one. */
+    ApiReply<String> join(JoinRequest request);
+
+    /** Opens a locked Swarm; an engine that is not locked refuses. */
+    ApiReply<String> unlock(Secret key);
+
+    /** Reads the join tokens; only a manager with a leader answers. */
+    ApiReply<JoinTokens> tokens();
+
+    /** Lists the user-created objects; only a manager with a leader answers. */
+    ApiReply<SwarmObjects> inventory();
+
+    /**
+     * Changes only the role of a node. Fails if somebody else changes the node at the same time.
+     *
+     * @param role {@code manager} or {@code worker}
+     */
+    ApiReply<String> setRole(String nodeId, String role);
+
+    /**
+     * Gives a node the labels and the availability of another one.
+     *
+     * @param from a node that is listed, even if it is down
+     */
+    ApiReply<String> inherit(String from, String to);
+
+    /** Every service and where it runs; only a manager with a leader answers. */
+    ApiReply<Placements> placements();
+
+    /** Reschedules the tasks of a service, as {@code docker service update --force} does: at the service's own pace. */
+    ApiReply<String> placeAnew(String serviceId);
+
+    /** Why moving the tasks of a service could do harm; empty if there is no known risk. */
+    ApiReply<String> moveRisk(String serviceId);
+
+    /** Removes a node's entry. The engine refuses for a node that is not down, and for a manager. */
+    ApiReply<String> removeNode(String nodeId);
+
+    @Override
+    void close();
+
+    /**
+     * How to join.
+     *
+     * @param managers the managers to try, {@code host:port}, at least one
+     * @param advertise a local address that is not a VIP
+     * @param port the raft port if this node becomes a manager, 1 to 65535
+     */
+    record JoinRequest(Secret token, List<Endpoint> managers, InetAddress advertise, int port) {
+
+        public JoinRequest {
+            managers = List.copyOf(managers);
+            if (managers.isEmpty()) {
+                throw new IllegalArgumentException("no manager to join");
+            }
+        }
+    }
+
+    /**
+     * The join tokens of a Swarm.
+     *
+     * @param worker as a worker
+     * @param manager as a manager
+     */
+    record JoinTokens(Secret worker, Secret manager) {}
+}

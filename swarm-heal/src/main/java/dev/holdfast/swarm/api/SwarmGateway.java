@@ -1,0 +1,50 @@
+package dev.holdfast.swarm.api;
+
+import dev.holdfast.swarm.cluster.ClusterFacts;
+import java.net.InetAddress;
+
+/** The engine's Swarm API: all that healing needs. Implementations may block, but never for ever. */
+public interface SwarmGateway extends AutoCloseable {
+
+    /** Polls once. Changes nothing, throws nothing: a failure is part of the observation. */
+    EngineReplies observe();
+
+    /**
+     * Calls {@code init} with {@code ForceNewCluster}: this node becomes the only manager of its cluster, keeping
+     * services, secrets and nodes. The one call here that can do harm; only {@code HealCycle} makes it.
+     *
+     * <p>The answer is not proof of anything: a force that succeeded can report an error.
+     */
+    ApiReply<String> forceNewCluster(ForceRequest request);
+
+    /**
+     * Restarts this node's overlay network after a force left it dead. The cause is a race in the engine: the new node
+     * takes the network before the old one releases it. So one call stops the node, and a second one starts it. Safe
+     * only if this is the only manager.
+     */
+    default ApiReply<String> reviveNetwork(ForceRequest request) {
+        return new ApiReply.NotAsked<>();
+    }
+
+    /** {@return where the engine keeps its data; empty before it has said so} */
+    default String dataFolder() {
+        return "";
+    }
+
+    /** {@return raft's index of the last change that is on the engine's disk; 0 if unknown} Reads the disk. */
+    default long lastIndex() {
+        return 0;
+    }
+
+    @Override
+    void close();
+
+    /**
+     * What a force needs to leave everything else as it was.
+     *
+     * @param advertiseAddress a local address of this host that is not a VIP
+     * @param port the raft port, 1 to 65535
+     * @param dataPathPort as in {@link ClusterFacts}; 0 leaves it to the engine
+     */
+    record ForceRequest(InetAddress advertiseAddress, int port, int dataPathPort) {}
+}

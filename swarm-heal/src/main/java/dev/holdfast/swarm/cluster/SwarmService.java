@@ -1,0 +1,58 @@
+package dev.holdfast.swarm.cluster;
+
+import java.util.List;
+import java.util.Map;
+
+/**
+ * The specification of a service.
+ *
+ * @param id the Swarm's id of it
+ * @param replicas how many tasks it should have, 0 or more; {@link #GLOBAL} or {@link #JOB}
+ * @param labels of the service, not of its containers
+ * @param ports published ones
+ * @param version grows with each change of the service
+ * @param changing whether an update is under way, or has stopped half-way
+ * @param refreshed whether within the last hour its tasks were restarted and nothing else was changed
+ * @param oneShot whether its restart policy is {@code none}, so that no leader replaces a task that has ended
+ */
+public record SwarmService(
+        String id,
+        String name,
+        int replicas,
+        Map<String, String> labels,
+        List<PublishedPort> ports,
+        long version,
+        boolean changing,
+        boolean refreshed,
+        boolean oneShot) {
+
+    /** The replica count that marks a global service. */
+    public static final int GLOBAL = -1;
+
+    /** The replica count that marks a job, whose tasks end by themselves. */
+    public static final int JOB = -2;
+
+    public SwarmService {
+        labels = Map.copyOf(labels);
+        ports = List.copyOf(ports);
+    }
+
+    /**
+     * A port that clients outside of the Swarm use.
+     *
+     * @param protocol {@code tcp}, {@code udp} or {@code sctp}
+     * @param port on the nodes, 1 to 65535
+     * @param ingress whether every node answers there; otherwise those that run a task
+     */
+    public record PublishedPort(String protocol, int port, boolean ingress) {}
+
+    /** {@return whether two tasks must never run at the same time} */
+    public boolean once() {
+        return "true".equals(labels.get("holdfast.once"));
+    }
+
+    /** {@return whether tasks of it are meant to run all the time} */
+    public boolean wantsTasks() {
+        return replicas != 0 && replicas != JOB;
+    }
+}

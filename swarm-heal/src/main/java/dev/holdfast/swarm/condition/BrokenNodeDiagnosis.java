@@ -1,0 +1,228 @@
+package dev.holdfast.swarm.condition;
+
+import dev.holdfast.swarm.cluster.Endpoint;
+import dev.holdfast.swarm.cluster.Manager;
+import dev.holdfast.swarm.cluster.SwarmSnapshot;
+import dev.holdfast.swarm.cluster.SwarmState;
+import dev.holdfast.swarm.host.LocalAddresses;
+import dev.holdfast.swarm.plan.Reason;
+import java.net.Inet6Address;
+import java.net.InetAddress;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Locale;
+import java.util.regex.Pattern;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A problem of this node that neither waiting nor a force fixes, with the steps that do. Pure.
+ *
+ * @param detail what was seen; may be empty
+ * @param steps commands in order; a {@code #} comment gives the reason, or another host to run one on
+ */
+public record BrokenNodeDiagnosis(Reason reason, String detail, List<String> steps) {
+
+    /** Raft's errors for files that are damaged, or older than the leader expects. */
+    private static final Pattern DAMAGE = Pattern.compile(
+            "crc mismatch|irreparable wal error|is out of range \\[lastindex|raft log corrupted|while it read raft's"
+                    + " log");
+
+    /** The engine stopped its node and could not start a new one. */
+    private static final Pattern STUCK = Pattern.compile("'active' but has no node id|cannot assign requested address");
+
+    /** Replaces control characters, so that a peer's name cannot inject a command. */
+    public BrokenNodeDiagnosis {
+        steps = steps.stream().map(step -> step.replaceAll("\\p{Cc}", "?")).toList();
+    }
+
+    /**
+     * A new address.
+     *
+     * @param lost the one by which the Swarm knows this host
+     * @param now the current source address
+     */
+    public record Moved(InetAddress lost, LocalAddresses.Source now) {
+        String text() {
+            return lost.getHostAddress() + " is gone, it has " + now.address().getHostAddress();
+        }
+    }
+
+    /**
+     * What is known of this node besides the latest poll.
+     *
+     * @param self this node as the last leader listed it; null if none ever did
+     * @param others the other managers as the last leader listed them
+     * @param leading another agent that sees a leader of this cluster, by name; empty if none is known
+     * @param moved null unless this host has another address than the one by which the Swarm knows it
+     * @param missing how many changes of the Swarm this agent has seen and its engine's copy has not
+     * @param forcedInVain whether the last force failed and no leader was seen since
+     * @param dataFolder where Docker keeps its data
+     */
+    public record Known(
+            @Nullable Manager self,
+            List<Manager> others,
+            String leading,
+            @Nullable Moved moved,
+            long missing,
+            boolean forcedInVain,
+            String dataFolder) {
+
+        /** Nothing, as on a fresh host. */
+        public static final Known NOTHING = new Known(null, List.of(), "", null, 0, false, "/var/lib/docker");
+    }
+
+    /** {@return the diagnosis; null if no known problem matches} */
+    public static @Nullable BrokenNodeDiagnosis of(SwarmSnapshot seen, Known known) {
+        String said = seen.detail().toLowerCase(Locale.ROOT);
+        return switch (seen.state()) {
+            case BROKEN, DOCKER_DOWN -> {
+                if (said.contains("not valid after")) {
+                    yield new BrokenNodeDiagnosis(Reason.CERTIFICATE_EXPIRED, "", newCertificate(known));
+                }
+                if (said.contains("not valid before")) {
+                    yield new BrokenNodeDiagnosis(
+                            Reason.CLOCK_WRONG,
+                            "",
+                            List.of("timedatectl set-ntp true   # or set it by hand: date --set", RESTART));
+                }
+                if (DAMAGE.matcher(said).find()) {
+                    yield new BrokenNodeDiagnosis(Reason.COPY_DAMAGED, "", newCopy(known));
+                }
+                if (known.moved() != null && said.contains("using its advertised address")) {
+                    yield moved(known.moved(), known);
+                }
+                yield seen.state() == SwarmState.BROKEN && STUCK.matcher(said).find() ? restart() : null;
+            }
+            case WORKER ->
+                known.forcedInVain()
+                        ? restart()
+                        : known.moved() != null && known.self() == null
+                                ? new BrokenNodeDiagnosis(
+                                        Reason.ADDRESS_CHANGED,
+                                        known.moved().text(),
+                                        rejoinAsWorker(known, seen.nodeId()))
+                                : null;
+            case NO_LEADER, ELECTING, HAS_LEADER ->
+                known.moved() != null ? moved(known.moved(), known) : known.missing() > 0 ? older(known) : null;
+            case INACTIVE, LOCKED, STARTING -> null;
+        };
+    }
+
+    /** {@return the description without the steps} */
+    public String text() {
+        return detail.isEmpty() ? reason.text() : reason.text() + " (" + detail + ")";
+    }
+
+    private static final String STOP = "systemctl stop docker.socket docker";
+    private static final String START = "systemctl start docker";
+    private static final String RESTART = "systemctl restart docker";
+
+    private static BrokenNodeDiagnosis restart() {
+        return new BrokenNodeDiagnosis(Reason.ENGINE_STUCK, "", List.of(RESTART));
+    }
+
+    private static List<String> newCertificate(Known known) {
+        String folder = known.dataFolder() + "/swarm";
+        List<String> steps = new ArrayList<>();
+        // An engine without a certificate does not tell its role.
+        if (known.self() == null) {
+            steps.add("ls " + folder
+                    + "/raft   # if it is missing, this is a worker: skip the other steps; run docker swarm leave --force,"
+                    + " and the command that docker swarm join-token worker prints on a manager");
+        }
+        if (!known.leading().isEmpty()) {
+            steps.addAll(rejoin(known));
+            return steps;
+        }
+        if (!known.others().isEmpty()) {
+            steps.add(
+                    "docker node ls   # on " + Manager.names(known.others())
+                            + ": if one of them lists the nodes, skip the other steps; leave and join here: docker swarm leave --force");
+        }
+        steps.addAll(List.of(
+                STOP + "   # from here on only on one manager",
+                "cp -a " + folder + " " + folder + ".before",
+                "rm " + folder + "/docker-state.json",
+                START,
+                "docker swarm init --force-new-cluster --advertise-addr " + address(known)));
+        if (!known.others().isEmpty()) {
+            steps.add("docker swarm join-token manager   # then on " + Manager.names(known.others())
+                    + ": docker swarm leave --force, and the command that this prints");
+        }
+        return steps;
+    }
+
+    private static List<String> newCopy(Known known) {
+        String folder = known.dataFolder() + "/swarm";
+        if (known.others().isEmpty()) {
+            return List.of(STOP, "cp -a BACKUP/swarm/. " + folder + "   # the newest that you have", START);
+        }
+        String there =
+                known.leading().isEmpty() ? "on a manager where docker node ls answers" : "on " + known.leading();
+        return List.of(
+                "docker node demote " + id(known) + "   # " + there
+                        + "; then wait until it lists no manager status for it. After a force it may fail: go on",
+                STOP,
+                "mv " + folder + "/raft " + folder + ".raft-$(date +%s)",
+                START,
+                "docker node promote " + id(known) + "   # " + there);
+    }
+
+    private static BrokenNodeDiagnosis older(Known known) {
+        return new BrokenNodeDiagnosis(
+                Reason.COPY_OLD,
+                known.missing() + " changes are missing",
+                List.of(
+                        START + "   # on " + Manager.names(known.others())
+                                + ": each of them may have what is missing here",
+                        "holdfast heal now   # only if they are lost for good: it gives up what is missing"));
+    }
+
+    private static BrokenNodeDiagnosis moved(Moved moved, Known known) {
+        String lost = moved.lost().getHostAddress();
+        String add = "ip addr add " + lost + (moved.lost() instanceof Inet6Address ? "/64" : "/24") + " dev "
+                + moved.now().interfaceName();
+        List<String> steps = !known.leading().isEmpty()
+                ? rejoin(known)
+                : known.others().isEmpty()
+                        ? List.of(add)
+                        : List.of(
+                                add + "   # and its old address on each of " + Manager.names(known.others())
+                                        + " that has a new one, too",
+                                "docker node ls   # the leader comes back by itself within a minute");
+        return new BrokenNodeDiagnosis(Reason.ADDRESS_CHANGED, moved.text(), steps);
+    }
+
+    /** The steps to leave a working Swarm and join it again. */
+    private static List<String> rejoin(Known known) {
+        String there = "   # on " + known.leading();
+        return List.of(
+                "docker node demote " + id(known) + there,
+                "docker swarm leave --force",
+                "docker swarm join-token manager" + there,
+                "docker swarm join --token TOKEN --advertise-addr " + address(known)
+                        + " MANAGER:2377   # as printed there",
+                "docker node rm " + id(known) + there);
+    }
+
+    private static List<String> rejoinAsWorker(Known known, String nodeId) {
+        return List.of(
+                "docker node ls   # on a manager; go on only if it lists this node as Down, and the old address will not come back",
+                "docker swarm join-token worker   # on a manager",
+                "docker swarm leave --force   # stops the tasks of this host",
+                "docker swarm join --token TOKEN --advertise-addr " + address(known)
+                        + " MANAGER:2377   # as printed there",
+                "docker node rm " + nodeId + "   # on a manager, after you have given its labels to the new node");
+    }
+
+    private static String id(Known known) {
+        return known.self() == null ? "NODE" : known.self().id();
+    }
+
+    private static String address(Known known) {
+        Endpoint own = known.self() == null ? null : known.self().endpoint();
+        return known.moved() != null
+                ? known.moved().now().address().getHostAddress()
+                : own == null ? "ADDRESS" : own.host();
+    }
+}

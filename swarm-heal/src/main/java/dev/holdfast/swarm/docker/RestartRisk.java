@@ -1,0 +1,89 @@
+package dev.holdfast.swarm.docker;
+
+import static dev.holdfast.swarm.docker.DockerApi.text;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import dev.holdfast.swarm.api.ApiReply;
+import dev.holdfast.swarm.cluster.SwarmService;
+import java.util.List;
+
+/** Says why the tasks of a service must not be restarted or moved: they might lose data or not come back. Empty means no known risk. */
+final class RestartRisk {
+
+    private RestartRisk() {}
+
+    static ApiReply<String> ofRestart(DockerApi api, String serviceId) {
+        return api.get("/services/" + serviceId, service -> service.path("Spec"))
+                .then(spec -> {
+                    String risk = riskOf(spec);
+                    return new ApiReply.Ok<>(
+                            risk.isEmpty() ? riskOfImage(api, spec.at("/TaskTemplate/ContainerSpec")) : risk);
+                });
+    }
+
+    /** Each new container gets a fresh volume for a VOLUME of its image, unless the service mounts something there. */
+    private static String riskOfImage(DockerApi api, JsonNode container) {
+        ApiReply<JsonNode> image =
+                api.get("/images/" + text(container, "Image") + "/json", found -> found.at("/Config/Volumes"));
+        if (!(image instanceof ApiReply.Ok<JsonNode>(JsonNode volumes))) {
+            return "the volumes of its image are unknown on this host (" + image.text() + "); to allow it: docker pull "
+                    + text(container, "Image");
+        }
+        List<String> mounted = container
+                .path("Mounts")
+                .valueStream()
+                .map(mount -> text(mount, "Target").replaceFirst("/$", ""))
+                .toList();
+        return volumes.propertyStream()
+                .map(volume -> volume.getKey().replaceFirst("/$", ""))
+                .filter(path -> !mounted.contains(path))
+                .findFirst()
+                .map(path -> "a new task would lose the data in " + path + ", a volume of its image")
+                .orElse("");
+    }
+
+    static String riskOf(JsonNode spec) {
+        JsonNode task = spec.path("TaskTemplate");
+        JsonNode restart = task.path("RestartPolicy");
+        int replicas = DockerServiceGateway.replicas(spec.path("Mode"));
+        if (replicas == SwarmService.JOB) {
+            return "it is a job, which would run again";
+        }
+        if (!restart.path("Condition").asText("any").equals("any")
+                || restart.path("MaxAttempts").asLong() > 0) {
+            return "its restart policy does not replace every task that ends";
+        }
+        boolean pinned = replicas == SwarmService.GLOBAL
+                || task.path("Placement")
+                        .path("Constraints")
+                        .valueStream()
+                        .anyMatch(rule -> rule.asText().matches("\\s*node\\.(id|hostname)\\s*==.*"));
+        // A volume without a name belongs to one container, also on the same host.
+        boolean losesData = task.path("ContainerSpec")
+                .path("Mounts")
+                .valueStream()
+                .filter(mount -> !mount.path("ReadOnly").asBoolean()
+                        && !text(mount, "Type").equals("tmpfs"))
+                .anyMatch(mount -> !pinned || text(mount, "Source").isEmpty());
+        return losesData ? "a new task may start without the data of its volumes" : "";
+    }
+
+    /** A move is never urgent, so it must not interrupt the service either. */
+    static ApiReply<String> ofMove(DockerApi api, String serviceId) {
+        return api.get("/services/" + serviceId, service -> riskOfMove(service.path("Spec")))
+                .then(risk -> risk.isEmpty() ? ofRestart(api, serviceId) : new ApiReply.Ok<>(risk));
+    }
+
+    private static String riskOfMove(JsonNode spec) {
+        if (!spec.at("/TaskTemplate/Placement/Preferences").isEmpty()) {
+            return "its placement preferences may want it that way";
+        }
+        // Docker's default is one task at a time, and 0 means all.
+        int atOnce = spec.at("/UpdateConfig/Parallelism").asInt(1);
+        boolean allAtOnce =
+                atOnce == 0 || atOnce >= spec.at("/Mode/Replicated/Replicas").asInt();
+        return allAtOnce && !spec.at("/UpdateConfig/Order").asText().equals("start-first")
+                ? "its update would stop all its tasks at once; --update-order start-first avoids that"
+                : "";
+    }
+}

@@ -1,0 +1,70 @@
+package dev.holdfast.swarm.host;
+
+import java.io.IOException;
+import java.net.DatagramSocket;
+import java.net.InetAddress;
+import java.net.InterfaceAddress;
+import java.net.NetworkInterface;
+import java.net.SocketException;
+import java.util.Set;
+import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
+
+/** The addresses on this host's interfaces. */
+@FunctionalInterface
+public interface LocalAddresses {
+
+    /** {@return the addresses as they are now; empty if they cannot be read} */
+    Set<InetAddress> current();
+
+    /**
+     * The source of outgoing packets.
+     *
+     * @param interfaceName the interface
+     * @param address the source address
+     */
+    record Source(String interfaceName, InetAddress address) {}
+
+    /** {@return the source for packets to that host; null without a route} Sends nothing. */
+    default @Nullable Source towards(InetAddress other) {
+        return null;
+    }
+
+    /**
+     * {@return the source that replaces a lost address, or null} An address does not count as lost if there is no route
+     * yet, or if it looks like a NAT address, as in most clouds.
+     */
+    default @Nullable Source insteadOf(InetAddress lost) {
+        Source now = current().contains(lost) ? null : towards(lost);
+        return now == null || now.address().isSiteLocalAddress() != lost.isSiteLocalAddress() ? null : now;
+    }
+
+    /** {@return the kernel's view} */
+    static LocalAddresses ofThisHost() {
+        return new LocalAddresses() {
+            @Override
+            public Set<InetAddress> current() {
+                try {
+                    return NetworkInterface.networkInterfaces()
+                            .flatMap(nic -> nic.getInterfaceAddresses().stream())
+                            .map(InterfaceAddress::getAddress)
+                            .collect(Collectors.toUnmodifiableSet());
+                } catch (SocketException e) {
+                    return Set.of();
+                }
+            }
+
+            @Override
+            public @Nullable Source towards(InetAddress other) {
+                // Connecting a UDP socket sends nothing. Port 9 is discard.
+                try (DatagramSocket socket = new DatagramSocket()) {
+                    socket.connect(other, 9);
+                    NetworkInterface way = NetworkInterface.getByInetAddress(socket.getLocalAddress());
+                    return way == null ? null : new Source(way.getName(), socket.getLocalAddress());
+                } catch (IOException | RuntimeException e) {
+                    return null;
+                }
+            }
+        };
+    }
+}

@@ -1,0 +1,256 @@
+package dev.holdfast.swarm.host;
+
+import com.fasterxml.jackson.core.JacksonException;
+import com.fasterxml.jackson.databind.DeserializationFeature;
+import com.fasterxml.jackson.databind.json.JsonMapper;
+import java.io.IOException;
+import java.io.InputStream;
+import java.nio.ByteBuffer;
+import java.nio.channels.FileChannel;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.AccessDeniedException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.StandardCopyOption;
+import java.nio.file.StandardOpenOption;
+import java.security.MessageDigest;
+import java.security.NoSuchAlgorithmException;
+import java.util.Arrays;
+import java.util.HexFormat;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Stores the agent's persistent state in small files. Writes are on disk when a method returns; after a crash at any
+ * moment a file has its old content or its new.
+ */
+public interface StateFolder {
+
+    Logger LOG = LoggerFactory.getLogger(StateFolder.class);
+
+    /** Files that could not be written the last time. */
+    Set<String> FAILING = ConcurrentHashMap.newKeySet();
+
+    /** Strict: a missing field makes a file invalid. */
+    JsonMapper JSON = JsonMapper.builder()
+            .enable(DeserializationFeature.FAIL_ON_MISSING_CREATOR_PROPERTIES)
+            .enable(DeserializationFeature.FAIL_ON_NULL_CREATOR_PROPERTIES)
+            .disable(DeserializationFeature.FAIL_ON_UNKNOWN_PROPERTIES)
+            .build();
+
+    /** {@return the content, or null if there is no such file} */
+    byte @Nullable [] read(String name) throws IOException;
+
+    /** Replaces a file, or makes it. */
+    void replace(String name, byte[] content) throws IOException;
+
+    /** Appends a line, on a line of its own even if the last one is torn. */
+    void append(String name, String line) throws IOException;
+
+    /** {@return how long a file is, bytes; 0 if there is none} */
+    long size(String name) throws IOException;
+
+    /** Renames a file over another. */
+    void rename(String from, String to) throws IOException;
+
+    /** Removes a file, if there is one. */
+    void delete(String name) throws IOException;
+
+    /** {@return the file's location, for messages} */
+    default String where(String name) {
+        return name;
+    }
+
+    /**
+     * {@return a record that {@link #save} wrote, or null if there is no such file}
+     *
+     * @param without checks to disable for this file
+     * @throws IOException if it cannot be read or is invalid
+     */
+    default <T> @Nullable T load(String name, Class<T> type, DeserializationFeature... without) throws IOException {
+        byte[] content = read(name);
+        try {
+            return content == null
+                    ? null
+                    : JSON.readerFor(type)
+                            .with(DeserializationFeature.FAIL_ON_TRAILING_TOKENS)
+                            .withoutFeatures(without)
+                            .readValue(text(name, content), type);
+        } catch (JacksonException e) {
+            throw new IOException(where(name) + " cannot be understood: " + e.getOriginalMessage(), e);
+        }
+    }
+
+    /** Replaces a file by a record, as JSON with a checksum. */
+    default void save(String name, Object content) throws IOException {
+        replace(name, withChecksum(JSON.writeValueAsString(content)));
+    }
+
+    /** Like {@link #load}, but logs a failure and returns null. For state that can be rebuilt. */
+    default <T> @Nullable T recall(String name, Class<T> type, DeserializationFeature... without) {
+        try {
+            return load(name, type, without);
+        } catch (IOException e) {
+            LOG.warn("Swarm: cannot read saved state: {}", e.toString());
+            return null;
+        }
+    }
+
+    /**
+     * Like {@link #save}, for state that can be rebuilt; {@return whether that worked} A failure is logged once, until
+     * it works again.
+     */
+    default boolean keep(String name, Object content) {
+        try {
+            save(name, content);
+            FAILING.remove(where(name));
+            return true;
+        } catch (IOException e) {
+            if (FAILING.add(where(name))) {
+                LOG.warn(
+                        "Cannot save {}: {}",
+                        where(name),
+                        e instanceof AccessDeniedException ? "permission denied" : e.getMessage());
+            }
+            return false;
+        }
+    }
+
+    /** {@return a line of text, and its {@link #checksum} on the next} */
+    static byte[] withChecksum(String line) {
+        return (line + "\n" + checksum(line) + "\n").getBytes(StandardCharsets.UTF_8);
+    }
+
+    /** {@return the text that {@link #withChecksum} was given; or all of it if it is a single line, as older agents wrote it} */
+    private String text(String name, byte[] content) throws IOException {
+        String all = new String(content, StandardCharsets.UTF_8);
+        int end = all.indexOf('\n');
+        String line = end < 0 ? all : all.substring(0, end);
+        if (end >= 0 && !Arrays.equals(content, withChecksum(line))) {
+            throw new IOException(where(name) + " is damaged: the checksum is wrong");
+        }
+        return line;
+    }
+
+    /** {@return the SHA-256 of a text, in hexadecimal} */
+    static String checksum(String text) {
+        try {
+            return HexFormat.of()
+                    .formatHex(MessageDigest.getInstance("SHA-256").digest(text.getBytes(StandardCharsets.UTF_8)));
+        } catch (NoSuchAlgorithmException e) {
+            throw new IllegalStateException("every Java platform has SHA-256", e);
+        }
+    }
+
+    /** {@return the files of a directory, which is made when something is written} */
+    static StateFolder in(Path directory) {
+        return new OnDisk(directory);
+    }
+
+    /** The files of a directory, which is made when something is written. */
+    record OnDisk(Path directory) implements StateFolder {
+
+        /** Several times the size of the largest file, the journal. A huge file must not exhaust memory at startup. */
+        private static final int MOST_BYTES = 4 << 20;
+
+        /** Static, because two instances may write to the same file. */
+        private static final Object LOCK = new Object();
+
+        @Override
+        public String where(String name) {
+            return directory.resolve(name).toString();
+        }
+
+        @Override
+        public byte @Nullable [] read(String name) throws IOException {
+            Path file = directory.resolve(name);
+            if (!Files.exists(file)) {
+                return null;
+            }
+            // Opening a FIFO would block.
+            if (!Files.isRegularFile(file)) {
+                throw new IOException(file + " is not a regular file");
+            }
+            try (InputStream in = Files.newInputStream(file)) {
+                byte[] content = in.readNBytes(MOST_BYTES + 1);
+                if (content.length > MOST_BYTES) {
+                    throw new IOException(file + " has more than " + MOST_BYTES + " bytes");
+                }
+                return content;
+            }
+        }
+
+        @Override
+        public void replace(String name, byte[] content) throws IOException {
+            Files.createDirectories(directory);
+            Path temporary = directory.resolve(name + ".tmp");
+            try (FileChannel channel = FileChannel.open(
+                    temporary,
+                    StandardOpenOption.CREATE,
+                    StandardOpenOption.WRITE,
+                    StandardOpenOption.TRUNCATE_EXISTING)) {
+                write(channel, content);
+            }
+            rename(temporary.getFileName().toString(), name);
+        }
+
+        @Override
+        public void append(String name, String line) throws IOException {
+            // Several threads append to the journal.
+            synchronized (LOCK) {
+                Files.createDirectories(directory);
+                Path file = directory.resolve(name);
+                boolean isNew = !Files.exists(file);
+                try (FileChannel channel = FileChannel.open(
+                        file, StandardOpenOption.CREATE, StandardOpenOption.READ, StandardOpenOption.WRITE)) {
+                    long size = channel.size();
+                    ByteBuffer last = ByteBuffer.allocate(1);
+                    boolean torn = size > 0 && channel.read(last, size - 1) == 1 && last.get(0) != '\n';
+                    channel.position(size);
+                    write(channel, ((torn ? "\n" : "") + line + "\n").getBytes(StandardCharsets.UTF_8));
+                }
+                if (isNew) {
+                    sync();
+                }
+            }
+        }
+
+        @Override
+        public long size(String name) throws IOException {
+            Path file = directory.resolve(name);
+            return Files.exists(file) ? Files.size(file) : 0;
+        }
+
+        @Override
+        public void rename(String from, String to) throws IOException {
+            Files.move(
+                    directory.resolve(from),
+                    directory.resolve(to),
+                    StandardCopyOption.REPLACE_EXISTING,
+                    StandardCopyOption.ATOMIC_MOVE);
+            sync();
+        }
+
+        @Override
+        public void delete(String name) throws IOException {
+            Files.deleteIfExists(directory.resolve(name));
+        }
+
+        private void sync() throws IOException {
+            try (FileChannel channel = FileChannel.open(directory, StandardOpenOption.READ)) {
+                channel.force(true);
+            }
+        }
+
+        private static void write(FileChannel channel, byte[] content) throws IOException {
+            ByteBuffer buffer = ByteBuffer.wrap(content);
+            while (buffer.hasRemaining()) {
+                channel.write(buffer);
+            }
+            channel.force(true);
+        }
+    }
+}

@@ -1,0 +1,77 @@
+package dev.holdfast.swarm.journal;
+
+import dev.holdfast.swarm.config.HealConfig;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.random.RandomGenerator;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The force calls made so far, also by earlier runs of the agent, oldest first. Immutable.
+ *
+ * @param calls at most {@link #REMEMBERED}
+ */
+public record ForceAttempts(List<Call> calls) {
+
+    private static final int REMEMBERED = 100;
+
+    /** None. */
+    public static final ForceAttempts NONE = new ForceAttempts(List.of());
+
+    /**
+     * One force call.
+     *
+     * @param atNanos when it ended, on the healer's clock; when it began, if its end is unknown. May lie before the
+     *     origin of the clock
+     * @param result null if its end is unknown, because the agent died meanwhile: counts as a failure
+     * @param pauseNanos the pause after it, before the next may follow; zero after a success
+     */
+    public record Call(long atNanos, @Nullable ForceResult result, long pauseNanos) {}
+
+    /** Copies the list and drops the oldest. */
+    public ForceAttempts {
+        calls = List.copyOf(calls.subList(Math.max(0, calls.size() - REMEMBERED), calls.size()));
+    }
+
+    /** {@return these and one more} */
+    public ForceAttempts with(Call call) {
+        List<Call> all = new ArrayList<>(calls);
+        all.add(call);
+        return new ForceAttempts(all);
+    }
+
+    /** {@return how many calls followed each other within {@code cooldownNanos}, up to now} */
+    public int inARow(long nowNanos, long cooldownNanos) {
+        int count = 0;
+        long next = nowNanos;
+        for (Call call : calls.reversed()) {
+            if (next - call.atNanos() >= cooldownNanos) {
+                break;
+            }
+            count++;
+            next = call.atNanos();
+        }
+        return count;
+    }
+
+    /** {@return how many calls at the end failed, without a success between} */
+    public long failuresInARow() {
+        return calls.reversed().stream()
+                .takeWhile(call -> call.result() == null || call.result() == ForceResult.FAILURE)
+                .count();
+    }
+
+    /** {@return the pause after one more failure} Exponential with jitter, so that two hosts do not retry together. */
+    public long backoff(HealConfig heal, RandomGenerator random) {
+        long failures = failuresInARow() + 1;
+        long min = heal.backoffMin().toNanos();
+        long max = heal.backoffMax().toNanos();
+        long bound = (long) Math.min((double) max, min * Math.pow(2, (double) failures));
+        return min + (bound > min ? random.nextLong(bound - min + 1) : 0);
+    }
+
+    /** {@return the latest call, or null} */
+    public @Nullable Call last() {
+        return calls.isEmpty() ? null : calls.getLast();
+    }
+}

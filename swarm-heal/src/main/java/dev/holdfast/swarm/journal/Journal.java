@@ -1,0 +1,309 @@
+package dev.holdfast.swarm.journal;
+
+import com.fasterxml.jackson.core.JacksonException;
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import dev.holdfast.swarm.api.ApiReply;
+import dev.holdfast.swarm.cluster.Manager;
+import dev.holdfast.swarm.cluster.SwarmState;
+import dev.holdfast.swarm.host.HealClock;
+import dev.holdfast.swarm.host.StateFolder;
+import dev.holdfast.swarm.plan.Action;
+import dev.holdfast.swarm.plan.Plan;
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.time.DateTimeException;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.UUID;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.Supplier;
+import java.util.regex.Pattern;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Records decisions and actions as JSON lines in {@value #FILE}: for operators, and so that attempts, back-off and
+ * cooldown outlive the process. Every line is on disk before the method returns, so that no call is made unrecorded. A
+ * line torn by a crash is skipped. At {@value #ROTATE_AT} bytes the file becomes {@code heal-journal.jsonl.1}. May be
+ * used by several threads.
+ */
+public final class Journal {
+    private static final Logger LOG = LoggerFactory.getLogger(Journal.class);
+
+    /** The file in the state folder. */
+    public static final String FILE = "heal-journal.jsonl";
+
+    private static final int ROTATE_AT = 1 << 20;
+    private static final String OLD = FILE + ".1";
+
+    /** Also splits at the start of an entry, in case the previous line was truncated. */
+    private static final Pattern BEGIN = Pattern.compile("\\n|(?=\\{\"at\":)");
+
+    private final StateFolder folder;
+    private final HealClock clock;
+    private final Map<Action, Long> made = new ConcurrentHashMap<>();
+
+    /** A call that was begun and whose end is not on record. */
+    public record Begun(String id, String subject, Duration age) {}
+
+    /** Opens or continues the journal in that folder. */
+    public Journal(StateFolder folder, HealClock clock) {
+        this.folder = folder;
+        this.clock = clock;
+    }
+
+    /**
+     * Makes a call other than a force, with a line before and after it. Without the first line there is no call,
+     * because limits are counted here.
+     */
+    public ApiReply<String> perform(Plan.Act act, Supplier<ApiReply<String>> call) {
+        String id = begin(act);
+        if (id == null) {
+            return new ApiReply.NotAsked<>();
+        }
+        ApiReply<String> reply = call.get();
+        end(id, act.action(), reply instanceof ApiReply.Ok<String>, reply.text());
+        return reply;
+    }
+
+    /** Like {@link #perform}, but a dry run is only logged. */
+    public void performOrLog(String topic, Plan.Act act, Supplier<ApiReply<String>> call) {
+        if (act.dryRun()) {
+            logChange(topic, Plan.allWell(), act);
+        } else {
+            perform(act, call);
+        }
+    }
+
+    /** {@return the id of a call that is about to be made; null if it can't be recorded} */
+    public @Nullable String begin(Plan.Act act) {
+        String id = UUID.randomUUID().toString();
+        String what = (act.kind() + " " + act.subject()).strip();
+        try {
+            before(id, act, List.of());
+        } catch (IOException e) {
+            LOG.error("Swarm: {} skipped because the journal can't be written: {}", what, e.toString());
+            return null;
+        }
+        made.merge(act.action(), 1L, Long::sum);
+        LOG.warn("Swarm: {}: {} [{}]", what, act.explanation(), act.reasonLabel());
+        return id;
+    }
+
+    public void end(String id, Action action, boolean success, String answer) {
+        after(id, action, success ? ForceResult.SUCCESS : ForceResult.FAILURE, Duration.ZERO, answer);
+        if (success) {
+            LOG.warn("Swarm: {}: {}", action.label(), answer);
+        } else {
+            LOG.error("Swarm: {} failed: {}", action.label(), answer);
+        }
+    }
+
+    /** {@return how many calls went through {@link #begin} in this process} */
+    public Map<Action, Long> made() {
+        return made;
+    }
+
+    /** Logs a plan that differs from the one before it. A call is logged when it is made. */
+    public static void logChange(String topic, Plan before, Plan plan) {
+        if (plan.sameAs(before) || (plan instanceof Plan.Nothing && before instanceof Plan.Nothing)) {
+            return;
+        }
+        if (plan instanceof Plan.Nothing || plan instanceof Plan.Wait) {
+            LOG.info("Swarm, {}: {}: {} [{}]", topic, plan.kind(), plan.explanation(), plan.reasonLabel());
+        } else if (!(plan instanceof Plan.Act act) || act.dryRun()) {
+            LOG.warn("Swarm, {}: {}: {} [{}]", topic, plan.kind(), plan.explanation(), plan.reasonLabel());
+        }
+    }
+
+    /** Records that the engine is about to be called. A force is an {@code attempt} with a {@code result}, anything else {@code before} and {@code after}. */
+    public void before(String id, Plan.Act act, List<Manager> managers) throws IOException {
+        boolean force = act.action() == Action.FORCE;
+        ObjectNode line = line(force ? "attempt" : "before", id)
+                .put("action", act.action().label())
+                .put("subject", act.subject())
+                .put("detail", act.explanation());
+        if (!managers.isEmpty()) {
+            var list = line.putArray("managers");
+            managers.forEach(m -> list.add(m.id() + " " + m.displayName()));
+        }
+        append(line);
+    }
+
+    /**
+     * Records how it ended.
+     *
+     * @param pause before the next force; zero for everything else
+     */
+    public void after(String id, Action action, ForceResult result, Duration pause, String detail) {
+        note(line(action == Action.FORCE ? "result" : "after", id)
+                .put("action", action.label())
+                .put("result", result.label())
+                .put("pauseMillis", pause.toMillis())
+                .put("detail", detail));
+    }
+
+    /** Records that the engine was not called after all. */
+    public void cancelled(String id, String detail) {
+        note(line("result", id).put("result", "cancelled").put("detail", detail));
+    }
+
+    /** Records a decision that differs from the one before. */
+    public void decision(Plan plan, @Nullable SwarmState state) {
+        note(line("decision", "")
+                .put("state", state == null ? "unknown" : state.name())
+                .put("decision", plan.kind())
+                .put("reason", plan.reasonLabel())
+                .put("detail", plan.detail()));
+    }
+
+    /** Records something else, such as an operator's command. */
+    public void note(String event, String detail) {
+        note(line(event, "").put("detail", detail));
+    }
+
+    /** A write failure is only logged. */
+    private void note(ObjectNode line) {
+        try {
+            append(line);
+        } catch (IOException e) {
+            LOG.warn("Swarm: cannot write the journal: {}", e.toString());
+        }
+    }
+
+    /**
+     * The forces on record. Their wall-clock times become times on the healer's clock; one that lies in the future
+     * (the wall clock was set back) counts as just made, which waits longer rather than shorter.
+     *
+     * @param unknownPause the pause after a call whose end is not on record
+     * @throws IOException if a file exists but cannot be read
+     */
+    public synchronized ForceAttempts forces(Duration unknownPause) throws IOException {
+        Map<String, ForceAttempts.Call> calls = new LinkedHashMap<>();
+        for (JsonNode line : lines()) {
+            read(line, calls, unknownPause);
+        }
+        return new ForceAttempts(List.copyOf(calls.values()));
+    }
+
+    /** {@return the last call of that kind, if it has no end on record: the agent died meanwhile} */
+    public @Nullable Begun unfinished(Action action) throws IOException {
+        Begun last = null;
+        Begun previous = null;
+        for (JsonNode line : lines()) {
+            String id = line.path("id").asText("");
+            Duration age = age(line);
+            if (begins(line, action) && age != null) {
+                previous = last;
+                last = new Begun(id, line.path("subject").asText(""), age);
+            } else if (last != null && last.id().equals(id)) {
+                last = line.path("result").asText("").equals("cancelled") ? previous : null;
+            }
+        }
+        return last;
+    }
+
+    private static boolean begins(JsonNode line, Action action) {
+        String event = line.path("event").asText("");
+        return action == Action.FORCE
+                ? event.equals("attempt")
+                : event.equals("before") && line.path("action").asText("").equals(action.label());
+    }
+
+    /**
+     * {@return how many calls of that kind were begun within the time}
+     *
+     * @throws IOException if a file exists but cannot be read
+     */
+    public int begun(Action action, Duration within) throws IOException {
+        int count = 0;
+        for (JsonNode line : lines()) {
+            Duration age = age(line);
+            count += begins(line, action) && age != null && age.compareTo(within) < 0 ? 1 : 0;
+        }
+        return count;
+    }
+
+    /**
+     * The latest lines, oldest first; torn ones are left out.
+     *
+     * @throws IOException if a file exists but cannot be read
+     */
+    public List<String> tail(int count) throws IOException {
+        List<String> all = lines().stream().map(JsonNode::toString).toList();
+        return List.copyOf(all.subList(Math.max(0, all.size() - count), all.size()));
+    }
+
+    private void read(JsonNode line, Map<String, ForceAttempts.Call> calls, Duration unknownPause) {
+        String id = line.path("id").asText("");
+        String event = line.path("event").asText("");
+        Duration age = age(line);
+        if (id.isEmpty() || age == null) {
+            return;
+        }
+        // Capped at about 30 years: enough for every cooldown, and no overflow.
+        long at = clock.nanos() - Math.clamp(age.toSeconds(), 0, 1_000_000_000L) * 1_000_000_000L;
+        if (event.equals("attempt")) {
+            calls.put(id, new ForceAttempts.Call(at, null, unknownPause.toNanos()));
+        } else if (event.equals("result")) {
+            switch (line.path("result").asText("")) {
+                case "cancelled" -> calls.remove(id);
+                case "success" -> calls.put(id, new ForceAttempts.Call(at, ForceResult.SUCCESS, 0));
+                case "network-dead" -> calls.put(id, new ForceAttempts.Call(at, ForceResult.NETWORK_DEAD, 0));
+                case "failure" -> {
+                    long pause = line.path("pauseMillis").asLong(unknownPause.toMillis());
+                    calls.put(id, new ForceAttempts.Call(at, ForceResult.FAILURE, pause * 1_000_000));
+                }
+                default -> {}
+            }
+        }
+    }
+
+    private @Nullable Duration age(JsonNode line) {
+        try {
+            return Duration.between(Instant.parse(line.path("at").asText("")), clock.now());
+        } catch (DateTimeException | ArithmeticException e) {
+            return null;
+        }
+    }
+
+    private synchronized List<JsonNode> lines() throws IOException {
+        List<JsonNode> lines = new ArrayList<>();
+        for (String part : List.of(OLD, FILE)) {
+            byte[] content = folder.read(part);
+            // Decoded leniently: a torn line may end within a character.
+            String text = content == null ? "" : new String(content, StandardCharsets.UTF_8);
+            for (String line : BEGIN.split(text, -1)) {
+                try {
+                    if (StateFolder.JSON.readTree(line) instanceof ObjectNode node) {
+                        lines.add(node);
+                    }
+                } catch (JacksonException _) {
+                    // A torn line is skipped.
+                }
+            }
+        }
+        return lines;
+    }
+
+    private ObjectNode line(String event, String id) {
+        ObjectNode node = StateFolder.JSON
+                .createObjectNode()
+                .put("at", clock.now().toString())
+                .put("event", event);
+        return id.isEmpty() ? node : node.put("id", id);
+    }
+
+    private synchronized void append(ObjectNode line) throws IOException {
+        if (folder.size(FILE) >= ROTATE_AT) {
+            folder.rename(FILE, OLD);
+        }
+        folder.append(FILE, line.toString());
+    }
+}

@@ -1,0 +1,47 @@
+package dev.holdfast.swarm.plan;
+
+import java.util.Collections;
+import java.util.EnumSet;
+import java.util.Set;
+
+/** What Holdfast does to a Swarm. */
+public enum Action implements LabelledEnum {
+    /** A new cluster is forced: this node becomes its only manager. */
+    FORCE,
+    /** The overlay network of this node, which a force has left dead, is started again. */
+    REVIVE_NETWORK,
+    /** Connections between this engine and another are reset, so that they are opened again. */
+    RECONNECT,
+    /** A VXLAN link that the engine left behind is deleted. */
+    REMOVE_LINK,
+    /** One task on this host is stopped, and the Swarm replaces it. */
+    RESTART_TASK,
+    /** The Swarm replaces the tasks of a service, one after the other. */
+    REFRESH_SERVICE,
+    /** The engine of this host is restarted. */
+    RESTART_ENGINE,
+    /** This node leaves its Swarm. */
+    LEAVE,
+    /** This node joins a Swarm. */
+    JOIN,
+    /** A node that joined again gets the labels and the availability that it had. */
+    LABEL,
+    /** This node makes the first Swarm. */
+    INIT,
+    /** A worker becomes a manager. */
+    PROMOTE,
+    /** A manager becomes a worker. */
+    DEMOTE,
+    /** The entry of a node is removed. */
+    REMOVE,
+    /** The tasks of a service are rescheduled. */
+    REBALANCE,
+    /** A locked Swarm is opened. */
+    UNLOCK;
+
+    /** Fixes for services that run but are unreachable. */
+    public static final Set<Action> CURES = Collections.unmodifiableSet(EnumSet.range(REVIVE_NETWORK, RESTART_ENGINE));
+
+    /** Actions that maintain the nodes of a Swarm. */
+    public static final Set<Action> REPAIRS = Collections.unmodifiableSet(EnumSet.range(LEAVE, UNLOCK));
+}

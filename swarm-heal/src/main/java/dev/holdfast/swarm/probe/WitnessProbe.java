@@ -1,0 +1,153 @@
+package dev.holdfast.swarm.probe;
+
+import dev.holdfast.swarm.cluster.Endpoint;
+import dev.holdfast.swarm.config.Witness;
+import dev.holdfast.swarm.host.DefaultGateway;
+import dev.holdfast.swarm.host.LocalAddresses;
+import java.io.IOException;
+import java.net.Inet6Address;
+import java.net.InetAddress;
+import java.net.NetworkInterface;
+import java.net.SocketException;
+import java.time.Duration;
+import java.util.function.BiPredicate;
+import org.jspecify.annotations.Nullable;
+
+/** Probes a witness. */
+@FunctionalInterface
+public interface WitnessProbe {
+
+    /**
+     * Asks once, within about two seconds. Throws nothing: a failure is an outcome. Called from several threads at once.
+     *
+     * @param swarmAddress the address by which the Swarm knows this node: a witness proves something only about the network that it is on;
+     *     null if it is not known
+     */
+    Answer ask(Witness witness, @Nullable InetAddress swarmAddress);
+
+    enum Outcome {
+        /** It answered. */
+        ANSWERED,
+        /** It did not. */
+        SILENT,
+        /** There is nobody to ask: this host has no default gateway. */
+        ABSENT,
+        /** It is an address of this host, which answers even when the host is cut off. */
+        SELF,
+        /** It is reached over another interface than the Swarm, whose network may be cut all the same. */
+        ELSEWHERE
+    }
+
+    /**
+     * An answer.
+     *
+     * @param witness who was asked
+     * @param detail which address, and how it answered or failed
+     */
+    record Answer(Witness witness, Outcome outcome, String detail) {}
+
+    /**
+     * Asks witnesses over the network: a host by ARP if it answers that, otherwise by ICMP echo (which needs root; without,
+     * the JDK tries TCP port 7, where a refusal counts too); a service by TCP.
+     *
+     * @param addresses those of this host, which cannot be witnesses
+     * @param neighbours whether an on-link host answers ARP or neighbour discovery within a time
+     */
+    record NetworkWitnessProbe(LocalAddresses addresses, BiPredicate<InetAddress, Duration> neighbours)
+            implements WitnessProbe {
+
+        private static final Duration TIMEOUT = Duration.ofSeconds(1);
+
+        @Override
+        public Answer ask(Witness witness, @Nullable InetAddress swarmAddress) {
+            InetAddress address = addressOf(witness, swarmAddress);
+            if (address != null && isOwn(address)) {
+                return new Answer(witness, Outcome.SELF, address.getHostAddress() + " is an address of this host");
+            }
+            Answer answer;
+            if (witness instanceof Witness.Tcp(Endpoint endpoint)) {
+                answer = ManagerProbe.TcpManagerProbe.accepts(endpoint, TIMEOUT.multipliedBy(2))
+                        ? new Answer(witness, Outcome.ANSWERED, endpoint + " accepted a connection")
+                        : new Answer(witness, Outcome.SILENT, endpoint + " accepts no connection");
+            } else if (address == null) {
+                return new Answer(
+                        witness,
+                        Outcome.ABSENT,
+                        "this host has no default gateway"
+                                + (swarmAddress == null ? "" : " for " + swarmAddress.getHostAddress()));
+            } else {
+                answer = askHost(witness, address);
+            }
+            return answer.outcome() == Outcome.ANSWERED
+                            && address != null
+                            && swarmAddress != null
+                            && !leadsTo(address, swarmAddress)
+                    ? new Answer(
+                            witness,
+                            Outcome.ELSEWHERE,
+                            answer.detail() + ", but not over the interface of " + swarmAddress.getHostAddress()
+                                    + ", which the Swarm uses: set swarm.heal.witnesses to a host there")
+                    : answer;
+        }
+
+        /** {@return where the witness is now; null without a default gateway, or if its name does not resolve} */
+        public static @Nullable InetAddress addressOf(Witness witness, @Nullable InetAddress swarmAddress) {
+            return switch (witness) {
+                case Witness.Gateway _ ->
+                    (swarmAddress == null
+                                    ? DefaultGateway.defaultRoute()
+                                    : DefaultGateway.defaultRouteFor(swarmAddress))
+                            .map(DefaultGateway.DefaultRoute::gateway)
+                            .orElse(null);
+                case Witness.Host host -> host.address();
+                case Witness.Tcp tcp -> tcp.endpoint().address();
+            };
+        }
+
+        private boolean isOwn(InetAddress address) {
+            NetworkInterface link = linkOf(address);
+            return link != null
+                    ? link.inetAddresses().anyMatch(address::equals)
+                    : address.isLoopbackAddress() || addresses.current().contains(address);
+        }
+
+        /** {@return the interface of a link-local address, otherwise null} Several links can have the same address. */
+        private static @Nullable NetworkInterface linkOf(InetAddress address) {
+            return address instanceof Inet6Address scoped && scoped.isLinkLocalAddress()
+                    ? scoped.getScopedInterface()
+                    : null;
+        }
+
+        private Answer askHost(Witness witness, InetAddress address) {
+            String name = address.getHostAddress();
+            if (neighbours.test(address, TIMEOUT)) {
+                return new Answer(witness, Outcome.ANSWERED, name + " answered ARP");
+            }
+            try {
+                return address.isReachable((int) TIMEOUT.toMillis())
+                        ? new Answer(witness, Outcome.ANSWERED, name + " answered ICMP")
+                        : new Answer(witness, Outcome.SILENT, name + " does not answer");
+            } catch (IOException e) {
+                return new Answer(witness, Outcome.SILENT, name + " cannot be asked: " + e.getMessage());
+            }
+        }
+
+        /**
+         * {@return whether this host sends to {@code target} over the interface that has the address {@code own}} False if
+         * unknown.
+         */
+        static boolean leadsTo(InetAddress target, InetAddress own) {
+            NetworkInterface link = linkOf(target);
+            if (link != null) {
+                return link.inetAddresses().anyMatch(own::equals);
+            }
+            LocalAddresses.Source source = LocalAddresses.ofThisHost().towards(target);
+            try {
+                NetworkInterface home = NetworkInterface.getByInetAddress(own);
+                return source != null && home != null && home.getName().equals(source.interfaceName());
+            } catch (SocketException e) {
+                return false;
+            }
+        }
+    }
+}

@@ -1,0 +1,50 @@
+package dev.holdfast.swarm.host;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.holdfast.swarm.Swarms;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+class DefaultGatewayTest {
+
+    private static final String ROUTES = """
+        Iface\tDestination\tGateway \tFlags\tRefCnt\tUse\tMetric\tMask\t\tMTU\tWindow\tIRTT
+        wlan0\t00000000\t0102000A\t0003\t0\t0\t600\t00000000\t0\t0\t0
+        eth0\t00000000\t0100000A\t0003\t0\t0\t100\t00000000\t0\t0\t0
+        eth0\t0000000A\t00000000\t0001\t0\t0\t100\t00FFFFFF\t0\t0\t0
+        eth1\t00000000\t0900000A\t0003\t0\t0\t10\t000000FF\t0\t0\t0
+        eth2\t00000000\t0900000A\t0203\t0\t0\t1\t00000000\t0\t0\t0
+        """;
+
+    @Test
+    void theGatewayWithTheLowestMetricIsTheDefault() {
+        assertThat(DefaultGateway.ipv4Default(ROUTES))
+                .contains(new DefaultGateway.DefaultRoute("eth0", Swarms.ip("10.0.0.1")));
+    }
+
+    @ParameterizedTest
+    @ValueSource(
+            strings = {
+                "",
+                "Iface Destination Gateway",
+                "eth0\t0000000A\t00000000\t0001\t0\t0\t100\t00FFFFFF\t0\t0\t0",
+                "eth0 00000000 XYZ 0003 0 0 0 00000000",
+                "eth0 00000000 0100000A zz 0 0 0 00000000"
+            })
+    void withoutADefaultRouteThereIsNoGateway(String table) {
+        assertThat(DefaultGateway.ipv4Default(table)).isEmpty();
+        assertThat(DefaultGateway.ipv6Default(table)).isEmpty();
+    }
+
+    @Test
+    void anIpv6GatewayIsFoundUnlessItIsLinkLocalAndItsInterfaceIsGone() {
+        String zeros = "0".repeat(32);
+        String rest = " 00 " + zeros + " 00 %s 00000400 00000001 00000000 00000003 gone0\n";
+        assertThat(DefaultGateway.ipv6Default(zeros + rest.formatted("fd000000000000000000000000000001")))
+                .contains(new DefaultGateway.DefaultRoute("gone0", Swarms.ip("fd00::1")));
+        assertThat(DefaultGateway.ipv6Default(zeros + rest.formatted("fe800000000000000000000000000001")))
+                .isEmpty();
+    }
+}

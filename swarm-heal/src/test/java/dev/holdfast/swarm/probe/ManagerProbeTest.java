@@ -1,0 +1,47 @@
+package dev.holdfast.swarm.probe;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.holdfast.swarm.cluster.Endpoint;
+import dev.holdfast.swarm.probe.ManagerProbe.TcpManagerProbe;
+import java.io.IOException;
+import java.net.InetAddress;
+import java.net.ServerSocket;
+import org.junit.jupiter.api.Test;
+
+class ManagerProbeTest {
+
+    @Test
+    void aListeningPortAnswersAndAClosedOneDoesNot() throws IOException {
+        ManagerProbe probe = new TcpManagerProbe();
+        int port;
+        try (ServerSocket server = new ServerSocket(0, 5, InetAddress.getLoopbackAddress())) {
+            port = server.getLocalPort();
+            assertThat(probe.answers(new Endpoint("127.0.0.1", port))).isTrue();
+        }
+        assertThat(probe.answers(new Endpoint("127.0.0.1", port))).isFalse();
+    }
+
+    @Test
+    void whatListensHereIsKnownWithoutAConnection() throws IOException {
+        ManagerProbe probe = new TcpManagerProbe();
+        int port;
+        try (ServerSocket server = new ServerSocket(0, 5, InetAddress.getLoopbackAddress())) {
+            port = server.getLocalPort();
+            assertThat(probe.listensHere(new Endpoint("203.0.113.1", port))).isTrue();
+        }
+        assertThat(probe.listensHere(new Endpoint("127.0.0.1", port))).isFalse();
+    }
+
+    @Test
+    void aRefusedConnectionIsNoHiddenManager() throws IOException {
+        int port;
+        try (ServerSocket server = new ServerSocket(0, 5, InetAddress.getLoopbackAddress())) {
+            port = server.getLocalPort();
+            assertThat(new TcpManagerProbe(_ -> true).ask(new Endpoint("127.0.0.1", port)))
+                    .isEqualTo(ManagerProbe.Outcome.ANSWERS);
+        }
+        assertThat(new TcpManagerProbe(_ -> true).ask(new Endpoint("127.0.0.1", port)))
+                .isEqualTo(ManagerProbe.Outcome.SILENT);
+    }
+}
