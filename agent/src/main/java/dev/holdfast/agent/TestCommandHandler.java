@@ -4,6 +4,7 @@ import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.JsonNodeFactory;
 import com.fasterxml.jackson.databind.node.ObjectNode;
+import dev.holdfast.agent.status.ProblemKind;
 import dev.holdfast.swarm.cluster.CheckResult;
 import dev.holdfast.swarm.cluster.ServiceList;
 import dev.holdfast.swarm.cluster.SwarmNode;
@@ -57,7 +58,8 @@ final class TestCommandHandler {
         long deadline = System.nanoTime() + FRESH_WITHIN.toNanos();
         ObjectNode answer = JsonNodeFactory.instance.objectNode();
         ArrayNode checks = answer.putArray("checks");
-        List<JsonNode> others = others(cluster);
+        ObjectNode all = cluster.status();
+        List<JsonNode> others = others(all);
         Map<String, JsonNode> asked = askToCheck(others, peers);
         boolean known = false;
         if (seen.isPresent()) {
@@ -86,7 +88,7 @@ final class TestCommandHandler {
         Predicate<JsonNode> pending = agent -> agent.at(CHECKED_AT).equals(asked.get(name(agent)));
         while (others.stream().anyMatch(pending) && deadline - System.nanoTime() > 0) {
             Thread.sleep(POLL);
-            List<JsonNode> latest = others(cluster);
+            List<JsonNode> latest = others(cluster.status());
             // One lost reply must not turn an agent that has answered into a silent one.
             others = others.stream()
                     .map(before -> latest.stream()
@@ -106,6 +108,13 @@ final class TestCommandHandler {
         if (seen.isPresent()) {
             addNodesWithoutAgent(checks, seen.get(), others);
         }
+        for (JsonNode agent : all.path("agents")) {
+            agent.at("/status/problems")
+                    .valueStream()
+                    .filter(problem -> problem.path("code").asText().equals(ProblemKind.TASK_FROZEN.label()))
+                    .forEach(frozen ->
+                            add(checks, false, name(agent), frozen.path("text").asText()));
+        }
         boolean whole =
                 checks.valueStream().allMatch(check -> check.path("good").asBoolean());
         boolean complete = known
@@ -114,8 +123,8 @@ final class TestCommandHandler {
     }
 
     /** The first agent is this one. */
-    private static List<JsonNode> others(Cluster cluster) throws InterruptedException {
-        return cluster.status().path("agents").valueStream().skip(1).toList();
+    private static List<JsonNode> others(ObjectNode all) {
+        return all.path("agents").valueStream().skip(1).toList();
     }
 
     private static String name(JsonNode agent) {

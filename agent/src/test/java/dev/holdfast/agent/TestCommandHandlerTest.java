@@ -65,6 +65,19 @@ class TestCommandHandlerTest {
     }
 
     @Test
+    void aFrozenTaskOnAnyHostIsAFault() throws Exception {
+        ObjectNode all = (ObjectNode) new ObjectMapper().readTree("""
+                {"agents":[{}, {"status":{"node":"b","swarm":{},
+                 "problems":[{"code":"task-frozen","text":"db is frozen"}, {"code":"clock-skew"}]}}]}""");
+        ObjectNode answer = TestCommandHandler.run(() -> all, Optional.empty(), NO_ENGINE, null);
+        assertThat(answer.path("checks")
+                        .valueStream()
+                        .filter(check -> !check.path("good").asBoolean()))
+                .extracting(check -> check.path("from").asText())
+                .containsExactly("this host", "b");
+    }
+
+    @Test
     void aNodeWithoutAnAgentIsNamed() throws Exception {
         List<SwarmNode> nodes = Stream.of("a", "b", "c")
                 .map(id -> new SwarmNode(id, "host-" + id, "worker", "active", "ready", "10.0.0.1", 1, Set.of(), null))

@@ -49,6 +49,26 @@ enum SickNetwork implements SwarmTrial.Story {
             trial.assertForces(0);
         }
     },
+    /** A bridge or a VPN on its host takes the routes to the other managers, but not the one to the gateway. */
+    DIVERTED("leader's host routes the others into a bridge") {
+        @Override
+        public void tell(SwarmTrial trial) {
+            Dockerd leader = trial.manager(1);
+            Host host = leader.host();
+            host.exec("ip", "link", "add", "overlap", "up", "type", "bridge");
+            // Its network contains the others' addresses, so ARP may ask there too.
+            host.exec("ip", "address", "add", "10.77.9.1/20", "dev", "overlap");
+            for (Dockerd other : trial.managersBut(List.of(leader))) {
+                host.exec("ip", "route", "add", other.host().address(), "dev", "overlap");
+            }
+            trial.agent(leader).awaitRefusal("manager-hidden", SwarmTrial.RAFT);
+            trial.giveForcesTheirTime();
+            trial.assertForces(0);
+            host.exec("ip", "link", "delete", "overlap");
+            mended(trial);
+            trial.assertForces(0);
+        }
+    },
     /** The cable of the leader's host is cut for 5 s and mended for 5 s, for three minutes. */
     FLAPPING("leader's host comes and goes each 5 s for 3 min") {
         private static final Duration LASTS = Duration.ofMinutes(3);

@@ -2,6 +2,7 @@ package dev.holdfast.swarm;
 
 import static dev.holdfast.swarm.SwarmHealer.LOG;
 
+import dev.holdfast.swarm.cluster.AdvertiseAddress;
 import dev.holdfast.swarm.cluster.Endpoint;
 import dev.holdfast.swarm.cluster.Manager;
 import dev.holdfast.swarm.cluster.RaftMembership;
@@ -101,7 +102,7 @@ final class EvidenceGatherer {
                 .distinct()
                 .toList();
         Map<Endpoint, Probe> probes = new HashMap<>();
-        endpoints.forEach(e -> probes.put(e, probe(e, agents)));
+        endpoints.forEach(e -> probes.put(e, probe(e, witnesses.isEmpty() ? null : swarmAddress, agents)));
         List<CompletableFuture<WitnessProbe.Answer>> answers = witnesses.stream()
                 .map(w -> start(() -> ports.witnesses().ask(w, swarmAddress)))
                 .toList();
@@ -117,12 +118,24 @@ final class EvidenceGatherer {
         latest = new Evidence(started, sightings, hidden.keySet(), heard);
     }
 
-    private Probe probe(Endpoint endpoint, List<String> agents) {
+    private Probe probe(Endpoint endpoint, @Nullable InetAddress own, List<String> agents) {
         Peers peers = ports.peers();
         Map<String, CompletableFuture<PeerReply>> asked = new LinkedHashMap<>();
         agents.forEach(agent ->
                 asked.put(agent, start(() -> peers.ask(agent, new PeerRequest.Reach(endpoint), REACH_WITHIN))));
-        return new Probe(start(() -> ports.managers().ask(endpoint)), asked);
+        return new Probe(start(() -> ask(endpoint, own)), asked);
+    }
+
+    /** A witness proves only that the Swarm's interface works. Silence on another way, such as a bridge or a VPN, proves nothing. */
+    private ManagerProbe.Outcome ask(Endpoint manager, @Nullable InetAddress own) {
+        ManagerProbe.Outcome outcome = ports.managers().ask(manager);
+        InetAddress address = AdvertiseAddress.literal(manager.host());
+        return outcome == ManagerProbe.Outcome.SILENT
+                        && own != null
+                        && address != null
+                        && ports.addresses().isDiverted(address, own)
+                ? ManagerProbe.Outcome.HIDDEN
+                : outcome;
     }
 
     private void take(Endpoint endpoint, Probe probe, long started) {

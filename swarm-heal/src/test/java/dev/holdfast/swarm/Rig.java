@@ -82,6 +82,8 @@ final class Rig implements HealListener {
     /** Whether the node's part of the overlay networks is alive. */
     boolean networkAlive = true;
 
+    boolean diverted;
+
     ApiReply<String> commandResult = new ApiReply.Ok<>("done");
 
     /** What was run on this host. */
@@ -181,6 +183,11 @@ final class Rig implements HealListener {
                             @Override
                             public Set<InetAddress> current() {
                                 return Set.copyOf(local);
+                            }
+
+                            @Override
+                            public boolean isDiverted(InetAddress other, InetAddress own) {
+                                return diverted;
                             }
 
                             @Override

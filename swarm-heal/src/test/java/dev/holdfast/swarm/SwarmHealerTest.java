@@ -44,6 +44,21 @@ class SwarmHealerTest {
     Path stateDir;
 
     @Test
+    void managersBehindARouteIntoAnotherInterfaceAreNotCountedAsLost() throws IOException {
+        Rig rig = new Rig(stateDir);
+        rig.runSeconds(30);
+        rig.master();
+        rig.diverted = true;
+        rig.engine = () -> Swarms.noLeader(2);
+        rig.runSeconds(600);
+        assertThat(rig.forced).isEmpty();
+        assertThat(rig.healer.status().plan().reasonLabel()).isEqualTo("manager-hidden");
+        rig.diverted = false;
+        rig.runSeconds(60);
+        assertThat(rig.forced).hasSize(1);
+    }
+
+    @Test
     void twoManagersThatLoseTheLeaderAreHealedByExactlyOneForce() throws IOException {
         Rig rig = new Rig(stateDir);
         rig.runSeconds(30);

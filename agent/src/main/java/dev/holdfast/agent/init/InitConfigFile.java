@@ -162,11 +162,16 @@ public record InitConfigFile(
     }
 
     private String following() {
+        String later = !docker ? "" : """
+
+                    # As soon as this node is in a Swarm, remove the next #. Otherwise the address stays here when Docker is down.
+                    #track.swarm = on
+                """;
         return inSwarm ? """
 
                     # The address leaves a node whose Docker is down, or that is drained or not ready.
                     track.swarm = on
-                """ : """
+                """ : later + """
 
                     # A node that comes back takes the address again within seconds. If its services need longer to start:
                     #preempt-delay = 1m

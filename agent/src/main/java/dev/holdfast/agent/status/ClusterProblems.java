@@ -14,6 +14,7 @@ import java.util.EnumSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.function.BinaryOperator;
@@ -85,6 +86,11 @@ public final class ClusterProblems {
         ArrayNode addresses = all.putArray("addresses");
         shared.forEach(each -> write(each, addresses.addObject()));
         Problem.write(new ClusterProblems(all, now).find(shared), problems);
+        Optional<String> seesLeader = all.path("agents")
+                .valueStream()
+                .filter(agent -> agent.at("/status/swarm/leader").isTextual())
+                .map(SharedAddresses::hostName)
+                .findFirst();
         for (JsonNode agent : all.path("agents")) {
             boolean isHere = agent.path("address").asText().equals("this host");
             String host = agent.path("status").path("node").asText();
@@ -96,6 +102,14 @@ public final class ClusterProblems {
                         ObjectNode told = problems.addObject().put("host", host);
                         for (String field : List.of("code", "severity", "subject", "text")) {
                             told.put(field, problem.path(field).asText());
+                        }
+                        if (seesLeader.isPresent()
+                                && problem.path("code").asText().equals(ProblemKind.SWARM_NO_LEADER.label())) {
+                            told.put("subject", host)
+                                    .put(
+                                            "text",
+                                            host + " has no contact with the Swarm's leader, which " + seesLeader.get()
+                                                    + " sees");
                         }
                         // Users paste the remedy into a shell, so it must come from this host.
                         told.put(

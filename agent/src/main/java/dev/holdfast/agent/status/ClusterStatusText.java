@@ -148,10 +148,44 @@ public final class ClusterStatusText {
 
     /** Prefers the MASTER's view, because the MASTER heals. */
     private static void swarm(StringBuilder text, List<JsonNode> agents) {
-        agents.stream()
-                .map(agent -> agent.path("status").path("swarm"))
-                .filter(swarm -> swarm.path("enabled").asBoolean())
-                .min(Comparator.comparing(swarm -> !swarm.path("master").asBoolean()))
-                .ifPresent(swarm -> HostStatusText.swarmInShort(text.append('\n'), swarm));
+        JsonNode viewer = agents.stream()
+                .filter(agent -> agent.at("/status/swarm/enabled").asBoolean())
+                .min(Comparator.comparing(
+                        agent -> !agent.at("/status/swarm/master").asBoolean()))
+                .orElse(null);
+        if (viewer == null) {
+            return;
+        }
+        JsonNode swarm = viewer.at("/status/swarm");
+        text.append(
+                        swarm.path("leader").isTextual()
+                                ? "\nSwarm: leader " + swarm.path("leader").asText()
+                                : "\nSwarm, as " + SharedAddresses.hostName(viewer) + " sees it: "
+                                        + swarm.path("state").asText("not checked yet"))
+                .append('\n');
+        if (!swarm.path("plan").asText("nothing-to-do").equals("nothing-to-do")) {
+            text.append("  now: " + swarm.path("explanation").asText() + "; more: sudo holdfast heal status\n");
+        }
+        String silent = agents.stream()
+                .filter(agent -> !agent.has("status") && !agent.has("alive") && isReachedManager(agent, swarm))
+                .map(SharedAddresses::hostName)
+                .collect(Collectors.joining(" and "));
+        if (silent.isEmpty()) {
+            HostStatusText.spare(text, swarm);
+        } else {
+            text.append("  this may be out of date: the agent of " + silent
+                    + " does not respond, and Docker needs up to 45 s to notice a lost manager\n");
+        }
+    }
+
+    private static boolean isReachedManager(JsonNode agent, JsonNode swarm) {
+        return swarm.path("leader").isTextual()
+                && swarm.path("managers")
+                        .valueStream()
+                        .filter(manager -> manager.path("reachability").asText().equals("reachable"))
+                        .anyMatch(manager -> manager.path("endpoint")
+                                        .asText()
+                                        .startsWith(agent.path("address").asText() + ":")
+                                || manager.path("hostname").asText().equals(SharedAddresses.hostName(agent)));
     }
 }

@@ -7,6 +7,8 @@ import dev.holdfast.swarm.cluster.CheckResult;
 import dev.holdfast.swarm.cluster.Manager;
 import dev.holdfast.swarm.cluster.SwarmState;
 import dev.holdfast.swarm.condition.BrokenNodeDiagnosis;
+import dev.holdfast.swarm.managers.ManagersStatus;
+import dev.holdfast.swarm.once.OnceKeeper;
 import dev.holdfast.swarm.services.ServiceHealth;
 import dev.holdfast.vrrp.engine.spec.VipAddress;
 import dev.holdfast.vrrp.engine.status.InstanceStatus;
@@ -55,6 +57,8 @@ public final class HostProblems {
             ProblemKind.DOCKER_DOWN,
             ProblemKind.SWARM_NODE_SICK,
             ProblemKind.SERVICES_NOT_WHOLE,
+            ProblemKind.TASK_FROZEN,
+            ProblemKind.TASK_NOT_GUARDED,
             ProblemKind.NO_MANAGER_MAY_FAIL);
 
     private final AgentStatus status;
@@ -81,6 +85,7 @@ public final class HostProblems {
                     "sudo ss -ltnp 'sport = :9651'");
         }
         status.swarm().ifPresent(found::swarm);
+        status.managers().ifPresent(managers -> managers.tasks().forEach(found::once));
         return found.problems.stream()
                 .sorted(Comparator.comparing(problem -> problem.kind().severity()))
                 .toList();
@@ -198,8 +203,12 @@ public final class HostProblems {
             add(
                     ProblemKind.DOCKER_DOWN,
                     status.node(),
-                    "Docker does not answer on " + status.node(),
-                    "systemctl status docker");
+                    "Docker does not answer on " + status.node()
+                            + (swarm.master()
+                                    ? ", which is MASTER: no other host heals the Swarm meanwhile. With track.swarm = on, the address would leave"
+                                    : ""),
+                    "systemctl status docker"
+                            + (swarm.master() ? "   # to move the address now: sudo holdfast handover" : ""));
         }
         ServiceHealth services = swarm.services();
         if (services != null) {
@@ -217,6 +226,18 @@ public final class HostProblems {
                             "sudo holdfast test"));
         }
         managers(swarm);
+    }
+
+    private void once(ManagersStatus.Task task) {
+        if (task.task() == ManagersStatus.MaintenanceTask.ONCE
+                && !task.plan().equals(OnceKeeper.State.RUNNING.label())) {
+            boolean frozen = task.plan().equals(OnceKeeper.State.FROZEN.label());
+            add(
+                    frozen ? ProblemKind.TASK_FROZEN : ProblemKind.TASK_NOT_GUARDED,
+                    status.node(),
+                    "on " + status.node() + ", " + task.explanation() + (frozen ? "" : "; it could run twice"),
+                    "sudo holdfast heal status");
+        }
     }
 
     /** Warns if one more failure loses the quorum. A Swarm with a single manager gets no warning, because that is obvious. */

@@ -187,22 +187,6 @@ public final class HostStatusText {
         }
     }
 
-    /** The leader or the Swarm's state, what healing does, and how many managers may fail. */
-    static void swarmInShort(StringBuilder text, JsonNode swarm) {
-        text.append("Swarm: ")
-                .append(
-                        swarm.path("leader").isTextual()
-                                ? "leader " + swarm.path("leader").asText()
-                                : swarm.path("state").asText("not checked yet"))
-                .append('\n');
-        if (!swarm.path("plan").asText("nothing-to-do").equals("nothing-to-do")) {
-            text.append("  now: ")
-                    .append(swarm.path("explanation").asText())
-                    .append("; more: sudo holdfast heal status\n");
-        }
-        spare(text, swarm);
-    }
-
     private static void swarm(StringBuilder text, JsonNode swarm) {
         if (!swarm.path("enabled").asBoolean()) {
             text.append("\nSwarm: not watched (swarm.enabled is false)\n");
@@ -245,7 +229,7 @@ public final class HostStatusText {
     }
 
     /** How many managers may still fail; a majority of them must stay up. */
-    private static void spare(StringBuilder text, JsonNode swarm) {
+    static void spare(StringBuilder text, JsonNode swarm) {
         JsonNode managers = swarm.path("managers");
         if (!swarm.path("leader").isTextual() || managers.isEmpty()) {
             return;

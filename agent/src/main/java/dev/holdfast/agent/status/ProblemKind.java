@@ -49,6 +49,10 @@ public enum ProblemKind {
     SWARM_NODE_SICK(Severity.ERROR),
     /** Services lack tasks, or clients can't reach them. */
     SERVICES_NOT_WHOLE(Severity.ERROR),
+    /** A task that must not run twice is frozen, so its clients get no answer. */
+    TASK_FROZEN(Severity.ERROR),
+    /** A task that must not run twice would not be frozen in a cut. */
+    TASK_NOT_GUARDED(Severity.WARNING),
     /** The configuration file does not exist. */
     CONFIGURATION_MISSING(Severity.ERROR),
     /** The configuration holds a password, and others may read it. */

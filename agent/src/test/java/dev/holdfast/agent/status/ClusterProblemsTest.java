@@ -170,4 +170,30 @@ class ClusterProblemsTest {
                 .anyMatch(remedy -> remedy.endsWith("forget 10.0.0.2"))
                 .noneMatch(remedy -> remedy.endsWith("forget 10.0.0.3"));
     }
+
+    private static ObjectNode swarm(String here, String other) throws Exception {
+        return ClusterProblems.addTo((ObjectNode) JSON.readTree("""
+                {"agents": [{"address": "this host", "status": {"node": "a", "swarm": %s}}, %s]}""".formatted(here, other)), NOW);
+    }
+
+    @Test
+    void aHostThatIsCutOffDoesNotSpeakForTheSwarm() throws Exception {
+        ObjectNode all = swarm("{\"enabled\": true, \"leader\": \"a\"}", """
+                {"status": {"node": "b", "swarm": {"enabled": true, "master": true, "state": "NO_LEADER"},
+                 "problems": [{"code": "swarm-no-leader", "severity": "error", "subject": "swarm", "text": "the Swarm has no leader"}]}}""");
+        assertThat(ClusterStatusText.of(all, Clock.systemUTC()))
+                .contains("b has no contact with the Swarm's leader, which a sees", "Swarm, as b sees it: NO_LEADER")
+                .doesNotContain("the Swarm has no leader");
+    }
+
+    @Test
+    void aSilentManagerDoesNotCountAsASpare() throws Exception {
+        ObjectNode all = swarm("""
+                {"enabled": true, "leader": "b", "managers": [{"reachability": "reachable"}, {"reachability": "reachable"},
+                 {"endpoint": "10.0.0.2:2377", "hostname": "b", "reachability": "reachable"}]}""", """
+                {"address": "10.0.0.2", "node": "b", "error": "no answer"}""");
+        assertThat(ClusterStatusText.of(all, Clock.systemUTC()))
+                .contains("may be out of date", "agent of b")
+                .doesNotContain("managers that may fail");
+    }
 }

@@ -6,16 +6,22 @@ import dev.holdfast.agent.notify.HookCounters;
 import dev.holdfast.config.report.ConfigWarning;
 import dev.holdfast.config.report.ConfigWarning.WarningReason;
 import dev.holdfast.config.report.Position;
+import dev.holdfast.swarm.managers.ManagersConfig;
+import dev.holdfast.swarm.managers.ManagersStatus;
 import dev.holdfast.vrrp.engine.status.EngineStatus;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
 /** What an agent calls wrong with its own host; the engine's part is in the tests on hosts. */
 class HostProblemsTest {
     private static AgentStatus status(
-            AgentStatus.Configuration configuration, List<HookCounters.Totals.Failing> failing, boolean httpOpen) {
+            AgentStatus.Configuration configuration,
+            List<HookCounters.Totals.Failing> failing,
+            boolean httpOpen,
+            ManagersStatus.Task... tasks) {
         return new AgentStatus(
                 "a",
                 "1",
@@ -26,7 +32,7 @@ class HostProblemsTest {
                 List.of(),
                 new HookCounters.Totals(Map.of(), Map.of(), Map.of(), failing),
                 Optional.empty(),
-                Optional.empty(),
+                Optional.of(new ManagersStatus(ManagersConfig.MaintenanceMode.OFF, 0, List.of(tasks), Map.of())),
                 PeersStatus.OFF,
                 new AgentStatus.ProcessCounters(0, 0, 0, 0, 0, httpOpen, Map.of()),
                 List.of());
@@ -57,5 +63,16 @@ class HostProblemsTest {
         assertThat(HostProblems.of(
                         status(new AgentStatus.Configuration("h.conf", List.of(), Optional.empty()), List.of(), true)))
                 .isEmpty();
+    }
+
+    @Test
+    void aTaskThatIsFrozenOrNotGuardedIsAProblem() {
+        ManagersStatus.Task[] tasks = Stream.of("running", "not-guarded", "frozen")
+                .map(state -> new ManagersStatus.Task(ManagersStatus.MaintenanceTask.ONCE, state, "", "db: why", null))
+                .toArray(ManagersStatus.Task[]::new);
+        assertThat(HostProblems.of(status(
+                        new AgentStatus.Configuration("h.conf", List.of(), Optional.empty()), List.of(), true, tasks)))
+                .extracting(problem -> problem.kind().label())
+                .containsExactly("task-frozen", "task-not-guarded");
     }
 }

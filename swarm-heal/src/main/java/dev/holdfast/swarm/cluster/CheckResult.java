@@ -25,7 +25,7 @@ public record CheckResult(Kind kind, String subject, String target, boolean good
         PORT,
         /** Does a port that is published on every node answer on this one, while it does on others. */
         MESH,
-        /** Does a container of this host find any name. */
+        /** Does a container of this host work: it is not paused, and finds a name. */
         CONTAINER,
         /** Does a name lead to the tasks that run, and to no others. */
         NAME,

@@ -48,7 +48,12 @@ public record SwarmService(
 
     /** {@return whether two tasks must never run at the same time} */
     public boolean once() {
-        return "true".equals(labels.get("holdfast.once"));
+        return isOn(labels.getOrDefault("holdfast.once", ""));
+    }
+
+    /** {@return whether the value of a label means yes} */
+    public static boolean isOn(String label) {
+        return label.matches("(?i)true|yes|on|1");
     }
 
     /** {@return whether tasks of it are meant to run all the time} */

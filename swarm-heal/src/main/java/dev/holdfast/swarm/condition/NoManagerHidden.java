@@ -8,13 +8,13 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * If a host answers but its raft port is blocked, a firewall (perhaps on this host) may hide a running manager. A
- * stopped engine would refuse the connection.
+ * stopped engine would refuse the connection. A route that leaves the Swarm's interface hides a manager too.
  */
 final class NoManagerHidden implements OverridableCondition {
 
     @Override
     public String sentence() {
-        return "No firewall can be hiding a quorum of managers.";
+        return "No firewall or route can be hiding a quorum of managers.";
     }
 
     @Override

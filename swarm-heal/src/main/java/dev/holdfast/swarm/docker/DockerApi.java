@@ -11,6 +11,7 @@ import com.github.dockerjava.httpclient5.ApacheDockerHttpClient;
 import com.github.dockerjava.transport.DockerHttpClient;
 import dev.holdfast.swarm.api.ApiReply;
 import dev.holdfast.swarm.cluster.ConnectionFault;
+import dev.holdfast.swarm.cluster.SwarmService;
 import dev.holdfast.swarm.cluster.TaskContainer;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
@@ -176,7 +177,7 @@ final class DockerApi implements AutoCloseable {
                             text(labels, "com.docker.swarm.service.id"),
                             text(labels, "com.docker.swarm.service.name"),
                             text(labels, "com.docker.swarm.node.id"),
-                            text(labels, "holdfast.once").equals("true"),
+                            SwarmService.isOn(text(labels, "holdfast.once")),
                             text(container, "State").equals("paused"));
                 }));
     }

@@ -7,6 +7,7 @@ import static dev.holdfast.swarm.docker.DockerApi.text;
 import com.fasterxml.jackson.databind.JsonNode;
 import dev.holdfast.swarm.api.ApiReply;
 import dev.holdfast.swarm.cluster.Endpoint;
+import dev.holdfast.swarm.cluster.SwarmService;
 import dev.holdfast.swarm.cluster.TaskContainer;
 import dev.holdfast.swarm.once.OnceEngine;
 import dev.holdfast.swarm.peer.TaskAssignments;
@@ -58,8 +59,9 @@ public final class DockerOnceEngine implements OnceEngine {
     @Override
     public @Nullable TaskAssignments ask(String nodeId) {
         Map<String, String> services = value(api.get(
-                "/services" + filter("label", LABEL + "=true"),
+                "/services" + filter("label", LABEL),
                 list -> items(list, service -> service).stream()
+                        .filter(service -> SwarmService.isOn(text(service.at("/Spec/Labels"), LABEL)))
                         .collect(Collectors.toMap(
                                 service -> text(service, "ID"), service -> text(service.path("Spec"), "Name")))));
         Long heartbeat = services == null
@@ -88,23 +90,25 @@ public final class DockerOnceEngine implements OnceEngine {
         Map<String, Long> followed = new HashMap<>();
         Map<String, List<Task>> others = new HashMap<>();
         for (Task old : tasks) {
-            if (old.isWanted() || ENDED.contains(old.state()) || old.slot() == 0) {
+            if (old.isWanted() || ENDED.contains(old.state())) {
                 continue;
             }
-            others
+            List<Task> wanted = others
                     .computeIfAbsent(old.service(), id -> Objects.requireNonNullElse(tasksOf("service", id), List.of()))
                     .stream()
                     .filter(next -> next.slot() == old.slot() && next.isWanted())
-                    .forEach(next -> {
-                        if (next.runs()) {
-                            replaced.add(old.id());
-                        } else {
-                            // If the leader considers the task ended or had lost the node, it waits only for the
-                            // restart delay. A lost node that returned has a newer update time.
-                            boolean waits = old.runs() && known.changed().isBefore(next.created());
-                            followed.put(old.id(), waits ? PATIENCE_FOR_OLD : next.delayMillis());
-                        }
-                    });
+                    .toList();
+            // The tasks of a global service replace each other only if it has a single one.
+            wanted.stream().filter(_ -> old.slot() != 0 || wanted.size() == 1).forEach(next -> {
+                if (next.runs()) {
+                    replaced.add(old.id());
+                } else {
+                    // If the leader considers the task ended or had lost the node, it waits only for the
+                    // restart delay. A lost node that returned has a newer update time.
+                    boolean waits = old.runs() && known.changed().isBefore(next.created());
+                    followed.put(old.id(), waits ? PATIENCE_FOR_OLD : next.delayMillis());
+                }
+            });
         }
         return new TaskAssignments(
                 known.state(),

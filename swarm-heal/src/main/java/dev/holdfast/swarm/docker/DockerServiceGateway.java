@@ -194,7 +194,7 @@ public final class DockerServiceGateway implements ServiceGateway {
                 .properties()
                 .forEach(label -> labels.put(label.getKey(), label.getValue().asText("")));
         // The label also counts where only the containers have it.
-        if (text(spec.at("/TaskTemplate/ContainerSpec/Labels"), "holdfast.once").equals("true")) {
+        if (SwarmService.isOn(text(spec.at("/TaskTemplate/ContainerSpec/Labels"), "holdfast.once"))) {
             labels.put("holdfast.once", "true");
         }
         List<SwarmService.PublishedPort> ports = new ArrayList<>();

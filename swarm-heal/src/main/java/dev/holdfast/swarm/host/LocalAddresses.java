@@ -31,6 +31,14 @@ public interface LocalAddresses {
     }
 
     /**
+     * {@return whether this host has no route to the other one, or one that leaves the interface of {@code own}} False if
+     * no interface has that address.
+     */
+    default boolean isDiverted(InetAddress other, InetAddress own) {
+        return false;
+    }
+
+    /**
      * {@return the source that replaces a lost address, or null} An address does not count as lost if there is no route
      * yet, or if it looks like a NAT address, as in most clouds.
      */
@@ -51,6 +59,17 @@ public interface LocalAddresses {
                             .collect(Collectors.toUnmodifiableSet());
                 } catch (SocketException e) {
                     return Set.of();
+                }
+            }
+
+            @Override
+            public boolean isDiverted(InetAddress other, InetAddress own) {
+                try {
+                    NetworkInterface home = NetworkInterface.getByInetAddress(own);
+                    Source way = towards(other);
+                    return home != null && (way == null || !way.interfaceName().equals(home.getName()));
+                } catch (SocketException e) {
+                    return true;
                 }
             }
 

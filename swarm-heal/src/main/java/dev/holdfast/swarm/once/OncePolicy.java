@@ -7,6 +7,8 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.function.Predicate;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -88,7 +90,13 @@ final class OncePolicy {
             long asked, @Nullable TaskAssignments word, List<TaskContainer> running, Predicate<TaskContainer> frozen) {
         ready = word != null && word.isReady() ? ready + 1 : 0;
         if (word != null) {
-            services = word.services().keySet();
+            // The task of a removed service stays guarded while it ends: the service may be created again at once.
+            services = Stream.concat(
+                            word.services().keySet().stream(),
+                            running.stream()
+                                    .filter(task -> services.contains(task.serviceId()) && !isWanted(task, word))
+                                    .map(TaskContainer::serviceId))
+                    .collect(Collectors.toSet());
             ending.keySet().retainAll(word.followed().keySet());
             word.followed().forEach((id, millis) -> ending.putIfAbsent(id, heard + millis - TO_END));
             heard = asked;

@@ -78,7 +78,7 @@ public enum Reason implements LabelledEnum {
     /** A manager is known, but not where to reach it, or it was not asked. */
     MANAGER_NOT_PROBED("not every known manager could be asked"),
     MANAGER_HIDDEN(
-            "the host of a manager answers and its port is silent: a firewall may be hiding managers that have a leader"),
+            "a firewall or a route may be hiding managers that have a leader: their host answers, or ip route get shows another interface than the Swarm's"),
     /** The fault is on this node. */
     QUORUM_WITHOUT_US("the other managers are a quorum without this node"),
     QUORUM_STILL_POSSIBLE("enough managers answer to elect a leader without force"),

@@ -27,7 +27,7 @@ public interface ManagerProbe {
         /** Nobody listens there, or there is no such host. */
         SILENT,
         /**
-         * A firewall seems to drop or reject the connection, so the manager may be running.
+         * A firewall or a route seems to keep the connection away, so the manager may be running.
          */
         HIDDEN
     }

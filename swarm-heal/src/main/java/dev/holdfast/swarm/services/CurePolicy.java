@@ -128,7 +128,7 @@ public final class CurePolicy {
         if (until - nowNanos > 0) {
             return new Plan.Wait(Reason.SETTLING, check.text(), until);
         }
-        if (!fault.worked()) {
+        if (!fault.worked() || (action == Action.REFRESH_SERVICE && isBetweenHosts(health, begun))) {
             return network
                     ? new Plan.Refuse(
                             Reason.NETWORK_DEAD, "restarting the engine did not help; see journalctl -u docker")
@@ -150,6 +150,15 @@ public final class CurePolicy {
         Reason reason = network ? Reason.NETWORK_DEAD : Reason.NOT_REACHED;
         return new Plan.Act(
                 action, task ? check.target() : check.subject(), reason, check.text(), mode == HealMode.OBSERVE);
+    }
+
+    /** Names travel by gossip, so no refresh helps while a node's gossip port is blocked. Nor does a second one where the first did not. */
+    private static boolean isBetweenHosts(ServiceHealth health, ToIntFunction<Action> begun) {
+        return health.faults().stream().anyMatch(fault -> switch (fault.check().kind()) {
+            case OVERLAY -> true;
+            case NAME -> !fault.worked() && begun.applyAsInt(Action.REFRESH_SERVICE) > 0;
+            default -> false;
+        });
     }
 
     private static boolean isCurable(CheckResult check, String here) {

@@ -105,6 +105,16 @@ final class InContainerCheck {
                 .sorted(Comparator.comparing(inside -> inside.container().container()))
                 .toList();
         List<CheckResult> checks = new ArrayList<>();
+        // The kernel still accepts connections and answers pings for a paused container.
+        running.stream()
+                .filter(TaskContainer::paused)
+                .map(task -> CheckResult.of(
+                        CheckResult.Kind.CONTAINER,
+                        task.serviceId(),
+                        false,
+                        "a task of %s is paused; docker unpause %.12s resumes it"
+                                .formatted(task.service(), task.container())))
+                .forEach(checks::add);
         Set<String> asked = new HashSet<>();
         Set<String> done = new HashSet<>();
         int failures = 0;

@@ -91,7 +91,7 @@ public final class ServiceCheck {
                 .collect(Collectors.toSet());
         asked.forEach((check, answer) -> {
             boolean good = answer.exceptionally(_ -> false).join();
-            String text = check.text() + (good ? ": answers" : ": does not answer");
+            String text = check.text() + (good ? ": accepts connections" : ": does not answer");
             // If the port answers nowhere, the mesh is not the cause.
             CheckResult.Kind kind = check.kind() == CheckResult.Kind.MESH && !reached.contains(publishedPort(check))
                     ? CheckResult.Kind.PORT
@@ -160,6 +160,10 @@ public final class ServiceCheck {
         boolean failing = ordered > 0
                 && own.stream()
                         .filter(task -> task.hasFailedSince(now.minus(LATELY)))
+                        // A host that boots rejects a task or misses its container. That is no crash of the service.
+                        .filter(task -> running < wanted
+                                || !(task.state().equals("rejected")
+                                        || task.message().startsWith("No such container")))
                         .collect(Collectors.groupingBy(SwarmTask::place, Collectors.counting()))
                         .values()
                         .stream()

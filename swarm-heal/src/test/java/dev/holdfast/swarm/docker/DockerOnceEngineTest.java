@@ -31,7 +31,10 @@ class DockerOnceEngineTest {
     /** Answers by path, or by path and filter. What is not here is refused as by an engine without a leader. */
     private final Map<String, String> answers = new TreeMap<>(Map.of(
             "/services",
-            "[{\"ID\":\"db\",\"Spec\":{\"Name\":\"db\"}}]",
+            """
+            [{"ID":"db","Spec":{"Name":"db","Labels":{"holdfast.once":"True"}}},
+             {"ID":"web","Spec":{"Name":"web","Labels":{"holdfast.once":"false"}}}]
+            """,
             "/swarm",
             "{\"Spec\":{\"Dispatcher\":{\"HeartbeatPeriod\":5000000000}}}",
             "/nodes/n1",
@@ -99,6 +102,16 @@ class DockerOnceEngineTest {
                         Map.of("updated", 60_000L, "misplaced", 3_000L, "lost", 5_000L),
                         Map.of("db", "db"),
                         5_000));
+    }
+
+    @Test
+    void theOnlyTaskOfAGlobalServiceIsReplacedOnAnotherNode() {
+        String task = """
+                {"ID":"%s","ServiceID":"log","DesiredState":"running","Status":{"State":"running"}}""";
+        answers.put("/tasks{\"service\":[\"log\"]}", "[" + task.formatted("a") + "]");
+        assertThat(engine.ask("n1")).isNotNull().returns(List.of("old", "everywhere"), TaskAssignments::replaced);
+        answers.put("/tasks{\"service\":[\"log\"]}", "[" + task.formatted("a") + "," + task.formatted("b") + "]");
+        assertThat(engine.ask("n1")).isNotNull().returns(List.of("old"), TaskAssignments::replaced);
     }
 
     @Test

@@ -21,6 +21,8 @@ import java.util.Map;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** On a worker, which can't ask the leader: the agents beside the managers m1 and m2 do it. A third agent says that it is beside m1, too. */
 class OnceKeeperTest {
@@ -36,6 +38,7 @@ class OnceKeeperTest {
     private @Nullable TaskAssignments lie;
     private List<String> guarded = List.of();
     private boolean started = true;
+    private boolean containerLabel = true;
     private boolean isManager;
     private boolean hasLeader = true;
     private String state = "ready";
@@ -186,7 +189,18 @@ class OnceKeeperTest {
     }
 
     @Test
-    void endsAtOnceWhenItsServiceWasMadeAnew() {
+    void isLetGoWhenItsServiceLosesTheLabel() {
+        containerLabel = false;
+        lookAfter(0);
+        services = Map.of();
+        lookAfter(1_000);
+        assertThat(guarded).isEmpty();
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {true, false})
+    void endsAtOnceWhenItsServiceWasMadeAnew(boolean labelled) {
+        containerLabel = labelled;
         lookAfter(0);
         services = Map.of();
         wanted = List.of();
@@ -219,7 +233,9 @@ class OnceKeeperTest {
     private final class Worker implements OnceEngine {
         @Override
         public List<TaskContainer> tasks() {
-            return started ? List.of(new TaskContainer("db", "task", "db", "db", "worker", true, false)) : List.of();
+            return started
+                    ? List.of(new TaskContainer("db", "task", "db", "db", "worker", containerLabel, false))
+                    : List.of();
         }
 
         @Override

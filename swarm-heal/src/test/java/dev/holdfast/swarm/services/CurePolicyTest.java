@@ -79,6 +79,22 @@ class CurePolicyTest {
                 .isEqualTo(what);
     }
 
+    @ParameterizedTest
+    @CsvSource(textBlock = """
+            # fault,      beside, worked, begun, plan or reason
+            NAME,        OVERLAY,   true,     0, no-cure
+            MESH@m1:80,  OVERLAY,   true,     0, no-cure
+            NAME,           NAME,  false,     1, no-cure
+            NAME,           NAME,  false,     0, not-reached
+            LOCAL_TASK@c1, OVERLAY, true,     0, not-reached
+            """)
+    void noServiceIsRefreshedWhileTheNetworkBetweenTheHostsMayBeAtFault(
+            String kind, String beside, boolean worked, int begun, String reason) {
+        Plan plan = decide(
+                HealMode.GUARDED, true, begun, managers("reachable"), fault(kind, 90, true), fault(beside, 90, worked));
+        assertThat(plan.reasonLabel()).isEqualTo(reason);
+    }
+
     @Test
     void oneTaskIsRestartedBeforeAllAre() {
         assertThat(decide(

@@ -83,6 +83,15 @@ class InContainerCheckTest {
         assertThat(asked).containsExactly(List.of("web", "db", "10.0.1.3", "10.0.1.4", "10.0.1.7"));
     }
 
+    /** The kernel still accepts connections and answers pings for it. */
+    @Test
+    void aPausedContainerIsAFault() {
+        here.add(new TaskContainer("c2", "db1", "db", "db", "n1", false, true));
+        assertThat(faults(found("web", "10.0.1.3", "10.0.1.4"), "asked"))
+                .extracting(CheckResult::text)
+                .containsExactly("a task of db is paused; docker unpause c2 resumes it");
+    }
+
     @Test
     void imagesWithoutAShellDoNotEndTheSearchForOneThatHasIt() {
         for (int i = 2; i <= 4; i++) {
@@ -177,8 +186,10 @@ class InContainerCheckTest {
         assertThat(faults("name web", "name db")).as("cut off").isEmpty();
         here.set(0, new TaskContainer("c1", "web1", "web", "web", "n1", false, true));
         asked.clear();
-        assertThat(faults("asked")).isEmpty();
-        assertThat(asked).as("a frozen container").isEmpty();
+        assertThat(faults("asked"))
+                .singleElement()
+                .matches(check -> check.text().contains("is paused"));
+        assertThat(asked).as("a paused container").isEmpty();
     }
 
     @Test

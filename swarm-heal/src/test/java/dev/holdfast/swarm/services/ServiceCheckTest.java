@@ -46,6 +46,15 @@ class ServiceCheckTest {
     }
 
     @Test
+    void whatAHostReportsAfterAPowerLossIsNoLoop() {
+        task("shutdown", "failed", 30, "task: non-zero exit (255)");
+        task("shutdown", "failed", 25, "No such container: web.1.x");
+        task("shutdown", "rejected", 20, "cannot create a swarm scoped network when swarm is not active");
+        task("running", "running", 1, "");
+        assertThat(checked(1)).containsExactly("good: web 1/1");
+    }
+
+    @Test
     void severalThatFailedAtTheSameTimeAreNoLoop() {
         task("shutdown", "failed", 20, "");
         task("running", "running", 1, "");
