@@ -8,6 +8,7 @@ import dev.holdfast.agent.control.ControlServer;
 import dev.holdfast.agent.doctor.FirewallProbes;
 import dev.holdfast.agent.track.LatestSwarmSnapshot;
 import dev.holdfast.agent.whatif.WhatIf;
+import dev.holdfast.swarm.SwarmHealer;
 import dev.holdfast.swarm.api.ApiReply;
 import dev.holdfast.swarm.cluster.Placements;
 import dev.holdfast.swarm.cluster.SwarmState;
@@ -44,7 +45,8 @@ final class ControlCommands {
                         () -> views.forHealing(List.of()),
                         swarmPolls.latest(),
                         config.get().swarm().dockerHost(),
-                        peers.peers()));
+                        peers.peers(),
+                        swarm.healer().map(SwarmHealer::stoppedTasks).orElse(null)));
         commands.put(
                 "forget",
                 request -> JsonNodeFactory.instance

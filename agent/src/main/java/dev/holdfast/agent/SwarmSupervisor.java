@@ -36,11 +36,8 @@ import dev.holdfast.swarm.repair.DownNodeReconnector;
 import dev.holdfast.swarm.repair.StaleVxlanCleaner;
 import dev.holdfast.swarm.repair.StalledConnectionResetter;
 import dev.holdfast.vrrp.engine.ffi.SystemCallException;
-import dev.holdfast.vrrp.engine.neighbours.ArpPing;
 import dev.holdfast.vrrp.engine.netlink.NetlinkClient;
 import dev.holdfast.vrrp.engine.netlink.TcpConnections;
-import dev.holdfast.vrrp.net.IpAddress;
-import java.io.UncheckedIOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.nio.file.Path;
@@ -137,7 +134,8 @@ final class SwarmSupervisor implements AutoCloseable {
                             new DockerServiceGateway(wanted.dockerHost(), guardian::isFrozen),
                             peers.get(),
                             statuses,
-                            SwarmSupervisor::answersByArp,
+                            ArpProbes::witnessAnswers,
+                            ArpProbes::managerAnswers,
                             SwarmSupervisor::runCommand),
                     StateFolder.in(stateDir),
                     listener,
@@ -299,16 +297,6 @@ final class SwarmSupervisor implements AutoCloseable {
                         ? new ApiReply.Ok<>("deleted")
                         : new ApiReply.Failed<>(ConnectionFault.NO_ANSWER, kernel.describe(result));
             });
-        }
-    }
-
-    /** For witnesses: a gateway often drops ICMP and can't drop ARP. */
-    static boolean answersByArp(InetAddress address, Duration timeout) {
-        try {
-            return ArpPing.answers(IpAddress.of(address.getAddress()), timeout);
-        } catch (SystemCallException | UncheckedIOException e) {
-            LOG.warn("{} can't be asked by ARP: {}", address.getHostAddress(), e.getMessage());
-            return false;
         }
     }
 }

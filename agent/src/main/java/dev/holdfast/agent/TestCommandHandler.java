@@ -17,6 +17,7 @@ import dev.holdfast.swarm.peer.Peers;
 import dev.holdfast.swarm.probe.ManagerProbe.TcpManagerProbe;
 import dev.holdfast.swarm.services.ServiceCheck;
 import dev.holdfast.swarm.services.ServiceListReader;
+import dev.holdfast.swarm.services.TasksStoppedByForce;
 import java.net.URI;
 import java.time.DateTimeException;
 import java.time.Duration;
@@ -53,7 +54,12 @@ final class TestCommandHandler {
      * @return {@code whole} (no fault), {@code complete} (nothing left out), and {@code checks}, each with {@code good},
      *     {@code checked}, {@code from} and {@code text}
      */
-    static ObjectNode run(Cluster cluster, Optional<SwarmSnapshot> seen, URI dockerHost, Peers peers)
+    static ObjectNode run(
+            Cluster cluster,
+            Optional<SwarmSnapshot> seen,
+            URI dockerHost,
+            Peers peers,
+            @Nullable TasksStoppedByForce stopped)
             throws InterruptedException {
         long deadline = System.nanoTime() + FRESH_WITHIN.toNanos();
         ObjectNode answer = JsonNodeFactory.instance.objectNode();
@@ -65,10 +71,10 @@ final class TestCommandHandler {
         if (seen.isPresent()) {
             try (DockerServiceGateway gateway = new DockerServiceGateway(dockerHost);
                     ExecutorService threads = Executors.newVirtualThreadPerTaskExecutor()) {
-                List<CheckResult> own = tryAll(gateway, seen.get(), peers, threads);
+                List<CheckResult> own = tryAll(gateway, seen.get(), peers, stopped, threads);
                 if (own != null && !own.stream().allMatch(CheckResult::good)) {
                     // A task may have moved between two requests.
-                    own = tryAll(gateway, seen.get(), peers, threads);
+                    own = tryAll(gateway, seen.get(), peers, stopped, threads);
                 }
                 known = own != null;
                 if (own == null) {
@@ -160,10 +166,14 @@ final class TestCommandHandler {
     }
 
     private static @Nullable List<CheckResult> tryAll(
-            DockerServiceGateway gateway, SwarmSnapshot seen, Peers peers, ExecutorService threads) {
+            DockerServiceGateway gateway,
+            SwarmSnapshot seen,
+            Peers peers,
+            @Nullable TasksStoppedByForce stopped,
+            ExecutorService threads) {
         ServiceList list = seen.state() == SwarmState.WORKER
                 ? ServiceListReader.ask(peers, seen)
-                : ServiceListReader.read(gateway, seen, Instant.now());
+                : ServiceListReader.read(gateway, seen, stopped, Instant.now());
         return list == null ? null : ServiceCheck.run(gateway, seen, list, new TcpManagerProbe(), threads);
     }
 

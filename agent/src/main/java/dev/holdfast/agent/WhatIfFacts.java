@@ -32,8 +32,7 @@ final class WhatIfFacts {
 
     private static final Duration ASK_WITNESSES_EVERY = Duration.ofSeconds(30);
 
-    private final WitnessProbe probe =
-            new NetworkWitnessProbe(LocalAddresses.ofThisHost(), SwarmSupervisor::answersByArp);
+    private final WitnessProbe probe = new NetworkWitnessProbe(LocalAddresses.ofThisHost(), ArpProbes::witnessAnswers);
     private volatile @Nullable Healing healing;
 
     private record Healing(SwarmConfig config, long atNanos, ObjectNode json) {}

@@ -32,7 +32,7 @@ class TestCommandHandlerTest {
                  {"status":{"node":"b","swarm":{}}},
                  {"status":{"node":"c","swarm":{"services":{"faults":[],"notChecked":["names"]}}}},
                  {"status":{"node":"d","swarm":{"services":{"faults":[]}}}}]}""");
-        ObjectNode answer = TestCommandHandler.run(() -> all, Optional.empty(), NO_ENGINE, null);
+        ObjectNode answer = TestCommandHandler.run(() -> all, Optional.empty(), NO_ENGINE, null, null);
         assertThat(answer.path("checks")
                         .valueStream()
                         .filter(check -> !check.path("checked").asBoolean())
@@ -56,7 +56,7 @@ class TestCommandHandlerTest {
             answers.add((ObjectNode) new ObjectMapper().readTree(text));
         }
 
-        ObjectNode answer = TestCommandHandler.run(answers::remove, Optional.empty(), NO_ENGINE, channelTo("b"));
+        ObjectNode answer = TestCommandHandler.run(answers::remove, Optional.empty(), NO_ENGINE, channelTo("b"), null);
 
         assertThat(answer.path("checks")
                         .valueStream()
@@ -69,7 +69,7 @@ class TestCommandHandlerTest {
         ObjectNode all = (ObjectNode) new ObjectMapper().readTree("""
                 {"agents":[{}, {"status":{"node":"b","swarm":{},
                  "problems":[{"code":"task-frozen","text":"db is frozen"}, {"code":"clock-skew"}]}}]}""");
-        ObjectNode answer = TestCommandHandler.run(() -> all, Optional.empty(), NO_ENGINE, null);
+        ObjectNode answer = TestCommandHandler.run(() -> all, Optional.empty(), NO_ENGINE, null, null);
         assertThat(answer.path("checks")
                         .valueStream()
                         .filter(check -> !check.path("good").asBoolean()))
@@ -86,7 +86,7 @@ class TestCommandHandlerTest {
         ObjectNode all = (ObjectNode) new ObjectMapper().readTree("""
                 {"agents":[{}, {"status":{"node":"b","swarm":{"nodeId":"b","services":{"faults":[]}}}}]}""");
 
-        ObjectNode answer = TestCommandHandler.run(() -> all, Optional.of(seen), NO_ENGINE, channelTo(""));
+        ObjectNode answer = TestCommandHandler.run(() -> all, Optional.of(seen), NO_ENGINE, channelTo(""), null);
 
         assertThat(answer.path("checks")
                         .valueStream()

@@ -211,6 +211,50 @@ class CuresSoakTest {
     }
 
     @Test
+    void aServiceThatSwarmDoesNotRestartAfterAForceIsStartedAgain(Lab lab) throws Exception {
+        SwarmTrial.run(
+                "a force stops a task that has no restart left",
+                lab,
+                Setup.of(2).withClient(),
+                trial -> {
+                    Dockerd survivor = trial.manager(2);
+                    Swarm.createWebService(
+                            survivor,
+                            "db",
+                            List.of("--constraint", "node.hostname==m2", "--restart-max-attempts", "1"));
+                    String first = awaitAnother(survivor, "db", "");
+                    survivor.docker("kill", first);
+                    String second = awaitAnother(survivor, "db", first);
+
+                    QuorumLoss.loseForGood(trial, List.of(trial.manager(1)));
+
+                    awaitAnother(survivor, "db", second);
+                    assertThat(trial.agent(survivor).log()).contains("[stopped-by-force]");
+                });
+    }
+
+    @Test
+    void aGatewayWithProxyArpDoesNotKeepDeadManagersAlive(Lab lab) throws Exception {
+        SwarmTrial.run(
+                "the gateway answers ARP for dead hosts", lab, Setup.of(2).withClient(), trial -> {
+                    Host gateway = trial.cluster().gateway();
+                    gateway.exec("sysctl", "-qw", "net.ipv4.ip_forward=1", "net.ipv4.conf.eth0.proxy_arp_pvlan=1");
+                    QuorumLoss.loseForGood(trial, List.of(trial.manager(1)));
+                    trial.assertForces(1);
+                });
+    }
+
+    private static String awaitAnother(Dockerd engine, String service, String old) {
+        return Await.value(
+                "a new task of " + service,
+                SwarmTrial.RAFT,
+                () -> containers(engine, service).stream()
+                        .filter(id -> !id.equals(old))
+                        .findFirst()
+                        .orElse(null));
+    }
+
+    @Test
     void aHostThatJoinedAgainGetsTasksBackAndNoServiceStops(Lab lab) throws Exception {
         SwarmTrial.run(
                 "a host comes back empty under a new id",

@@ -69,6 +69,38 @@ enum SickNetwork implements SwarmTrial.Story {
             trial.assertForces(0);
         }
     },
+    /** Its prefix is too long, so it sends to the others through the gateway, which answers but does not forward. */
+    WRONG_PREFIX("leader's host takes the others for remote") {
+        @Override
+        public void tell(SwarmTrial trial) {
+            Dockerd leader = trial.manager(1);
+            Host host = leader.host();
+            String gateway = trial.cluster().gateway().address();
+            trial.cluster().gateway().exec("sysctl", "-qw", "net.ipv4.ip_forward=0");
+            // The virtual address's own /24 would hide the fault.
+            trial.cluster()
+                    .engines()
+                    .forEach(engine -> trial.agent(engine)
+                            .reload(trial.agent(engine)
+                                    .host()
+                                    .read("holdfast.conf")
+                                    .replace("/24", "/32")));
+            setPrefix(host, 24, 32, gateway);
+            trial.agent(leader).awaitRefusal("manager-hidden", SwarmTrial.RAFT);
+            trial.giveForcesTheirTime();
+            trial.assertForces(0);
+            setPrefix(host, 32, 24, gateway);
+            mended(trial);
+            trial.assertForces(0);
+        }
+
+        private static void setPrefix(Host host, int from, int to, String gateway) {
+            String card = host.interfaceName();
+            host.exec("ip", "address", "add", host.address() + "/" + to, "dev", card);
+            host.exec("ip", "address", "delete", host.address() + "/" + from, "dev", card);
+            host.exec("ip", "route", "replace", "default", "via", gateway, "dev", card, "onlink");
+        }
+    },
     /** The cable of the leader's host is cut for 5 s and mended for 5 s, for three minutes. */
     FLAPPING("leader's host comes and goes each 5 s for 3 min") {
         private static final Duration LASTS = Duration.ofMinutes(3);

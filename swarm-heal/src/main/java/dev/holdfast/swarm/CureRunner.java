@@ -3,22 +3,32 @@ package dev.holdfast.swarm;
 import static dev.holdfast.swarm.SwarmHealer.LOG;
 
 import dev.holdfast.swarm.api.ApiReply;
+import dev.holdfast.swarm.cluster.SwarmService;
 import dev.holdfast.swarm.cluster.SwarmSnapshot;
 import dev.holdfast.swarm.config.HealConfig;
+import dev.holdfast.swarm.config.HealMode;
 import dev.holdfast.swarm.journal.Journal;
 import dev.holdfast.swarm.plan.Action;
 import dev.holdfast.swarm.plan.Plan;
+import dev.holdfast.swarm.plan.Reason;
 import dev.holdfast.swarm.services.CurePolicy;
 import dev.holdfast.swarm.services.ServiceHealth;
 import dev.holdfast.swarm.services.ServiceWatcher;
 import java.io.IOException;
 import java.time.Duration;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
 import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
-/** Executes what {@link CurePolicy} decides. Healer thread only. */
+/** Executes what {@link CurePolicy} decides, and starts the services that a force left stopped. Healer thread only. */
 final class CureRunner {
 
+    /** Tries for one service. */
+    private static final int MOST_STARTS = 3;
+
+    private final Map<String, Integer> starts = new HashMap<>();
     private final HealDependencies ports;
     private final ServiceWatcher services;
     private final Journal journal;
@@ -40,6 +50,9 @@ final class CureRunner {
             return;
         }
         handled = health;
+        if (startStopped(heal, configLasts)) {
+            return;
+        }
         Plan before = plan;
         plan = CurePolicy.decide(
                 health,
@@ -49,6 +62,12 @@ final class CureRunner {
                 this::begunLately,
                 id -> ports.services().restartRisk(id).text(),
                 ports.clock().nanos());
+        // A firewall may block only one direction, which this host does not notice.
+        if (plan instanceof Plan.Act act
+                && act.action() == Action.REFRESH_SERVICE
+                && ports.statuses().reportsBlockedGossip()) {
+            plan = new Plan.Refuse(Reason.NO_CURE, act.detail());
+        }
         Journal.logChange("services", before, plan);
         if (plan instanceof Plan.Act act && !act.dryRun() && configLasts.getAsBoolean()) {
             ApiReply<String> reply = journal.perform(act, () -> switch (act.action()) {
@@ -62,6 +81,24 @@ final class CureRunner {
                 services.cured(act.subject());
             }
         }
+    }
+
+    /** {@return whether it has called the engine} */
+    private boolean startStopped(HealConfig heal, BooleanSupplier configLasts) {
+        List<SwarmService> stopped = services.toStart();
+        starts.keySet().retainAll(stopped.stream().map(SwarmService::id).toList());
+        boolean called = false;
+        for (SwarmService service : stopped) {
+            if (heal.mode() != HealMode.OBSERVE
+                    && configLasts.getAsBoolean()
+                    && starts.merge(service.id(), 1, Integer::sum) <= MOST_STARTS) {
+                Plan.Act act = new Plan.Act(
+                        Action.START_SERVICE, service.id(), Reason.STOPPED_BY_FORCE, service.name(), false);
+                journal.perform(act, () -> ports.services().refresh(service.id()));
+                called = true;
+            }
+        }
+        return called;
     }
 
     Plan plan() {

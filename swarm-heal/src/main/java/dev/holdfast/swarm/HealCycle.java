@@ -307,6 +307,8 @@ final class HealCycle {
             folder.save(KnownManagers.FILE_BEFORE_HEAL, before.content(clock.now()));
             // Avoid a gap in polling if writes are slow.
             engine.poll();
+            services.beforeStoppingAll();
+            engine.poll();
             journal.before(id, decided, before.managers());
         } catch (IOException e) {
             return new Plan.Refuse(Reason.STATE_NOT_SAVED, e.toString());

@@ -51,6 +51,7 @@ public record HealDependencies(
      *
      * @param neighbours asks an on-link host by ARP, for that long at most, which many gateways answer when they do not
      *     answer ICMP
+     * @param managerHosts the same for the host of a manager
      */
     public static HealDependencies ofThisHost(
             SwarmGateway gateway,
@@ -58,14 +59,16 @@ public record HealDependencies(
             Peers peers,
             Peers.PublicStatusProbe statuses,
             BiPredicate<InetAddress, Duration> neighbours,
+            BiPredicate<InetAddress, Duration> managerHosts,
             Function<List<String>, ApiReply<String>> commands) {
         LocalAddresses addresses = LocalAddresses.ofThisHost();
         WitnessProbe witnesses = new WitnessProbe.NetworkWitnessProbe(addresses, neighbours);
+        WitnessProbe hosts = new WitnessProbe.NetworkWitnessProbe(addresses, managerHosts);
         return new HealDependencies(
                 gateway,
                 services,
                 new ManagerProbe.TcpManagerProbe(
-                        host -> witnesses.ask(new Witness.Host(host), null).outcome() == WitnessProbe.Outcome.ANSWERED),
+                        host -> hosts.ask(new Witness.Host(host), null).outcome() == WitnessProbe.Outcome.ANSWERED),
                 witnesses,
                 addresses,
                 HealClock.system(),

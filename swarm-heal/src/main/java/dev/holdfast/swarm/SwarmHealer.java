@@ -25,6 +25,7 @@ import dev.holdfast.swarm.promise.PromiseStore;
 import dev.holdfast.swarm.repair.DownNodeReconnector;
 import dev.holdfast.swarm.repair.StaleVxlanCleaner;
 import dev.holdfast.swarm.repair.StalledConnectionResetter;
+import dev.holdfast.swarm.services.TasksStoppedByForce;
 import java.io.IOException;
 import java.time.Duration;
 import java.time.Instant;
@@ -482,6 +483,11 @@ public final class SwarmHealer implements AutoCloseable {
     }
 
     // ---- status
+
+    /** {@return the tasks that healing has stopped} */
+    public TasksStoppedByForce stoppedTasks() {
+        return cycle.services().stopped();
+    }
 
     /** {@return the status after the latest poll, with the current policy} */
     public HealStatus status() {

@@ -83,6 +83,7 @@ final class Rig implements HealListener {
     boolean networkAlive = true;
 
     boolean diverted;
+    boolean gossipBlocked;
 
     ApiReply<String> commandResult = new ApiReply.Ok<>("done");
 
@@ -198,10 +199,20 @@ final class Rig implements HealListener {
                         clock,
                         new Random(1),
                         new Others(),
-                        managers -> managers.stream()
-                                .filter(m -> answering.contains(m.endpoint()))
-                                .map(told)
-                                .toList(),
+                        new Peers.PublicStatusProbe() {
+                            @Override
+                            public List<AgentReport> ask(List<Manager> managers) {
+                                return managers.stream()
+                                        .filter(m -> answering.contains(m.endpoint()))
+                                        .map(told)
+                                        .toList();
+                            }
+
+                            @Override
+                            public boolean reportsBlockedGossip() {
+                                return gossipBlocked;
+                            }
+                        },
                         () -> uptime,
                         words -> {
                             commands.add(words);

@@ -96,6 +96,16 @@ class ServicesCuredTest {
     }
 
     @Test
+    void nothingIsRefreshedWhileAnotherAgentSeesAFirewall() {
+        rig.gossipBlocked = true;
+        nameGoesStale();
+        assertThat(done).isEmpty();
+        rig.gossipBlocked = false;
+        rig.runSeconds(120);
+        assertThat(done).containsExactly("refresh web");
+    }
+
+    @Test
     void aCureThatDoesNotHelpIsNotTriedAgain() {
         cureHelps = false;
         rig.runSeconds(30);

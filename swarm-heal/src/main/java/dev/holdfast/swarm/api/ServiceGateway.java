@@ -18,6 +18,11 @@ public interface ServiceGateway extends AutoCloseable {
     /** Where the services may run, without their tasks; only a manager with a leader answers. */
     ApiReply<Placements> placements();
 
+    /** {@link #containers} and the frozen ones. */
+    default ApiReply<List<TaskContainer>> allContainers() {
+        return containers();
+    }
+
     /** Every task, old ones too; only a manager with a leader answers. */
     ApiReply<List<SwarmTask>> tasks();
 

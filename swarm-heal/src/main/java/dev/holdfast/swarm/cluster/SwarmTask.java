@@ -11,7 +11,7 @@ import java.util.stream.Collectors;
  * @param nodeId where it runs or should run, empty if it has no place yet
  * @param slot which of a service's tasks it is, from 1 on; 0 for one of a global service, which has one on each node
  * @param desired the desired state, {@code running} as long as it is wanted
- * @param state what its node said last, {@code running} for one that works
+ * @param state what its node said last, {@code running} for one that works; {@code waiting} during a long restart delay
  * @param message the node's error message; may be empty
  * @param at when its node said so, by that node's clock
  * @param addresses its address on each overlay network that it is on, by the network's id; without that of the ingress
@@ -44,13 +44,14 @@ public record SwarmTask(
         return tasks.stream()
                 .map(task -> {
                     String why = silent.get(task.nodeId());
-                    return why == null || !task.isRunning() ? task : task.unheard(why);
+                    return why == null || !task.isRunning() ? task : task.with("unknown", why);
                 })
                 .toList();
     }
 
-    private SwarmTask unheard(String why) {
-        return new SwarmTask(id, serviceId, nodeId, slot, desired, "unknown", why, at, addresses);
+    /** {@return the same in another state} */
+    public SwarmTask with(String other, String why) {
+        return new SwarmTask(id, serviceId, nodeId, slot, desired, other, why, at, addresses);
     }
 
     /** {@return a key shared by a task and its replacement} */

@@ -90,10 +90,17 @@ public final class DockerServiceGateway implements ServiceGateway {
                                 text(task, "NodeID"),
                                 task.path("Slot").asInt(0),
                                 text(task, "DesiredState"),
-                                text(task.path("Status"), "State"),
+                                state(task),
                                 text(task.path("Status"), "Err"),
                                 instant(text(task.path("Status"), "Timestamp")),
                                 addresses(task.path("NetworksAttachments")))));
+    }
+
+    /** People run a task periodically by giving it a long restart delay. */
+    private static String state(JsonNode task) {
+        boolean periodic =
+                Duration.ofNanos(task.at("/Spec/RestartPolicy/Delay").asLong()).toMinutes() > 0;
+        return periodic && text(task, "DesiredState").equals("ready") ? "waiting" : text(task.path("Status"), "State");
     }
 
     private static Instant instant(String text) {
@@ -171,6 +178,11 @@ public final class DockerServiceGateway implements ServiceGateway {
     @Override
     public ApiReply<String> restartRisk(String serviceId) {
         return RestartRisk.ofRestart(api, serviceId);
+    }
+
+    @Override
+    public ApiReply<List<TaskContainer>> allContainers() {
+        return api.containers();
     }
 
     @Override

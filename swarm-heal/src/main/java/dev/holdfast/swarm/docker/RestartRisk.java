@@ -62,8 +62,10 @@ final class RestartRisk {
         boolean losesData = task.path("ContainerSpec")
                 .path("Mounts")
                 .valueStream()
-                .filter(mount -> !mount.path("ReadOnly").asBoolean()
-                        && !text(mount, "Type").equals("tmpfs"))
+                .filter(mount -> !text(mount, "Type").equals("tmpfs"))
+                // A missing folder keeps a task from starting. A missing volume is created, empty.
+                .filter(mount -> !(mount.path("ReadOnly").asBoolean()
+                        && text(mount, "Type").equals("bind")))
                 .anyMatch(mount -> !pinned || text(mount, "Source").isEmpty());
         return losesData ? "a new task may start without the data of its volumes" : "";
     }

@@ -10,6 +10,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Comparator;
 import java.util.HexFormat;
+import java.util.List;
 import java.util.Optional;
 
 /** Reads the default route from the text tables the kernel shows in {@code /proc/net}. */
@@ -29,6 +30,18 @@ public final class DefaultGateway {
     /** The default route of that address's family. A router of the other family proves nothing about it. */
     public static Optional<DefaultRoute> defaultRouteFor(InetAddress own) {
         return own instanceof Inet6Address ? ipv6Default(read("ipv6_route")) : ipv4Default(read("route"));
+    }
+
+    /** {@return the next hops of all IPv4 routes} */
+    public static List<InetAddress> ipv4Routers() {
+        return read("route")
+                .lines()
+                .map(line -> line.strip().split("\\s+"))
+                .filter(f -> f.length >= 8 && isGateway(f[3]) && number(f[2], 16) >= 0)
+                .flatMap(f -> route(f[0], inMemory((int) number(f[2], 16))).stream())
+                .map(DefaultRoute::gateway)
+                .distinct()
+                .toList();
     }
 
     /** {@return a table of {@code /proc/net}; empty if it is missing} */

@@ -14,6 +14,8 @@ public enum Action implements LabelledEnum {
     RECONNECT,
     /** A VXLAN link that the engine left behind is deleted. */
     REMOVE_LINK,
+    /** A service that healing has stopped, and that Swarm does not restart, is started again. */
+    START_SERVICE,
     /** One task on this host is stopped, and the Swarm replaces it. */
     RESTART_TASK,
     /** The Swarm replaces the tasks of a service, one after the other. */

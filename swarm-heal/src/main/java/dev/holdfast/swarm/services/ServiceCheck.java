@@ -29,6 +29,9 @@ import java.util.stream.Collectors;
  */
 public final class ServiceCheck {
 
+    /** How the text of a check of a node's gossip port begins. */
+    public static final String OVERLAY_OF = "overlay network of ";
+
     private static final Duration LATELY = Duration.ofMinutes(1);
 
     /** This many recent failures in one slot mean that a service keeps failing. */
@@ -61,7 +64,7 @@ public final class ServiceCheck {
             }
             CheckResult.Kind kind =
                     node.id().equals(seen.nodeId()) ? CheckResult.Kind.NETWORK : CheckResult.Kind.OVERLAY;
-            String overlay = "overlay network of " + node.hostname();
+            String overlay = OVERLAY_OF + node.hostname();
             ports.put(CheckResult.of(kind, node.id(), true, overlay), new Endpoint(host, ServiceWatcher.NETWORK_PORT));
             for (SwarmService service : services) {
                 for (SwarmService.PublishedPort port : service.ports()) {
@@ -168,7 +171,8 @@ public final class ServiceCheck {
                         .values()
                         .stream()
                         .anyMatch(failures -> failures >= SEVERAL);
-        boolean good = !failed && (done || (running >= wanted && !failing));
+        long resting = own.stream().filter(task -> isBetweenRuns(task, own)).count();
+        boolean good = !failed && (done || (running + resting >= wanted && !failing));
         String why = own.stream()
                 .filter(task -> !task.isRunning() && !task.message().isEmpty())
                 .max(Comparator.comparing(SwarmTask::at))
@@ -180,9 +184,18 @@ public final class ServiceCheck {
                 good,
                 service.name()
                         + (wanted > 0 ? " " + running + "/" + wanted : "")
-                        + (failed ? ", failed" : done ? ", done" : "")
+                        + (failed ? ", failed" : done ? ", done" : resting > 0 ? ", waits for its next run" : "")
                         + (failing ? ", fails again and again" : "")
                         + (good ? "" : why));
+    }
+
+    private static boolean isBetweenRuns(SwarmTask next, List<SwarmTask> own) {
+        return next.state().equals("waiting")
+                && own.stream()
+                        .filter(task -> !task.isWanted() && task.place().equals(next.place()))
+                        .max(Comparator.comparing(SwarmTask::at))
+                        .filter(last -> last.state().equals("complete"))
+                        .isPresent();
     }
 
     private static String age(Instant at, Instant now) {

@@ -30,14 +30,16 @@ public final class ServiceListReader {
     private ServiceListReader() {}
 
     /** {@return the list from this node's engine; null without a leader} */
-    public static @Nullable ServiceList read(ServiceGateway gateway, SwarmSnapshot seen, Instant now) {
+    public static @Nullable ServiceList read(
+            ServiceGateway gateway, SwarmSnapshot seen, @Nullable TasksStoppedByForce stopped, Instant now) {
         if (seen.state() != SwarmState.HAS_LEADER
                 || !(gateway.services() instanceof ApiReply.Ok<List<SwarmService>>(List<SwarmService> services))
                 || !(gateway.tasks() instanceof ApiReply.Ok<List<SwarmTask>>(List<SwarmTask> tasks))) {
             return null;
         }
+        List<SwarmTask> marked = stopped == null ? tasks : stopped.marked(services, tasks);
         List<CheckResult> checks =
-                new ArrayList<>(ServiceCheck.tasks(services, SwarmTask.heard(tasks, seen.nodes()), now));
+                new ArrayList<>(ServiceCheck.tasks(services, SwarmTask.heard(marked, seen.nodes()), now));
         checks.addAll(ServiceCheck.nodes(seen));
         return new ServiceList(services, tasks, seen.readyNodes(), checks);
     }

@@ -94,6 +94,8 @@ public final class ServiceWatcher {
     private final Map<String, Long> answered = new HashMap<>();
 
     private final FaultTracker tracker;
+    private final TasksStoppedByForce stopped;
+    private List<SwarmService> toStart = List.of();
     private Set<String> ready = Set.of();
     private Map<String, String> told = Map.of();
     private Set<String> missing = Set.of();
@@ -136,6 +138,7 @@ public final class ServiceWatcher {
         this.clock = clock;
         this.executor = executor;
         this.tracker = new FaultTracker(folder);
+        this.stopped = new TasksStoppedByForce(folder);
         this.map = folder.recall(
                 FILE,
                 TaskMap.class,
@@ -157,8 +160,9 @@ public final class ServiceWatcher {
         if (refreshed != null && now - refreshed < EVERY.toNanos() && !isRequestDue(now)) {
             return;
         }
-        ServiceList list =
-                worker ? ServiceListReader.ask(peers, seen) : ServiceListReader.read(gateway, seen, clock.now());
+        ServiceList list = worker
+                ? ServiceListReader.ask(peers, seen)
+                : ServiceListReader.read(gateway, seen, stopped, clock.now());
         forWorkers = worker || list == null ? null : ServiceListReader.forWorkers(list);
         if (list == null) {
             if (worker) {
@@ -170,6 +174,7 @@ public final class ServiceWatcher {
         }
         refreshedNanos = now;
         List<SwarmService> services = list.services();
+        toStart = worker ? List.of() : stopped.toStart(list);
         if (!worker) {
             answered.clear();
             remember(seen, services, list.tasks());
@@ -258,6 +263,7 @@ public final class ServiceWatcher {
 
     private void forget() {
         health = null;
+        toStart = List.of();
         confirming = false;
         forWorkers = null;
         ready = Set.of();
@@ -406,8 +412,26 @@ public final class ServiceWatcher {
         tryAfterEvent(clock.nanos());
     }
 
+    /** Saves which tasks run here. Call it before they are all stopped. */
+    public void beforeStoppingAll() {
+        if (gateway.allContainers() instanceof ApiReply.Ok<List<TaskContainer>>(List<TaskContainer> running)) {
+            stopped.remember(running, clock.now());
+        }
+    }
+
+    /** {@return the tasks that healing has stopped; may be called from any thread} */
+    public TasksStoppedByForce stopped() {
+        return stopped;
+    }
+
+    /** {@return the services that healing has stopped and Swarm does not start again, at the last poll} */
+    public List<SwarmService> toStart() {
+        return toStart;
+    }
+
     /** Restarts the engine. That is saved first, because the restart may end this agent too. */
     public ApiReply<String> restartEngine(Supplier<ApiReply<String>> command) {
+        beforeStoppingAll();
         tracker.setEngineRestarted(true);
         ApiReply<String> reply = command.get();
         // A command that ran and failed may have stopped the containers all the same.

@@ -18,7 +18,8 @@ class DockerServiceGatewayTest {
             Replicated    | "MaxAttempts":0          | "Source":"d"                 | node.role==manager | data
             Replicated    | "MaxAttempts":0          | "Source":"d"                 | node.hostname != a | data
             Replicated    | "MaxAttempts":0          | "Source":"d"                 | node.hostname == a | ^$
-            Replicated    | "MaxAttempts":0          | "Source":"d","ReadOnly":true | node.role==manager | ^$
+            Replicated    | "MaxAttempts":0          | "Source":"d","ReadOnly":true | node.role==manager | data
+            Replicated    | "MaxAttempts":0          | "Type":"bind","ReadOnly":true | node.role==manager | ^$
             Global        | "MaxAttempts":0          | "Source":"d"                 | node.role==manager | ^$
             Global        | "MaxAttempts":0          | "Type":"volume"              | node.role==manager | data
             """)

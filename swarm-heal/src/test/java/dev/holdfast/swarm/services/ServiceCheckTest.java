@@ -65,6 +65,15 @@ class ServiceCheckTest {
     }
 
     @Test
+    void aPeriodicTaskMayWaitForItsNextRunUnlessItFailed() {
+        task("ready", "waiting", 600, "");
+        task("shutdown", "complete", 601, "");
+        assertThat(checked(SwarmService.GLOBAL)).containsExactly("good: web 0/1, waits for its next run");
+        task("shutdown", "failed", 500, "exit 1");
+        assertThat(checked(1)).containsExactly("bad: web 0/1 (last error, 8 min ago: exit 1)");
+    }
+
+    @Test
     void anOldErrorIsToldWithItsAge() {
         task("shutdown", "failed", 400, "exit 1");
         assertThat(checked(1)).containsExactly("bad: web 0/1 (last error, 6 min ago: exit 1)");

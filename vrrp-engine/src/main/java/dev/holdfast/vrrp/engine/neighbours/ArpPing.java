@@ -18,6 +18,8 @@ import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
+import java.util.OptionalLong;
+import java.util.function.Predicate;
 
 /**
  * Asks a neighbour by ARP whether it is there. A host that answers ARP is on the same link and alive, whatever its firewall
@@ -43,14 +45,32 @@ public final class ArpPing {
      * @throws UncheckedIOException if the host's interfaces can't be listed
      */
     public static boolean answers(IpAddress neighbour, Duration timeout) {
+        return macOf(neighbour, entry -> isOnLink(address(entry), entry.getNetworkPrefixLength(), neighbour), timeout)
+                .isPresent();
+    }
+
+    /**
+     * Asks on the interface that has the address {@code own}, whatever its prefix length is. Throws as {@link #answers} does.
+     *
+     * @return the MAC address that answered; empty if none did, and for IPv6
+     */
+    public static OptionalLong macOf(IpAddress neighbour, IpAddress own, Duration timeout) {
+        return macOf(neighbour, entry -> address(entry).equals(own) && isOnLink(own, 0, neighbour), timeout);
+    }
+
+    private static OptionalLong macOf(IpAddress neighbour, Predicate<InterfaceAddress> source, Duration timeout) {
         long end = System.nanoTime() + timeout.toNanos();
-        return route(neighbour).map(from -> ask(from, neighbour, end)).orElse(false);
+        return route(neighbour, source).map(from -> ask(from, neighbour, end)).orElse(OptionalLong.empty());
+    }
+
+    private static IpAddress address(InterfaceAddress entry) {
+        return IpAddress.of(entry.getAddress().getAddress());
     }
 
     /** Where to ask from: the interface, and the question with this host's addresses on that link. */
     private record From(int ifindex, ByteBuffer request) {}
 
-    private static Optional<From> route(IpAddress neighbour) {
+    private static Optional<From> route(IpAddress neighbour, Predicate<InterfaceAddress> source) {
         try {
             List<NetworkInterface> interfaces =
                     NetworkInterface.networkInterfaces().toList();
@@ -60,10 +80,10 @@ public final class ArpPing {
                     continue;
                 }
                 for (InterfaceAddress entry : candidate.getInterfaceAddresses()) {
-                    IpAddress own = IpAddress.of(entry.getAddress().getAddress());
-                    if (isOnLink(own, entry.getNetworkPrefixLength(), neighbour)) {
-                        return Optional.of(
-                                new From(candidate.getIndex(), ByteBuffer.wrap(ArpFrame.request(mac, own, neighbour))));
+                    if (source.test(entry)) {
+                        return Optional.of(new From(
+                                candidate.getIndex(),
+                                ByteBuffer.wrap(ArpFrame.request(mac, address(entry), neighbour))));
                     }
                 }
             }
@@ -82,7 +102,7 @@ public final class ArpPing {
                 && !own.equals(neighbour);
     }
 
-    private static boolean ask(From from, IpAddress neighbour, long end) {
+    private static OptionalLong ask(From from, IpAddress neighbour, long end) {
         try (Arena arena = Arena.ofConfined()) {
             Libc libc = new Libc(arena);
             int fd = SystemCallException.check(
@@ -99,21 +119,22 @@ public final class ArpPing {
         }
     }
 
-    private static boolean exchange(Libc libc, Arena arena, int fd, From from, IpAddress neighbour, long end) {
+    private static OptionalLong exchange(Libc libc, Arena arena, int fd, From from, IpAddress neighbour, long end) {
         MemorySegment address = Layouts.sockaddrLl(arena, Linux.ETH_P_ARP, from.ifindex(), BROADCAST);
         SystemCallException.check("the packet socket for ARP cannot be bound", libc.bind(fd, address));
         MemorySegment request = arena.allocate(ArpFrame.LENGTH, 8).copyFrom(MemorySegment.ofBuffer(from.request()));
         MemorySegment received = arena.allocate(RECEIVE_BYTES, 8);
         for (long now = System.nanoTime(); end - now > 0; now = System.nanoTime()) {
             libc.sendto(fd, request, ArpFrame.LENGTH, 0, address);
-            if (awaitReply(libc, arena, fd, received, neighbour, Math.min(end, now + EVERY_NANOS))) {
-                return true;
+            OptionalLong mac = awaitReply(libc, arena, fd, received, neighbour, Math.min(end, now + EVERY_NANOS));
+            if (mac.isPresent()) {
+                return mac;
             }
         }
-        return false;
+        return OptionalLong.empty();
     }
 
-    private static boolean awaitReply(
+    private static OptionalLong awaitReply(
             Libc libc, Arena arena, int fd, MemorySegment received, IpAddress neighbour, long until) {
         for (long left = until - System.nanoTime(); left > 0; left = until - System.nanoTime()) {
             // Zero would mean to wait for ever.
@@ -122,20 +143,19 @@ public final class ArpPing {
                     "a receive timeout cannot be set",
                     libc.setsockopt(fd, Linux.SOL_SOCKET, Linux.SO_RCVTIMEO, patience));
             long length = libc.recv(fd, received, 0);
-            if (length > 0 && isReplyFrom(received.asSlice(0, length), neighbour)) {
-                return true;
-            }
-            if (length < 0 && !Errno.EAGAIN.is(length) && !Errno.EINTR.is(length)) {
-                return false;
+            OptionalLong mac = length > 0 ? replyFrom(received.asSlice(0, length), neighbour) : OptionalLong.empty();
+            if (mac.isPresent() || (length < 0 && !Errno.EAGAIN.is(length) && !Errno.EINTR.is(length))) {
+                return mac;
             }
         }
-        return false;
+        return OptionalLong.empty();
     }
 
-    private static boolean isReplyFrom(MemorySegment frame, IpAddress neighbour) {
-        return ArpFrame.parse(frame.asByteBuffer())
+    private static OptionalLong replyFrom(MemorySegment frame, IpAddress neighbour) {
+        return ArpFrame.parse(frame.asByteBuffer()).stream()
                 .filter(message ->
                         message.opcode() == ArpFrame.REPLY && message.senderIp().equals(neighbour))
-                .isPresent();
+                .mapToLong(ArpFrame.Message::senderMac)
+                .findFirst();
     }
 }

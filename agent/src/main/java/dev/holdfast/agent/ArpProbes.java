@@ -1,0 +1,58 @@
+package dev.holdfast.agent;
+
+import dev.holdfast.swarm.host.DefaultGateway;
+import dev.holdfast.swarm.host.LocalAddresses;
+import dev.holdfast.vrrp.engine.ffi.SystemCallException;
+import dev.holdfast.vrrp.engine.neighbours.ArpPing;
+import dev.holdfast.vrrp.net.IpAddress;
+import java.io.UncheckedIOException;
+import java.net.InetAddress;
+import java.time.Duration;
+import java.util.OptionalLong;
+import java.util.function.BooleanSupplier;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** Asks witnesses and the hosts of managers by ARP, which a firewall does not drop. */
+final class ArpProbes {
+    private static final Logger LOG = LoggerFactory.getLogger(ArpProbes.class);
+    private static final int MOST_ROUTERS = 4;
+
+    private ArpProbes() {}
+
+    static boolean witnessAnswers(InetAddress witness, Duration timeout) {
+        return logged(witness, () -> ArpPing.answers(ip(witness), timeout));
+    }
+
+    /**
+     * Asks also for a host outside this one's subnet, because the prefix length here may be wrong. An answer from a router
+     * does not count: with proxy ARP it answers for dead hosts too.
+     */
+    static boolean managerAnswers(InetAddress host, Duration timeout) {
+        LocalAddresses.Source way = LocalAddresses.ofThisHost().towards(host);
+        return way != null
+                && logged(host, () -> {
+                    IpAddress own = ip(way.address());
+                    OptionalLong mac = ArpPing.macOf(ip(host), own, timeout);
+                    return mac.isPresent()
+                            && DefaultGateway.ipv4Routers().stream()
+                                    .filter(router -> !router.equals(host))
+                                    .limit(MOST_ROUTERS)
+                                    .noneMatch(router -> mac.equals(
+                                            ArpPing.macOf(ip(router), own, timeout.dividedBy(MOST_ROUTERS))));
+                });
+    }
+
+    private static IpAddress ip(InetAddress address) {
+        return IpAddress.of(address.getAddress());
+    }
+
+    private static boolean logged(InetAddress address, BooleanSupplier question) {
+        try {
+            return question.getAsBoolean();
+        } catch (SystemCallException | UncheckedIOException e) {
+            LOG.warn("{} can't be asked by ARP: {}", address.getHostAddress(), e.getMessage());
+            return false;
+        }
+    }
+}

@@ -1,0 +1,137 @@
+package dev.holdfast.swarm;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.holdfast.swarm.api.ApiReply;
+import dev.holdfast.swarm.cluster.SwarmService;
+import dev.holdfast.swarm.cluster.SwarmTask;
+import dev.holdfast.swarm.cluster.TaskContainer;
+import dev.holdfast.swarm.config.HealMode;
+import dev.holdfast.swarm.services.FakeServices;
+import java.nio.file.Path;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** A force stops the task of db, which ends with 0 as databases do. Its restart policy does not replace it. */
+class StoppedByForceTest {
+
+    @TempDir
+    Path stateDir;
+
+    private final List<String> started = new ArrayList<>();
+    private final List<SwarmTask> tasks = new ArrayList<>();
+    private boolean oneShot;
+    private boolean forceStopsIt = true;
+    private ApiReply<String> reply = new ApiReply.Ok<>("done");
+    private Rig rig;
+
+    private static SwarmTask task(String id, int slot, String desired, String state, Instant at) {
+        return new SwarmTask(id, "db", "m1", slot, desired, state, "", at, Map.of());
+    }
+
+    private void complete() {
+        tasks.set(0, task("t1", 1, "shutdown", "complete", rig.clock.now()));
+    }
+
+    @BeforeEach
+    void aDatabaseRunsHere() {
+        tasks.add(task("t1", 1, "running", "running", Instant.EPOCH));
+        rig = new Rig(stateDir);
+        rig.services = new FakeServices() {
+            @Override
+            public ApiReply<List<SwarmService>> services() {
+                int replicas =
+                        (int) tasks.stream().map(SwarmTask::slot).distinct().count();
+                return new ApiReply.Ok<>(
+                        List.of(new SwarmService("db", "db", replicas, Map.of(), List.of(), 1, false, false, oneShot)));
+            }
+
+            @Override
+            public ApiReply<List<SwarmTask>> tasks() {
+                return new ApiReply.Ok<>(List.copyOf(tasks));
+            }
+
+            @Override
+            public ApiReply<List<TaskContainer>> containers() {
+                return new ApiReply.Ok<>(List.of(new TaskContainer("c1", "t1", "db", "db", "m1", false, false)));
+            }
+
+            @Override
+            public ApiReply<String> refresh(String serviceId) {
+                started.add(serviceId);
+                if (reply instanceof ApiReply.Ok<String>) {
+                    tasks.add(task("t2", 1, "running", "running", rig.clock.now()));
+                }
+                return reply;
+            }
+        };
+        var force = rig.onForce;
+        rig.onForce = request -> {
+            if (forceStopsIt) {
+                complete();
+            }
+            return force.apply(request);
+        };
+        rig.newHealer(HealMode.EAGER);
+    }
+
+    private void heal() {
+        rig.runSeconds(30);
+        rig.master();
+        rig.engine = () -> Swarms.noLeader(2);
+        rig.runSeconds(400);
+        assertThat(rig.forced).hasSize(1);
+    }
+
+    private List<String> missing() {
+        return Objects.requireNonNull(rig.healer.status().services()).missing();
+    }
+
+    @Test
+    void itIsStartedAgain() {
+        heal();
+        assertThat(started).containsExactly("db");
+        assertThat(missing()).isEmpty();
+    }
+
+    @Test
+    void oneThatMustNeverRestartIsOnlyReportedAlsoByTheNextAgent() {
+        oneShot = true;
+        heal();
+        rig.newHealer(HealMode.EAGER);
+        rig.runSeconds(30);
+        assertThat(started).isEmpty();
+        assertThat(missing()).singleElement().asString().contains("db 0/1", "docker service update --force db");
+    }
+
+    @Test
+    void tasksThatRunAreNotRestartedForIt() {
+        tasks.add(task("other", 2, "running", "running", Instant.EPOCH));
+        heal();
+        assertThat(started).isEmpty();
+        assertThat(missing()).singleElement().asString().contains("db 1/2", "docker service update --force db");
+    }
+
+    @Test
+    void oneThatEndsByItselfLaterIsDone() {
+        forceStopsIt = false;
+        heal();
+        complete();
+        rig.runSeconds(60);
+        assertThat(started).isEmpty();
+        assertThat(missing()).isEmpty();
+    }
+
+    @Test
+    void aRefusedStartIsTriedThreeTimes() {
+        reply = new ApiReply.Refused<>(500, "update out of sequence");
+        heal();
+        assertThat(started).hasSize(3);
+    }
+}
