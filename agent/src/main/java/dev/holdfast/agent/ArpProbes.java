@@ -30,17 +30,17 @@ final class ArpProbes {
      */
     static boolean managerAnswers(InetAddress host, Duration timeout) {
         LocalAddresses.Source way = LocalAddresses.ofThisHost().towards(host);
-        return way != null
-                && logged(host, () -> {
-                    IpAddress own = ip(way.address());
-                    OptionalLong mac = ArpPing.macOf(ip(host), own, timeout);
-                    return mac.isPresent()
-                            && DefaultGateway.ipv4Routers().stream()
-                                    .filter(router -> !router.equals(host))
-                                    .limit(MOST_ROUTERS)
-                                    .noneMatch(router -> mac.equals(
-                                            ArpPing.macOf(ip(router), own, timeout.dividedBy(MOST_ROUTERS))));
-                });
+        return logged(host, () -> {
+            // Without a route there is no address to ask from, but the host may still be in a subnet of ours.
+            IpAddress own = ip(way == null ? host : way.address());
+            OptionalLong mac = ArpPing.macOf(ip(host), own, timeout);
+            return mac.isPresent()
+                    && DefaultGateway.ipv4Routers().stream()
+                            .filter(router -> !router.equals(host))
+                            .limit(MOST_ROUTERS)
+                            .noneMatch(router ->
+                                    mac.equals(ArpPing.macOf(ip(router), own, timeout.dividedBy(MOST_ROUTERS))));
+        });
     }
 
     private static IpAddress ip(InetAddress address) {

@@ -50,7 +50,7 @@ final class CureRunner {
             return;
         }
         handled = health;
-        if (startStopped(heal, configLasts)) {
+        if (startStopped(seen, heal, configLasts)) {
             return;
         }
         Plan before = plan;
@@ -84,12 +84,17 @@ final class CureRunner {
     }
 
     /** {@return whether it has called the engine} */
-    private boolean startStopped(HealConfig heal, BooleanSupplier configLasts) {
+    private boolean startStopped(SwarmSnapshot seen, HealConfig heal, BooleanSupplier configLasts) {
         List<SwarmService> stopped = services.toStart();
         starts.keySet().retainAll(stopped.stream().map(SwarmService::id).toList());
+        // Swarm may start the new task on any node that is not down, also on one without the data.
+        boolean alone = seen.nodes().stream()
+                .allMatch(
+                        node -> node.id().equals(seen.nodeId()) || node.state().equals("down"));
         boolean called = false;
         for (SwarmService service : stopped) {
             if (heal.mode() != HealMode.OBSERVE
+                    && (alone || ports.services().dataRisk(service.id()).text().isEmpty())
                     && configLasts.getAsBoolean()
                     && starts.merge(service.id(), 1, Integer::sum) <= MOST_STARTS) {
                 Plan.Act act = new Plan.Act(

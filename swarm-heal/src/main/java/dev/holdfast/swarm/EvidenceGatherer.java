@@ -6,8 +6,11 @@ import dev.holdfast.swarm.cluster.AdvertiseAddress;
 import dev.holdfast.swarm.cluster.Endpoint;
 import dev.holdfast.swarm.cluster.Manager;
 import dev.holdfast.swarm.cluster.RaftMembership;
+import dev.holdfast.swarm.cluster.SwarmSnapshot;
+import dev.holdfast.swarm.cluster.SwarmState;
 import dev.holdfast.swarm.condition.Situation.Evidence;
 import dev.holdfast.swarm.config.Witness;
+import dev.holdfast.swarm.host.LocalAddresses;
 import dev.holdfast.swarm.peer.PeerReply;
 import dev.holdfast.swarm.peer.PeerRequest;
 import dev.holdfast.swarm.peer.Peers;
@@ -20,7 +23,9 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
@@ -50,6 +55,14 @@ final class EvidenceGatherer {
     private record Probe(
             CompletableFuture<ManagerProbe.Outcome> direct, Map<String, CompletableFuture<PeerReply>> asked) {}
 
+    private static final Duration LEARN_EVERY = Duration.ofMinutes(5);
+
+    private record Route(Endpoint manager, LocalAddresses.@Nullable Source source) {}
+
+    /** The probes read it on their own threads. */
+    private final Set<Route> usualRoutes = ConcurrentHashMap.newKeySet();
+
+    private @Nullable Long learnedNanos;
     private final HealDependencies ports;
     private final Executor executor;
     private final Map<Endpoint, Evidence.Sighting> sightings = new HashMap<>();
@@ -129,13 +142,37 @@ final class EvidenceGatherer {
     /** A witness proves only that the Swarm's interface works. Silence on another way, such as a bridge or a VPN, proves nothing. */
     private ManagerProbe.Outcome ask(Endpoint manager, @Nullable InetAddress own) {
         ManagerProbe.Outcome outcome = ports.managers().ask(manager);
-        InetAddress address = AdvertiseAddress.literal(manager.host());
-        return outcome == ManagerProbe.Outcome.SILENT
-                        && own != null
-                        && address != null
-                        && ports.addresses().isDiverted(address, own)
+        return outcome == ManagerProbe.Outcome.SILENT && unprovenRoute(manager, own) != null
                 ? ManagerProbe.Outcome.HIDDEN
                 : outcome;
+    }
+
+    /** Notes the managers that answer over another interface than the Swarm's. That is their usual way, and no fault. */
+    void learnRoutes(@Nullable SwarmSnapshot seen) {
+        if (seen == null
+                || seen.state() != SwarmState.HAS_LEADER
+                || (learnedNanos != null && seen.observedNanos() - learnedNanos < LEARN_EVERY.toNanos())) {
+            return;
+        }
+        learnedNanos = seen.observedNanos();
+        for (Manager manager : seen.reachedManagers()) {
+            Endpoint endpoint = manager.endpoint();
+            Route route =
+                    endpoint == null ? null : unprovenRoute(endpoint, AdvertiseAddress.literal(seen.nodeAddress()));
+            if (route != null && ports.managers().answers(route.manager())) {
+                usualRoutes.add(route);
+            }
+        }
+    }
+
+    /** {@return the route to a manager if it leaves the Swarm's interface and has never worked; otherwise null} */
+    private @Nullable Route unprovenRoute(Endpoint manager, @Nullable InetAddress own) {
+        InetAddress address = AdvertiseAddress.literal(manager.host());
+        if (own == null || address == null || !ports.addresses().isDiverted(address, own)) {
+            return null;
+        }
+        Route route = new Route(manager, ports.addresses().towards(address));
+        return usualRoutes.contains(route) ? null : route;
     }
 
     private void take(Endpoint endpoint, Probe probe, long started) {

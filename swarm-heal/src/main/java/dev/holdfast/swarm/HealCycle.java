@@ -199,6 +199,7 @@ final class HealCycle {
      * notice managers that return later because this host was cut off.
      */
     private void ask(Authority mine) {
+        evidence.learnRoutes(engine.snapshot());
         SwarmState state = mine.masterSinceNanos() == null ? null : engine.state();
         switch (state) {
             case NO_LEADER -> gather(mine, mine.config().heal().mode() != HealMode.OBSERVE);
@@ -307,17 +308,18 @@ final class HealCycle {
             folder.save(KnownManagers.FILE_BEFORE_HEAL, before.content(clock.now()));
             // Avoid a gap in polling if writes are slow.
             engine.poll();
-            services.beforeStoppingAll();
-            engine.poll();
             journal.before(id, decided, before.managers());
         } catch (IOException e) {
             return new Plan.Refuse(Reason.STATE_NOT_SAVED, e.toString());
         }
+        engine.poll();
+        Runnable notStopped = services.beforeStoppingAll();
         PromiseStore.Called lastCall = promises.called();
         stopped = finalPoll(mine, seen.nodeId(), decide, promised);
         if (stopped != null) {
             retryNanos = clock.nanos() + RETRY.toNanos();
             promises.takeBack(lastCall);
+            notStopped.run();
             journal.cancelled(id, stopped.explanation());
             return stopped;
         }

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.holdfast.swarm.api.ApiReply;
 import dev.holdfast.swarm.cluster.SwarmService;
+import dev.holdfast.swarm.cluster.SwarmState;
 import dev.holdfast.swarm.cluster.SwarmTask;
 import dev.holdfast.swarm.cluster.TaskContainer;
 import dev.holdfast.swarm.config.HealMode;
@@ -27,8 +28,11 @@ class StoppedByForceTest {
     private final List<String> started = new ArrayList<>();
     private final List<SwarmTask> tasks = new ArrayList<>();
     private boolean oneShot;
+    private String dataRisk = "";
     private boolean forceStopsIt = true;
     private ApiReply<String> reply = new ApiReply.Ok<>("done");
+    private Runnable beforeTheForce = () -> {};
+    private int nodesAfter = 1;
     private Rig rig;
 
     private static SwarmTask task(String id, int slot, String desired, String state, Instant at) {
@@ -63,6 +67,17 @@ class StoppedByForceTest {
             }
 
             @Override
+            public ApiReply<String> dataRisk(String serviceId) {
+                return new ApiReply.Ok<>(dataRisk);
+            }
+
+            @Override
+            public ApiReply<List<TaskContainer>> allContainers() {
+                beforeTheForce.run();
+                return containers();
+            }
+
+            @Override
             public ApiReply<String> refresh(String serviceId) {
                 started.add(serviceId);
                 if (reply instanceof ApiReply.Ok<String>) {
@@ -71,12 +86,12 @@ class StoppedByForceTest {
                 return reply;
             }
         };
-        var force = rig.onForce;
         rig.onForce = request -> {
             if (forceStopsIt) {
                 complete();
             }
-            return force.apply(request);
+            rig.engine = () -> Swarms.hasLeader(nodesAfter, 1);
+            return new ApiReply.Ok<>("m1");
         };
         rig.newHealer(HealMode.EAGER);
     }
@@ -133,5 +148,39 @@ class StoppedByForceTest {
         reply = new ApiReply.Refused<>(500, "update out of sequence");
         heal();
         assertThat(started).hasSize(3);
+    }
+
+    @Test
+    void oneWithAVolumeIsStartedOnlyWhereNoOtherNodeCanGetIt() {
+        dataRisk = "a volume";
+        nodesAfter = 2;
+        heal();
+        assertThat(started).isEmpty();
+        rig.engine = () -> Swarms.hasLeader(1, 1);
+        rig.runSeconds(30);
+        assertThat(started).containsExactly("db");
+    }
+
+    @Test
+    void tasksThatHadCompletedDoNotRunAgain() {
+        tasks.add(task("other", 2, "shutdown", "complete", Instant.EPOCH));
+        heal();
+        assertThat(started).isEmpty();
+        assertThat(missing()).hasSize(1);
+    }
+
+    @Test
+    void aForceThatIsCancelledHasStoppedNothing() {
+        beforeTheForce = () -> rig.engine = () -> Swarms.hasLeader(2, 2);
+        rig.runSeconds(30);
+        rig.master();
+        rig.engine = () -> Swarms.noLeader(2);
+        rig.runSeconds(60);
+        assertThat(rig.healer.status().state()).isEqualTo(SwarmState.HAS_LEADER);
+        complete();
+        rig.runSeconds(60);
+        assertThat(rig.forced).isEmpty();
+        assertThat(started).isEmpty();
+        assertThat(missing()).isEmpty();
     }
 }

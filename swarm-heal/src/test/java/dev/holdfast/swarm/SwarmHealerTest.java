@@ -59,6 +59,19 @@ class SwarmHealerTest {
     }
 
     @Test
+    void aManagerThatWasAlwaysReachedOverAnotherInterfaceCanBeLost() throws IOException {
+        Rig rig = new Rig(stateDir);
+        rig.diverted = true;
+        rig.answering.add(Swarms.endpoint(2));
+        rig.runSeconds(30);
+        rig.master();
+        rig.answering.clear();
+        rig.engine = () -> Swarms.noLeader(2);
+        rig.runSeconds(120);
+        assertThat(rig.forced).hasSize(1);
+    }
+
+    @Test
     void twoManagersThatLoseTheLeaderAreHealedByExactlyOneForce() throws IOException {
         Rig rig = new Rig(stateDir);
         rig.runSeconds(30);

@@ -51,7 +51,7 @@ public enum ProblemKind {
     SERVICES_NOT_WHOLE(Severity.ERROR),
     /** A task that must not run twice is frozen, so its clients get no answer. */
     TASK_FROZEN(Severity.ERROR),
-    /** A task that must not run twice would not be frozen in a cut. */
+    /** A task that must not run twice would not be frozen if its host is cut off. */
     TASK_NOT_GUARDED(Severity.WARNING),
     /** The configuration file does not exist. */
     CONFIGURATION_MISSING(Severity.ERROR),

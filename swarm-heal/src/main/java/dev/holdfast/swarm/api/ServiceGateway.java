@@ -45,6 +45,11 @@ public interface ServiceGateway extends AutoCloseable {
     /** Why replacing a task of the service could do harm as text; empty if its settings show no risk. */
     ApiReply<String> restartRisk(String serviceId);
 
+    /** The part of {@link #restartRisk} that concerns its volumes. */
+    default ApiReply<String> dataRisk(String serviceId) {
+        return restartRisk(serviceId);
+    }
+
     @Override
     default void close() {}
 }

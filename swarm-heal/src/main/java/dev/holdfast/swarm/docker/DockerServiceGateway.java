@@ -181,6 +181,11 @@ public final class DockerServiceGateway implements ServiceGateway {
     }
 
     @Override
+    public ApiReply<String> dataRisk(String serviceId) {
+        return RestartRisk.ofData(api, serviceId);
+    }
+
+    @Override
     public ApiReply<List<TaskContainer>> allContainers() {
         return api.containers();
     }

@@ -6,6 +6,7 @@ import com.fasterxml.jackson.databind.JsonNode;
 import dev.holdfast.swarm.api.ApiReply;
 import dev.holdfast.swarm.cluster.SwarmService;
 import java.util.List;
+import java.util.function.Function;
 
 /** Says why the tasks of a service must not be restarted or moved: they might lose data or not come back. Empty means no known risk. */
 final class RestartRisk {
@@ -13,9 +14,23 @@ final class RestartRisk {
     private RestartRisk() {}
 
     static ApiReply<String> ofRestart(DockerApi api, String serviceId) {
+        return withImage(api, serviceId, RestartRisk::riskOf);
+    }
+
+    /** Only the risk for the data, whatever the restart policy is. */
+    static ApiReply<String> ofData(DockerApi api, String serviceId) {
+        return withImage(api, serviceId, RestartRisk::riskOfMounts);
+    }
+
+    /** A move is never urgent, so it must not interrupt the service either. */
+    static ApiReply<String> ofMove(DockerApi api, String serviceId) {
+        return withImage(api, serviceId, RestartRisk::riskOfMove);
+    }
+
+    private static ApiReply<String> withImage(DockerApi api, String serviceId, Function<JsonNode, String> ofSpec) {
         return api.get("/services/" + serviceId, service -> service.path("Spec"))
                 .then(spec -> {
-                    String risk = riskOf(spec);
+                    String risk = ofSpec.apply(spec);
                     return new ApiReply.Ok<>(
                             risk.isEmpty() ? riskOfImage(api, spec.at("/TaskTemplate/ContainerSpec")) : risk);
                 });
@@ -43,17 +58,20 @@ final class RestartRisk {
     }
 
     static String riskOf(JsonNode spec) {
-        JsonNode task = spec.path("TaskTemplate");
-        JsonNode restart = task.path("RestartPolicy");
-        int replicas = DockerServiceGateway.replicas(spec.path("Mode"));
-        if (replicas == SwarmService.JOB) {
+        JsonNode restart = spec.at("/TaskTemplate/RestartPolicy");
+        if (DockerServiceGateway.replicas(spec.path("Mode")) == SwarmService.JOB) {
             return "it is a job, which would run again";
         }
         if (!restart.path("Condition").asText("any").equals("any")
                 || restart.path("MaxAttempts").asLong() > 0) {
             return "its restart policy does not replace every task that ends";
         }
-        boolean pinned = replicas == SwarmService.GLOBAL
+        return riskOfMounts(spec);
+    }
+
+    private static String riskOfMounts(JsonNode spec) {
+        JsonNode task = spec.path("TaskTemplate");
+        boolean pinned = DockerServiceGateway.replicas(spec.path("Mode")) == SwarmService.GLOBAL
                 || task.path("Placement")
                         .path("Constraints")
                         .valueStream()
@@ -70,15 +88,15 @@ final class RestartRisk {
         return losesData ? "a new task may start without the data of its volumes" : "";
     }
 
-    /** A move is never urgent, so it must not interrupt the service either. */
-    static ApiReply<String> ofMove(DockerApi api, String serviceId) {
-        return api.get("/services/" + serviceId, service -> riskOfMove(service.path("Spec")))
-                .then(risk -> risk.isEmpty() ? ofRestart(api, serviceId) : new ApiReply.Ok<>(risk));
-    }
-
     private static String riskOfMove(JsonNode spec) {
         if (!spec.at("/TaskTemplate/Placement/Preferences").isEmpty()) {
             return "its placement preferences may want it that way";
+        }
+        if (!spec.at("/TaskTemplate/Resources/Reservations/GenericResources").isEmpty()
+                || spec.at("/TaskTemplate/ContainerSpec/Mounts")
+                        .valueStream()
+                        .anyMatch(mount -> text(mount, "Type").equals("bind"))) {
+            return "the other host may lack a device that it reserves or a path that it mounts";
         }
         // Docker's default is one task at a time, and 0 means all.
         int atOnce = spec.at("/UpdateConfig/Parallelism").asInt(1);
@@ -86,6 +104,6 @@ final class RestartRisk {
                 atOnce == 0 || atOnce >= spec.at("/Mode/Replicated/Replicas").asInt();
         return allAtOnce && !spec.at("/UpdateConfig/Order").asText().equals("start-first")
                 ? "its update would stop all its tasks at once; --update-order start-first avoids that"
-                : "";
+                : riskOf(spec);
     }
 }

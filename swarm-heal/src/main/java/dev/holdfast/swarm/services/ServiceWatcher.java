@@ -412,11 +412,11 @@ public final class ServiceWatcher {
         tryAfterEvent(clock.nanos());
     }
 
-    /** Saves which tasks run here. Call it before they are all stopped. */
-    public void beforeStoppingAll() {
-        if (gateway.allContainers() instanceof ApiReply.Ok<List<TaskContainer>>(List<TaskContainer> running)) {
-            stopped.remember(running, clock.now());
-        }
+    /** Saves which tasks run here, before they are all stopped. {@return what takes that back if they are not} */
+    public Runnable beforeStoppingAll() {
+        return gateway.allContainers() instanceof ApiReply.Ok<List<TaskContainer>>(List<TaskContainer> running)
+                ? stopped.remember(running, clock.now())
+                : () -> {};
     }
 
     /** {@return the tasks that healing has stopped; may be called from any thread} */
@@ -431,13 +431,14 @@ public final class ServiceWatcher {
 
     /** Restarts the engine. That is saved first, because the restart may end this agent too. */
     public ApiReply<String> restartEngine(Supplier<ApiReply<String>> command) {
-        beforeStoppingAll();
+        Runnable notStopped = beforeStoppingAll();
         tracker.setEngineRestarted(true);
         ApiReply<String> reply = command.get();
         // A command that ran and failed may have stopped the containers all the same.
         if (reply instanceof ApiReply.Failed<String>(ConnectionFault fault, String _)
                 && fault == ConnectionFault.NOT_RUNNING) {
             tracker.setEngineRestarted(false);
+            notStopped.run();
         }
         return reply;
     }

@@ -35,15 +35,22 @@ public final class TasksStoppedByForce {
         this.stopped = Objects.requireNonNullElse(folder.recall(FILE, Stopped.class), new Stopped(Map.of()));
     }
 
-    void remember(List<TaskContainer> running, Instant now) {
+    /** {@return what forgets them again, if they are not stopped after all} */
+    Runnable remember(List<TaskContainer> running, Instant now) {
         if (running.isEmpty()) {
-            return;
+            return () -> {};
         }
+        Stopped before = stopped;
         Map<String, Long> tasks = new HashMap<>(stopped.tasks());
         tasks.values().removeIf(at -> now.getEpochSecond() - at > KEPT.toSeconds());
         running.forEach(container -> tasks.put(container.taskId(), now.getEpochSecond()));
-        stopped = new Stopped(tasks);
-        folder.keep(FILE, stopped);
+        keep(new Stopped(tasks));
+        return () -> keep(before);
+    }
+
+    private void keep(Stopped latest) {
+        stopped = latest;
+        folder.keep(FILE, latest);
     }
 
     /** {@return the tasks; those that were stopped and not replaced count as failed, with what helps} Any thread may call it. */
@@ -60,13 +67,15 @@ public final class TasksStoppedByForce {
                 .toList();
     }
 
-    /** {@return the services that may be started again: no task is left to interrupt, and their restart policy is not none} */
+    /** {@return the services that may be started again} That replaces all their tasks, so none may run or have completed by itself. */
     List<SwarmService> toStart(ServiceList list) {
+        List<SwarmTask> tasks = list.tasks();
         return list.services().stream()
                 .filter(service -> service.wantsTasks() && !service.oneShot())
-                .filter(service -> list.tasks().stream()
-                        .noneMatch(task -> task.serviceId().equals(service.id()) && task.isWanted()))
-                .filter(service -> list.tasks().stream().anyMatch(task -> isLeftStopped(task, service, list.tasks())))
+                .filter(service -> tasks.stream().anyMatch(task -> isLeftStopped(task, service, tasks)))
+                .filter(service -> tasks.stream()
+                        .filter(task -> task.serviceId().equals(service.id()) && !isLeftStopped(task, service, tasks))
+                        .noneMatch(task -> task.isWanted() || (task.state().equals("complete") && isLast(task, tasks))))
                 .toList();
     }
 
@@ -77,9 +86,13 @@ public final class TasksStoppedByForce {
                 && task.desired().equals("shutdown")
                 && List.of("complete", "failed").contains(task.state())
                 && task.at().isBefore(Instant.ofEpochSecond(at).plus(ENDS_WITHIN))
-                && tasks.stream()
-                        .filter(other -> other.serviceId().equals(service.id())
-                                && other.place().equals(task.place()))
-                        .noneMatch(other -> other.isWanted() || other.at().isAfter(task.at()));
+                && isLast(task, tasks);
+    }
+
+    private static boolean isLast(SwarmTask task, List<SwarmTask> tasks) {
+        return tasks.stream()
+                .filter(other -> other.serviceId().equals(task.serviceId())
+                        && other.place().equals(task.place()))
+                .noneMatch(other -> other.isWanted() || other.at().isAfter(task.at()));
     }
 }

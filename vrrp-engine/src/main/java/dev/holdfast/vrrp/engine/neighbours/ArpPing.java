@@ -45,17 +45,27 @@ public final class ArpPing {
      * @throws UncheckedIOException if the host's interfaces can't be listed
      */
     public static boolean answers(IpAddress neighbour, Duration timeout) {
-        return macOf(neighbour, entry -> isOnLink(address(entry), entry.getNetworkPrefixLength(), neighbour), timeout)
-                .isPresent();
+        return macOf(neighbour, onLink(neighbour), timeout).isPresent();
     }
 
     /**
-     * Asks on the interface that has the address {@code own}, whatever its prefix length is. Throws as {@link #answers} does.
+     * Asks on the interface whose subnet contains the neighbour, or else on the one that has the address {@code own}.
+     * Throws as {@link #answers} does.
      *
      * @return the MAC address that answered; empty if none did, and for IPv6
      */
     public static OptionalLong macOf(IpAddress neighbour, IpAddress own, Duration timeout) {
-        return macOf(neighbour, entry -> address(entry).equals(own) && isOnLink(own, 0, neighbour), timeout);
+        Predicate<InterfaceAddress> onLink = onLink(neighbour);
+        return macOf(
+                neighbour,
+                route(neighbour, onLink).isPresent()
+                        ? onLink
+                        : entry -> address(entry).equals(own) && isOnLink(own, 0, neighbour),
+                timeout);
+    }
+
+    private static Predicate<InterfaceAddress> onLink(IpAddress neighbour) {
+        return entry -> isOnLink(address(entry), entry.getNetworkPrefixLength(), neighbour);
     }
 
     private static OptionalLong macOf(IpAddress neighbour, Predicate<InterfaceAddress> source, Duration timeout) {

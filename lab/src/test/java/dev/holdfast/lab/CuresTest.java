@@ -13,14 +13,14 @@ import java.util.regex.Pattern;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** Each cure on real engines: a client misses an answer, the agent makes one call, and the client has its answer again. */
+/** Each cure on real engines: a client misses an answer, the agent makes one call, and the client has its answer again. The quickest one is part of every test run. */
 @EndToEnd
-@Tag("soak")
 @Tag("swarm-matrix")
-class CuresSoakTest {
+class CuresTest {
     private static final Duration CURE = Duration.ofMinutes(4);
 
     @Test
+    @Tag("soak")
     void aNameThatMissesATaskGetsItsServiceRefreshed(Lab lab) throws Exception {
         SwarmTrial.run("a name misses a task", lab, Setup.of(1).withWorkers(1).withClient(), trial -> {
             Dockerd worker = trial.cluster().workers().getFirst();
@@ -37,6 +37,7 @@ class CuresSoakTest {
     }
 
     @Test
+    @Tag("soak")
     void aTaskThatLostItsLinkIsRestartedAndNoOther(Lab lab) throws Exception {
         SwarmTrial.run("a task loses its link", lab, Setup.of(1).withClient(), trial -> {
             Dockerd engine = trial.manager(1);
@@ -63,6 +64,7 @@ class CuresSoakTest {
     }
 
     @Test
+    @Tag("soak")
     void anEngineWithoutItsOverlayNetworkIsRestarted(Lab lab) throws Exception {
         SwarmTrial.run(
                 "an engine starts without its overlay network", lab, Setup.of(1).withClient(), trial -> {
@@ -72,6 +74,7 @@ class CuresSoakTest {
     }
 
     @Test
+    @Tag("soak")
     void aWorkerChecksNamesAndRestartsItsEngineWithoutOverlayNetwork(Lab lab) throws Exception {
         SwarmTrial.run(
                 "a worker starts without its overlay network",
@@ -117,6 +120,7 @@ class CuresSoakTest {
     }
 
     @Test
+    @Tag("soak")
     void aNodeThatIsListedAsDownAlthoughItIsConnectedGetsTasksAgain(Lab lab) throws Exception {
         SwarmTrial.run(
                 "a node registers just when its heartbeat expires",
@@ -179,6 +183,7 @@ class CuresSoakTest {
 
     /** The worker answers, but only a leader can start its task again. */
     @Test
+    @Tag("soak")
     void aTaskThatCrashesOnAnotherHostEndsThePatience(Lab lab) throws Exception {
         SwarmTrial.run(
                 "a task crashes without a leader",
@@ -211,6 +216,7 @@ class CuresSoakTest {
     }
 
     @Test
+    @Tag("soak")
     void aServiceThatSwarmDoesNotRestartAfterAForceIsStartedAgain(Lab lab) throws Exception {
         SwarmTrial.run(
                 "a force stops a task that has no restart left",
@@ -234,6 +240,7 @@ class CuresSoakTest {
     }
 
     @Test
+    @Tag("soak")
     void aGatewayWithProxyArpDoesNotKeepDeadManagersAlive(Lab lab) throws Exception {
         SwarmTrial.run(
                 "the gateway answers ARP for dead hosts", lab, Setup.of(2).withClient(), trial -> {
@@ -255,6 +262,7 @@ class CuresSoakTest {
     }
 
     @Test
+    @Tag("soak")
     void aHostThatJoinedAgainGetsTasksBackAndNoServiceStops(Lab lab) throws Exception {
         SwarmTrial.run(
                 "a host comes back empty under a new id",
