@@ -8,25 +8,15 @@ import dev.holdfast.config.text.ShellWords;
 import dev.holdfast.keepalived.HoconWriter.Item;
 import java.math.BigDecimal;
 import java.time.Duration;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
-import java.util.stream.Collectors;
 
 /** Converts values to HOCON. The loader checks those that are not checked here. */
 final class ValueParser {
-    /** Pipes, lists, redirections, substitutions and globs. The ? and the ampersand of a URL do not count. */
-    private static final Pattern SHELL_SYNTAX = Pattern.compile("[|;<>`*]|\\$\\(|&&|&(\\s|$)|\\s/\\S*[?\\[]");
-
-    /** Debian's /bin/sh misreads these: a check that redirects both outputs in this way would always pass. */
-    private static final Pattern BASH_SYNTAX = Pattern.compile("&>|/dev/(tcp|udp)/|\\[\\[ ");
-
-    private static final Pattern QUOTED = Pattern.compile("'[^']*'|\"[^\"]*\"|\\\\.");
-
     private static final Set<String> TRUE = Set.of("true", "on", "yes");
     private static final Set<String> FALSE = Set.of("false", "off", "no");
 
@@ -254,7 +244,7 @@ final class ValueParser {
         if (words.isEmpty() || words.getFirst().isBlank()) {
             return Optional.empty();
         }
-        return command(words.getFirst(), statement.at(), label);
+        return ShellCommandConverter.convert(words.getFirst(), statement.at(), label, diagnostics);
     }
 
     /** The command of a {@code notify} line: its first word, and the user who may follow. */
@@ -270,7 +260,7 @@ final class ValueParser {
             diagnostics.meaning(new Source(statement.at(), label), "does not run, as in keepalived: " + problem.get());
             return Optional.empty();
         }
-        Optional<Item> command = command(line, statement.at(), label);
+        Optional<Item> command = ShellCommandConverter.convert(line, statement.at(), label, diagnostics);
         // A path alone needs no list of words.
         Optional<Item> plain = line.matches("/[\\w./-]+")
                 ? command.map(item -> new Item(HoconWriter.quote(line), item.source()))
@@ -306,39 +296,5 @@ final class ValueParser {
                     statement.at(), label, "the group after the user is left out; the user's primary group is used");
         }
         return new Item(HoconWriter.string(statement.arguments().get(index).text()), new Source(statement.at(), label));
-    }
-
-    private Optional<Item> command(String line, Position at, String label) {
-        List<String> words;
-        try {
-            words = ShellWords.split(line);
-        } catch (IllegalArgumentException e) {
-            diagnostics.fault(FaultReason.MALFORMED, at, label, "", "a command line; " + e.getMessage());
-            return Optional.empty();
-        }
-        if (words.isEmpty()) {
-            diagnostics.fault(FaultReason.MISSING, at, label, "", "a command");
-            return Optional.empty();
-        }
-        String unquoted = QUOTED.matcher(line).replaceAll("_");
-        List<String> argv = new ArrayList<>();
-        if (SHELL_SYNTAX.matcher(unquoted).find()) {
-            String shell = BASH_SYNTAX.matcher(unquoted).find() ? "/bin/bash" : "/bin/sh";
-            diagnostics.warn(
-                    WarningReason.SHELL_SCRIPT,
-                    at,
-                    label,
-                    "the command uses shell operators, so " + shell
-                            + " -c runs it; keepalived 2 passes them on as arguments, so test it");
-            argv.addAll(List.of(shell, "-c", line));
-        } else {
-            if (words.getFirst().indexOf('/') < 0) {
-                // keepalived looks such a name up on the path; env does that, whatever the host.
-                argv.add("/usr/bin/env");
-            }
-            argv.addAll(words);
-        }
-        String rendered = argv.stream().map(HoconWriter::quote).collect(Collectors.joining(", ", "[", "]"));
-        return Optional.of(new Item(rendered, new Source(at, label)));
     }
 }

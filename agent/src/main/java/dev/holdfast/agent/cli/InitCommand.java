@@ -10,7 +10,7 @@ import dev.holdfast.agent.init.InitDefaults;
 import dev.holdfast.agent.init.InitRefusedException;
 import dev.holdfast.agent.init.InitRefusedException.InitRefusal;
 import dev.holdfast.agent.init.OtherHost;
-import dev.holdfast.agent.init.VipUsage;
+import dev.holdfast.agent.init.VipHolderToJoin;
 import dev.holdfast.config.report.ConfigException;
 import dev.holdfast.config.report.ConfigWarning;
 import dev.holdfast.swarm.config.SwarmConfig;
@@ -187,11 +187,11 @@ record InitCommand(Output output, Path keepalivedConf) implements Subcommand {
             }
             Set<ObservedAdvert> heard = Set.of();
             try {
-                VipUsage found = host.find(vip.address(), card);
+                VipHolderToJoin found = host.find(vip.address(), card);
                 heard = found.heard();
                 Optional<ObservedAdvert> master = found.toJoin(vip.address(), id, parsed.hasMatchedOption("--peers"));
                 if (master.isPresent()) {
-                    VipUsage.checkAddresses(master.get(), vip.address(), host);
+                    VipHolderToJoin.checkAddresses(master.get(), vip.address(), host);
                 }
                 List<OtherHost> known = master.isPresent() ? OtherHost.knownTo(vip.address()) : List.of();
                 return new Place(

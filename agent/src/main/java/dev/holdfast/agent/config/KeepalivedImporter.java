@@ -54,7 +54,7 @@ public final class KeepalivedImporter {
         Set<ConfigWarning> warnings = new LinkedHashSet<>();
         // The result may be for another host, so it keeps the checks that this one can't run.
         Imported imported = imported(convert(file, configId, (program, user) -> {
-            KeepalivedScriptCheck.why(program, user).ifPresent(why -> warnings.add(keptCheck(file, why)));
+            ScriptPermissionCheck.why(program, user).ifPresent(why -> warnings.add(keptCheck(file, why)));
             return Optional.empty();
         }));
         warnings.addAll(imported.warnings());
@@ -84,7 +84,7 @@ public final class KeepalivedImporter {
 
     /** Converts a file and its includes for this host. Like keepalived, ignores scripts that the host can't run. */
     static ConversionResult convert(Path file, String configId) throws ConfigException {
-        return convert(file, configId, KeepalivedScriptCheck::why);
+        return convert(file, configId, ScriptPermissionCheck::why);
     }
 
     static ConversionResult convert(
@@ -106,7 +106,7 @@ public final class KeepalivedImporter {
 
     /** Converts the text of a file for this host. */
     static ConversionResult convertText(Path file, String text) {
-        return convert(file, text, defaultConfigId(), KeepalivedScriptCheck::why);
+        return convert(file, text, defaultConfigId(), ScriptPermissionCheck::why);
     }
 
     /** The host's name up to the first dot. */

@@ -126,25 +126,25 @@ public record HostSurvey(
      *
      * @throws InitRefusedException if this process may not listen
      */
-    public VipUsage find(IpAddress vip, NetworkCard card) throws InitRefusedException, InterruptedException {
+    public VipHolderToJoin find(IpAddress vip, NetworkCard card) throws InitRefusedException, InterruptedException {
         if (has(Set.of(vip))) {
-            return new VipUsage(holder(vip), Set.of(), false);
+            return new VipHolderToJoin(holder(vip), Set.of(), false);
         }
         Set<ObservedAdvert> heard = routersOn(card, vip.family(), LISTEN);
         if (heard.stream().anyMatch(router -> router.addresses().contains(vip)) || !answers(vip)) {
-            return new VipUsage(VipUsage.Here.NOTHING, heard, false);
+            return new VipHolderToJoin(VipHolderToJoin.Here.NOTHING, heard, false);
         }
-        return new VipUsage(VipUsage.Here.NOTHING, routersOn(card, vip.family(), LISTEN_ON), true);
+        return new VipHolderToJoin(VipHolderToJoin.Here.NOTHING, routersOn(card, vip.family(), LISTEN_ON), true);
     }
 
-    private static VipUsage.Here holder(IpAddress own) throws InterruptedException {
+    private static VipHolderToJoin.Here holder(IpAddress own) throws InterruptedException {
         if (OtherHost.knownTo(own).stream().anyMatch(host -> host.priority() > 0)) {
-            return VipUsage.Here.HOLDFAST;
+            return VipHolderToJoin.Here.HOLDFAST;
         }
         boolean keepalived = ProcessHandle.allProcesses()
                 .flatMap(process -> process.info().command().stream())
                 .anyMatch(command -> command.endsWith("/keepalived"));
-        return keepalived ? VipUsage.Here.KEEPALIVED : VipUsage.Here.HOST;
+        return keepalived ? VipHolderToJoin.Here.KEEPALIVED : VipHolderToJoin.Here.HOST;
     }
 
     private static Set<ObservedAdvert> routersOn(NetworkCard card, IpFamily family, Duration howLong)

@@ -8,8 +8,8 @@ import dev.holdfast.vrrp.engine.ffi.SystemCallException;
 import dev.holdfast.vrrp.engine.host.AddressInstaller;
 import dev.holdfast.vrrp.engine.host.ArpSettings;
 import dev.holdfast.vrrp.engine.host.HostNetwork;
-import dev.holdfast.vrrp.engine.host.LifetimeRenewalThread;
 import dev.holdfast.vrrp.engine.host.LinkChangeReporter;
+import dev.holdfast.vrrp.engine.host.RenewalThread;
 import dev.holdfast.vrrp.engine.host.SecondaryPromotion;
 import dev.holdfast.vrrp.engine.host.VirtualMacLink;
 import dev.holdfast.vrrp.engine.loop.DeadlineQueue;
@@ -69,7 +69,7 @@ final class InstanceManager {
     private final NetlinkClient requests;
     private final Arena renewalsArena = Arena.ofShared();
     private final NetlinkClient renewalRequests;
-    private final LifetimeRenewalThread renewals;
+    private final RenewalThread renewals;
     private final NetlinkEvents events;
     private final DescriptorWatcher.Watch eventsWatch;
     private final ArpSocket arp;
@@ -96,7 +96,7 @@ final class InstanceManager {
         this.arp = new ArpSocket(libc, arena);
         this.requests = new NetlinkClient(libc, arena);
         this.renewalRequests = new NetlinkClient(new Libc(renewalsArena), renewalsArena);
-        this.renewals = new LifetimeRenewalThread(renewalRequests::renewAddress);
+        this.renewals = new RenewalThread(renewalRequests::renewAddress);
         this.events = new NetlinkEvents(libc, arena);
         events.ignoreRenewalsBy(renewalRequests);
         SendBatch outbox = new SendBatch(libc, arena);

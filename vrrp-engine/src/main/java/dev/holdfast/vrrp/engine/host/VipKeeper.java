@@ -7,7 +7,6 @@ import dev.holdfast.vrrp.engine.spec.InstanceSpec;
 import dev.holdfast.vrrp.engine.spec.VipAddress;
 import dev.holdfast.vrrp.engine.status.InstanceErrorLog;
 import dev.holdfast.vrrp.fsm.RouterSettings;
-import dev.holdfast.vrrp.fsm.TimerMath;
 import dev.holdfast.vrrp.net.IpFamily;
 import java.nio.file.Path;
 import java.util.List;
@@ -18,9 +17,7 @@ import java.util.stream.Stream;
 
 /**
  * The addresses of one instance, on their interfaces if and only if it is MASTER. Failures are reported and retried.
- *
- * <p>They have a lifetime and are renewed while MASTER, so that the kernel removes them from a host whose agent was
- * killed, stopped or hangs. Renewal happens after one third to two thirds of the lifetime.
+ * They have a {@link VipLifetime}.
  */
 public final class VipKeeper implements AddressInstaller.Devices {
     private static final long RETRY_NANOS = 1_000_000_000;
@@ -34,8 +31,7 @@ public final class VipKeeper implements AddressInstaller.Devices {
     private final AddressRepairLimit repairs = new AddressRepairLimit();
     private final AddressRemovalCause remover = new AddressRemovalCause(Path.of("/"));
     private long retryAtNanos = Long.MAX_VALUE;
-    private long renewAtNanos = Long.MAX_VALUE;
-    private long renewedAtNanos;
+    private final VipLifetime lifetime = new VipLifetime();
 
     /** The MACs of their interfaces, as announced to the neighbours. */
     private List<Long> macs = List.of();
@@ -91,7 +87,7 @@ public final class VipKeeper implements AddressInstaller.Devices {
 
     /** When {@link #renew} is due; {@link Long#MAX_VALUE}: never. */
     public long renewAtNanos() {
-        return renewAtNanos;
+        return lifetime.renewAtNanos();
     }
 
     /** Releases the addresses, routes and rules that the next spec does not have. */
@@ -120,7 +116,7 @@ public final class VipKeeper implements AddressInstaller.Devices {
         if (outcome.added().size() < all.size()) {
             host.vips().renew(this, all, lifetimeSeconds(), this::renewalRefused);
         }
-        renewed(now);
+        lifetime.renewed(now, spec);
         holdRouting(now);
     }
 
@@ -142,32 +138,15 @@ public final class VipKeeper implements AddressInstaller.Devices {
 
     /** Renews the lifetimes; only for a MASTER. */
     public void renew(long now) {
-        if (hasExpired(now)) {
+        if (lifetime.hasExpired(now, spec)) {
             troubles.tell(now, join(all) + " " + howItVanished(now, all) + "; put back");
         }
         host.vips().renew(this, all, lifetimeSeconds(), this::renewalRefused);
-        renewed(now);
+        lifetime.renewed(now, spec);
     }
 
     private void renewalRefused(AddressInstaller.Failure failure) {
         tellFailure(EngineLoop.now(), failure);
-    }
-
-    private void renewed(long now) {
-        renewedAtNanos = now;
-        renewAtNanos = spec.vipLifetime().isZero() ? Long.MAX_VALUE : now + renewAfterNanos(spec);
-    }
-
-    /**
-     * When a third of the lifetime has passed. With fast adverts, where the lifetime is many times Master_Down_Interval,
-     * later, up to two thirds: a MASTER that is late by Master_Down_Interval has lost its role anyhow, and what is left is
-     * still three times that.
-     */
-    static long renewAfterNanos(InstanceSpec spec) {
-        long lifetimeNanos = spec.vipLifetime().toNanos();
-        long masterDownNanos = TimerMath.masterDownNanos(
-                spec.version(), spec.priority(), spec.advertInterval().toNanos());
-        return Math.clamp(lifetimeNanos - 3 * masterDownNanos, lifetimeNanos / 3, lifetimeNanos * 2 / 3);
     }
 
     private int lifetimeSeconds() {
@@ -176,7 +155,7 @@ public final class VipKeeper implements AddressInstaller.Devices {
 
     /** Removes the addresses from their interfaces. */
     public void release(long now) {
-        renewAtNanos = Long.MAX_VALUE;
+        lifetime.released();
         retryAtNanos = Long.MAX_VALUE;
         tellFailures(now, routing.release(spec.routing()));
         if (!isOwner()) {
@@ -225,13 +204,13 @@ public final class VipKeeper implements AddressInstaller.Devices {
                 troubles.tell(
                         now,
                         join(outcome.added()) + " " + howItVanished(now, outcome.added())
-                                + (hasExpired(now) ? "" : remover(outcome))
+                                + (lifetime.hasExpired(now, spec) ? "" : remover(outcome))
                                 + (repairs.isExceeded()
                                         ? "; it keeps vanishing, put back once a second"
                                         : "; put back"));
                 repairs.repaired(now);
                 if (outcome.added().size() == all.size()) {
-                    renewed(now);
+                    lifetime.renewed(now, spec);
                 }
             }
             tellFailures(now, outcome);
@@ -273,18 +252,13 @@ public final class VipKeeper implements AddressInstaller.Devices {
                 host.network().removerOf(outcome.added().getFirst().address()));
     }
 
-    private boolean hasExpired(long now) {
-        return !spec.vipLifetime().isZero()
-                && now - renewedAtNanos >= spec.vipLifetime().toNanos();
-    }
-
     private String howItVanished(long now, List<VipAddress> vanished) {
-        return hasExpired(now)
+        return lifetime.hasExpired(now, spec)
                 ? String.format(
                         Locale.ROOT,
                         "expired on %s while MASTER, because it could not be renewed for %.1f s",
                         devices(vanished),
-                        (now - renewedAtNanos) / 1e9)
+                        lifetime.ageNanos(now) / 1e9)
                 : "vanished from " + devices(vanished) + " while MASTER";
     }
 

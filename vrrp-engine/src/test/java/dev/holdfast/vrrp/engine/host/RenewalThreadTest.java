@@ -14,7 +14,7 @@ import org.junit.jupiter.api.Timeout;
 
 /** With a kernel whose lock somebody else has. */
 @Timeout(30)
-class LifetimeRenewalThreadTest {
+class RenewalThreadTest {
     private static final AddressRequest VIP =
             AddressRequest.of(new HostAddress(3, IpAddress.parse("10.77.0.100"), 24, 0, 0, HostAddress.HOLDFAST), 4);
 
@@ -33,7 +33,7 @@ class LifetimeRenewalThreadTest {
 
     @Test
     void nobodyWaitsForARenewalButARemoval() {
-        try (LifetimeRenewalThread renewals = new LifetimeRenewalThread(this::kernel)) {
+        try (RenewalThread renewals = new RenewalThread(this::kernel)) {
             CompletableFuture<Integer> result = new CompletableFuture<>();
             renewals.renew(VIP, _ -> {});
             renewals.renew(VIP, result::complete);

@@ -21,7 +21,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 /** Whom a host joins that is to get an address which somebody may have. */
-class VipUsageTest {
+class VipHolderToJoinTest {
     private static final Pattern BLANK = Pattern.compile(" ");
     private static final IpAddress VIP = IpAddress.parse("10.0.0.70");
 
@@ -66,12 +66,12 @@ class VipUsageTest {
             HOST       | false   | ''                             |    | false   | address-is-here
             """)
     void aHostJoinsWhatItHears(
-            VipUsage.Here here, boolean answers, String heard, Integer id, boolean unicast, String expected) {
-        VipUsage found = new VipUsage(
+            VipHolderToJoin.Here here, boolean answers, String heard, Integer id, boolean unicast, String expected) {
+        VipHolderToJoin found = new VipHolderToJoin(
                 here,
                 BLANK.splitAsStream(heard)
                         .filter(text -> !text.isEmpty())
-                        .map(VipUsageTest::advert)
+                        .map(VipHolderToJoinTest::advert)
                         .collect(Collectors.toSet()),
                 answers);
         String[] joined = new String[1];
@@ -90,8 +90,8 @@ class VipUsageTest {
         DefaultGateway.DefaultRoute route = new DefaultGateway.DefaultRoute("eth0", InetAddress.ofLiteral("10.0.0.1"));
         HostSurvey host = new HostSurvey("a", List.of(card), Optional.of(route), false, List.of(), List.of(), false);
 
-        VipUsage.checkAddresses(advert("60/51/100/71"), VIP, host);
-        assertThatThrownBy(() -> VipUsage.checkAddresses(advert("60/51/100/" + last), VIP, host))
+        VipHolderToJoin.checkAddresses(advert("60/51/100/71"), VIP, host);
+        assertThatThrownBy(() -> VipHolderToJoin.checkAddresses(advert("60/51/100/" + last), VIP, host))
                 .hasMessageContaining(what);
     }
 }

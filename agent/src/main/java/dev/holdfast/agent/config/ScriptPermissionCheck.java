@@ -15,8 +15,8 @@ import java.util.Set;
 import java.util.stream.Stream;
 
 /** Checks by file permissions whether this host can run a program, as keepalived does at startup. */
-final class KeepalivedScriptCheck {
-    private KeepalivedScriptCheck() {}
+final class ScriptPermissionCheck {
+    private ScriptPermissionCheck() {}
 
     /** Returns why the user can't run the program; empty if the user can, or if that is unknown. */
     static Optional<String> why(String program, Optional<String> user) {

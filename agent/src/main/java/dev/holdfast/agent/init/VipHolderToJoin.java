@@ -15,7 +15,7 @@ import java.util.Set;
  * @param heard the advertisements that arrive, of other addresses too
  * @param answers whether some other host answers for it
  */
-public record VipUsage(Here here, Set<ObservedAdvert> heard, boolean answers) {
+public record VipHolderToJoin(Here here, Set<ObservedAdvert> heard, boolean answers) {
     /** What may have the address on this host. */
     public enum Here {
         /** Nothing. */
@@ -29,7 +29,7 @@ public record VipUsage(Here here, Set<ObservedAdvert> heard, boolean answers) {
     }
 
     /** Copies the set. */
-    public VipUsage {
+    public VipHolderToJoin {
         heard = Set.copyOf(heard);
     }
 

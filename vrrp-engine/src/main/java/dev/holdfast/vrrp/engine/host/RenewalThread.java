@@ -13,14 +13,14 @@ import java.util.function.ToIntFunction;
  * may hold it for seconds: a driver that resets its card, a thousand links that are removed. Adverts must not wait for
  * that. Use it only on the event loop.
  */
-public final class LifetimeRenewalThread implements AutoCloseable {
+public final class RenewalThread implements AutoCloseable {
     private final ExecutorService thread = Executors.newSingleThreadExecutor(
             Thread.ofPlatform().daemon().name("vrrp-renewals").factory());
     private final ToIntFunction<AddressRequest> kernel;
     private CompletableFuture<Void> last = CompletableFuture.completedFuture(null);
 
     /** @param kernel renews one; 0, or -errno */
-    public LifetimeRenewalThread(ToIntFunction<AddressRequest> kernel) {
+    public RenewalThread(ToIntFunction<AddressRequest> kernel) {
         this.kernel = kernel;
     }
 

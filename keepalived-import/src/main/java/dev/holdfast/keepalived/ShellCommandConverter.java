@@ -1,0 +1,59 @@
+package dev.holdfast.keepalived;
+
+import dev.holdfast.config.report.ConfigFault.FaultReason;
+import dev.holdfast.config.report.ConfigWarning.WarningReason;
+import dev.holdfast.config.report.Position;
+import dev.holdfast.config.text.ShellWords;
+import dev.holdfast.keepalived.HoconWriter.Item;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.regex.Pattern;
+import java.util.stream.Collectors;
+
+/** Converts the command line of a script or hook to a list of words. A shell runs it if it has pipes or redirections. */
+final class ShellCommandConverter {
+    /** Pipes, lists, redirections, substitutions and globs. The ? and the ampersand of a URL do not count. */
+    private static final Pattern SHELL_SYNTAX = Pattern.compile("[|;<>`*]|\\$\\(|&&|&(\\s|$)|\\s/\\S*[?\\[]");
+
+    /** Debian's /bin/sh misreads these: a check that redirects both outputs in this way would always pass. */
+    private static final Pattern BASH_SYNTAX = Pattern.compile("&>|/dev/(tcp|udp)/|\\[\\[ ");
+
+    private static final Pattern QUOTED = Pattern.compile("'[^']*'|\"[^\"]*\"|\\\\.");
+
+    private ShellCommandConverter() {}
+
+    static Optional<Item> convert(String line, Position at, String label, Diagnostics diagnostics) {
+        List<String> words;
+        try {
+            words = ShellWords.split(line);
+        } catch (IllegalArgumentException e) {
+            diagnostics.fault(FaultReason.MALFORMED, at, label, "", "a command line; " + e.getMessage());
+            return Optional.empty();
+        }
+        if (words.isEmpty()) {
+            diagnostics.fault(FaultReason.MISSING, at, label, "", "a command");
+            return Optional.empty();
+        }
+        String unquoted = QUOTED.matcher(line).replaceAll("_");
+        List<String> argv = new ArrayList<>();
+        if (SHELL_SYNTAX.matcher(unquoted).find()) {
+            String shell = BASH_SYNTAX.matcher(unquoted).find() ? "/bin/bash" : "/bin/sh";
+            diagnostics.warn(
+                    WarningReason.SHELL_SCRIPT,
+                    at,
+                    label,
+                    "the command uses shell operators, so " + shell
+                            + " -c runs it; keepalived 2 passes them on as arguments, so test it");
+            argv.addAll(List.of(shell, "-c", line));
+        } else {
+            if (words.getFirst().indexOf('/') < 0) {
+                // keepalived looks such a name up on the path; env does that, whatever the host.
+                argv.add("/usr/bin/env");
+            }
+            argv.addAll(words);
+        }
+        String rendered = argv.stream().map(HoconWriter::quote).collect(Collectors.joining(", ", "[", "]"));
+        return Optional.of(new Item(rendered, new Source(at, label)));
+    }
+}

@@ -1,0 +1,48 @@
+package dev.holdfast.vrrp.engine.host;
+
+import dev.holdfast.vrrp.engine.spec.InstanceSpec;
+import dev.holdfast.vrrp.fsm.TimerMath;
+
+/**
+ * When the addresses of an instance must be renewed. They have a lifetime, so that the kernel removes them from a host
+ * whose agent was killed, stopped or hangs.
+ */
+final class VipLifetime {
+    private long renewAtNanos = Long.MAX_VALUE;
+    private long renewedAtNanos;
+
+    void renewed(long now, InstanceSpec spec) {
+        renewedAtNanos = now;
+        renewAtNanos = spec.vipLifetime().isZero() ? Long.MAX_VALUE : now + renewAfterNanos(spec);
+    }
+
+    void released() {
+        renewAtNanos = Long.MAX_VALUE;
+    }
+
+    /** {@link Long#MAX_VALUE}: never. */
+    long renewAtNanos() {
+        return renewAtNanos;
+    }
+
+    long ageNanos(long now) {
+        return now - renewedAtNanos;
+    }
+
+    boolean hasExpired(long now, InstanceSpec spec) {
+        return !spec.vipLifetime().isZero()
+                && ageNanos(now) >= spec.vipLifetime().toNanos();
+    }
+
+    /**
+     * When a third of the lifetime has passed. With fast adverts, where the lifetime is many times Master_Down_Interval,
+     * later, up to two thirds: a MASTER that is late by Master_Down_Interval has lost its role anyhow, and what is left is
+     * still three times that.
+     */
+    private static long renewAfterNanos(InstanceSpec spec) {
+        long lifetimeNanos = spec.vipLifetime().toNanos();
+        long masterDownNanos = TimerMath.masterDownNanos(
+                spec.version(), spec.priority(), spec.advertInterval().toNanos());
+        return Math.clamp(lifetimeNanos - 3 * masterDownNanos, lifetimeNanos / 3, lifetimeNanos * 2 / 3);
+    }
+}
