@@ -193,6 +193,15 @@ class CuresTest {
                     Dockerd master = trial.manager(1);
                     Dockerd worker = trial.cluster().workers().getFirst();
                     trial.configure(master, "heal.patience = 10m");
+                    // Its only task may be on the host that gets lost, and that would end the patience too.
+                    master.docker(
+                            "service",
+                            "update",
+                            "--quiet",
+                            "--no-resolve-image",
+                            "--constraint-add",
+                            "node.hostname==m1",
+                            "web");
                     Swarm.createWebService(master, "db", List.of("--constraint", "node.role==worker"));
                     Await.until(
                             "db to run",

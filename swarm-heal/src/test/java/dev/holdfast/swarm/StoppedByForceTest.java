@@ -28,6 +28,7 @@ class StoppedByForceTest {
     private final List<String> started = new ArrayList<>();
     private final List<SwarmTask> tasks = new ArrayList<>();
     private boolean oneShot;
+    private boolean delayed;
     private String dataRisk = "";
     private boolean forceStopsIt = true;
     private ApiReply<String> reply = new ApiReply.Ok<>("done");
@@ -89,6 +90,10 @@ class StoppedByForceTest {
         rig.onForce = request -> {
             if (forceStopsIt) {
                 complete();
+                if (delayed) {
+                    tasks.add(
+                            task("next", 1, "ready", "waiting", rig.clock.now().plusSeconds(1)));
+                }
             }
             rig.engine = () -> Swarms.hasLeader(nodesAfter, 1);
             return new ApiReply.Ok<>("m1");
@@ -182,5 +187,12 @@ class StoppedByForceTest {
         assertThat(rig.forced).isEmpty();
         assertThat(started).isEmpty();
         assertThat(missing()).isEmpty();
+    }
+
+    @Test
+    void aLongRestartDelayIsNotWaitedFor() {
+        delayed = true;
+        heal();
+        assertThat(started).containsExactly("db");
     }
 }

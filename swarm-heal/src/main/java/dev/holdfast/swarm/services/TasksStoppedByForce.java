@@ -75,7 +75,8 @@ public final class TasksStoppedByForce {
                 .filter(service -> tasks.stream().anyMatch(task -> isLeftStopped(task, service, tasks)))
                 .filter(service -> tasks.stream()
                         .filter(task -> task.serviceId().equals(service.id()) && !isLeftStopped(task, service, tasks))
-                        .noneMatch(task -> task.isWanted() || (task.state().equals("complete") && isLast(task, tasks))))
+                        .noneMatch(task -> (task.isWanted() && !isDelayed(task))
+                                || (task.state().equals("complete") && isLast(task, tasks))))
                 .toList();
     }
 
@@ -91,8 +92,14 @@ public final class TasksStoppedByForce {
 
     private static boolean isLast(SwarmTask task, List<SwarmTask> tasks) {
         return tasks.stream()
+                .filter(other -> !isDelayed(other))
                 .filter(other -> other.serviceId().equals(task.serviceId())
                         && other.place().equals(task.place()))
                 .noneMatch(other -> other.isWanted() || other.at().isAfter(task.at()));
+    }
+
+    /** Its replacement waits for a long restart delay, which is meant for a task that ends by itself. */
+    private static boolean isDelayed(SwarmTask task) {
+        return task.state().equals("waiting");
     }
 }
