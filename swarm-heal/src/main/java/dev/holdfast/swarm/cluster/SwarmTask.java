@@ -13,7 +13,7 @@ import java.util.stream.Collectors;
  * @param desired the desired state, {@code running} as long as it is wanted
  * @param state what its node said last, {@code running} for one that works; {@code waiting} during a long restart delay
  * @param message the node's error message; may be empty
- * @param at when its node said so, by that node's clock
+ * @param at when its node said so, by that node's clock; at the latest when it was replaced
  * @param addresses its address on each overlay network that it is on, by the network's id; without that of the ingress
  *     mesh
  */

@@ -19,6 +19,7 @@ import java.time.Duration;
 import java.time.Instant;
 import java.time.format.DateTimeParseException;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -80,20 +81,41 @@ public final class DockerServiceGateway implements ServiceGateway {
     }
 
     private ApiReply<List<SwarmTask>> tasks(String filter) {
-        return api.get(
-                "/tasks" + filter,
-                list -> items(
-                        list,
-                        task -> new SwarmTask(
-                                text(task, "ID"),
-                                text(task, "ServiceID"),
-                                text(task, "NodeID"),
-                                task.path("Slot").asInt(0),
-                                text(task, "DesiredState"),
-                                state(task),
-                                text(task.path("Status"), "Err"),
-                                instant(text(task.path("Status"), "Timestamp")),
-                                addresses(task.path("NetworksAttachments")))));
+        return api.get("/tasks" + filter, DockerServiceGateway::inOrder);
+    }
+
+    /**
+     * A node that restarts reports its ended tasks again, with new times and in any order. So each task gets a time before
+     * that of the task that replaced it.
+     */
+    static List<SwarmTask> inOrder(JsonNode list) {
+        List<JsonNode> newestFirst = new ArrayList<>(items(list, task -> task));
+        newestFirst.sort(Comparator.comparing((JsonNode task) -> instant(text(task, "CreatedAt")))
+                .reversed());
+        Map<String, Instant> replacedAt = new HashMap<>();
+        List<SwarmTask> tasks = new ArrayList<>();
+        for (JsonNode task : newestFirst) {
+            int slot = task.path("Slot").asInt(0);
+            String place = text(task, "ServiceID") + " " + (slot == 0 ? text(task, "NodeID") : slot);
+            Instant at = earlier(
+                    instant(text(task.path("Status"), "Timestamp")), replacedAt.getOrDefault(place, Instant.MAX));
+            replacedAt.put(place, earlier(at, instant(text(task, "CreatedAt"))).minusNanos(1));
+            tasks.add(new SwarmTask(
+                    text(task, "ID"),
+                    text(task, "ServiceID"),
+                    text(task, "NodeID"),
+                    slot,
+                    text(task, "DesiredState"),
+                    state(task),
+                    text(task.path("Status"), "Err"),
+                    at,
+                    addresses(task.path("NetworksAttachments"))));
+        }
+        return List.copyOf(tasks);
+    }
+
+    private static Instant earlier(Instant one, Instant other) {
+        return one.isBefore(other) ? one : other;
     }
 
     /** People run a task periodically by giving it a long restart delay. */

@@ -2,6 +2,9 @@ package dev.holdfast.swarm.docker;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.holdfast.swarm.cluster.SwarmTask;
+import java.util.Comparator;
+import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -55,5 +58,17 @@ class DockerServiceGatewayTest {
             """)
     void aContainerIsAskedOnlyWithinItsLimits(String stats, boolean room) throws Exception {
         assertThat(DockerServiceGateway.hasRoom(DockerApi.JSON.readTree(stats))).isEqualTo(room);
+    }
+
+    /** As Docker 20.10.24 listed them after a force. */
+    @Test
+    void anOldTaskThatIsReportedAgainStaysOlderThanItsReplacement() throws Exception {
+        List<SwarmTask> tasks = DockerServiceGateway.inOrder(DockerApi.JSON.readTree("""
+                [{"ID":"old","Slot":1,"CreatedAt":"2026-12-26T04:06:34Z","Status":{"Timestamp":"2026-12-26T04:07:51.3819Z"}},
+                 {"ID":"new","Slot":1,"CreatedAt":"2026-12-26T04:06:35Z","Status":{"Timestamp":"2026-12-26T04:07:51.3816Z"}}]"""));
+        assertThat(tasks.stream().sorted(Comparator.comparing(SwarmTask::at)))
+                .extracting(SwarmTask::id)
+                .containsExactly("old", "new");
+        assertThat(tasks.getLast().at()).isBefore("2026-12-26T04:06:35Z");
     }
 }
