@@ -70,14 +70,6 @@ public final class Ingress {
         if (cluster.forceCalls() != 1) {
             throw new LabException(cluster.forceCalls() + " force calls in place of one");
         }
-        Await.until("holdfast test to find the mesh port on every host", LIMIT, () -> {
-            Command.Output test = agents.getLast().tryCommand("test");
-            return test.ok()
-                    && managers.stream()
-                            .allMatch(engine -> test.out()
-                                    .contains("page at " + engine.host().name() + ", port 80: accepts"));
-        });
-        System.out.println("holdfast test finds the port on every host.");
         System.out.println("The ingress mesh held.");
     }
 

@@ -147,7 +147,8 @@ final class KeepalivedReader {
                 title = line;
             } else if (line.startsWith("     ")) {
                 block.computeIfAbsent(key, _ -> new ArrayList<>(List.of(""))).add(line.strip());
-            } else {
+            } else if (line.startsWith(" ")) {
+                // The parent process logs into the middle of the child's dump, without an indent.
                 String[] parts = line.strip().split(" = | : | ?:$|(?<=^Multicast address) ", 2);
                 key = parts[0].replaceFirst(" \\(\\d+\\)$", "");
                 block.put(key, new ArrayList<>(List.of(parts.length > 1 ? parts[1].strip() : "")));
