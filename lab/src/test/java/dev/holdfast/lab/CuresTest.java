@@ -8,6 +8,7 @@ import java.net.DatagramSocket;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
+import java.util.function.BooleanSupplier;
 import java.util.regex.MatchResult;
 import java.util.regex.Pattern;
 import org.junit.jupiter.api.Tag;
@@ -257,6 +258,50 @@ class CuresTest {
                     gateway.exec("sysctl", "-qw", "net.ipv4.ip_forward=1", "net.ipv4.conf.eth0.proxy_arp_pvlan=1");
                     QuorumLoss.loseForGood(trial, List.of(trial.manager(1)));
                     trial.assertForces(1);
+                });
+    }
+
+    @Test
+    @Tag("soak")
+    void aStandaloneContainerThatAForceCutOffIsReportedAndTheAdviceHelps(Lab lab) throws Exception {
+        SwarmTrial.run(
+                "a force cuts a standalone container off its overlay network",
+                lab,
+                Setup.of(2).withClient(),
+                trial -> {
+                    Dockerd survivor = trial.manager(2);
+                    AgentProcess agent = trial.agent(survivor);
+                    survivor.docker("network", "create", "--driver", "overlay", "--attachable", "front");
+                    survivor.docker(
+                            "run",
+                            "-d",
+                            "--name=proxy",
+                            "--network=front",
+                            Dockerd.IMAGE,
+                            "/bin/busybox",
+                            "httpd",
+                            "-f");
+                    BooleanSupplier found = () ->
+                            survivor.dockerSucceeds("exec", "proxy", "nslookup", "-type=a", "proxy.", "127.0.0.11");
+                    String advice = "docker restart proxy";
+                    assertThat(found.getAsBoolean()).isTrue();
+                    assertThat(agent.tryCommand("test").out())
+                            .contains("name api")
+                            .doesNotContain(advice);
+
+                    QuorumLoss.loseForGood(trial, List.of(trial.manager(1)));
+
+                    Await.until(
+                            "status to report it",
+                            CURE,
+                            () -> agent.tryCommand("status").out().contains(advice));
+                    assertThat(found.getAsBoolean()).isFalse();
+                    assertThat(agent.tryCommand("test").out()).contains(advice);
+                    survivor.docker("restart", "--time=0", "proxy");
+                    assertThat(found.getAsBoolean()).isTrue();
+                    assertThat(agent.tryCommand("test").out())
+                            .contains("name api")
+                            .doesNotContain(advice);
                 });
     }
 

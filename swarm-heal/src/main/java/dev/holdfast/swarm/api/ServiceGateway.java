@@ -1,5 +1,6 @@
 package dev.holdfast.swarm.api;
 
+import dev.holdfast.swarm.cluster.CheckResult;
 import dev.holdfast.swarm.cluster.Placements;
 import dev.holdfast.swarm.cluster.SwarmService;
 import dev.holdfast.swarm.cluster.SwarmTask;
@@ -28,6 +29,9 @@ public interface ServiceGateway extends AutoCloseable {
 
     /** The running containers of services on this engine; every engine answers, in any Swarm state. */
     ApiReply<List<TaskContainer>> containers();
+
+    /** {@return a failed check for each container outside of services that has dropped off an overlay network} */
+    List<CheckResult> standaloneContainers();
 
     /**
      * Runs a shell script inside a running container, with what its image has; {@return what it printed}

@@ -3,7 +3,7 @@ package dev.holdfast.swarm.cluster;
 /**
  * The result of one check from a client's view.
  *
- * @param subject the id of the service or node
+ * @param subject the id of the service, the node, or a container outside of services
  * @param target where: {@code node-id:port} for {@link Kind#PORT} and {@link Kind#MESH}, a container's for
  *     {@link Kind#LOCAL_TASK}, else the same as the subject
  * @param good whether it passed
@@ -25,7 +25,7 @@ public record CheckResult(Kind kind, String subject, String target, boolean good
         PORT,
         /** Does a port that is published on every node answer on this one, while it does on others. */
         MESH,
-        /** Does a container of this host work: it is not paused, and finds a name. */
+        /** Does a container of this host work: it is not paused, is on its networks, and finds a name. */
         CONTAINER,
         /** Does a name lead to the tasks that run, and to no others. */
         NAME,

@@ -9,6 +9,7 @@ import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import dev.holdfast.swarm.api.ApiReply;
 import dev.holdfast.swarm.api.ServiceGateway;
+import dev.holdfast.swarm.cluster.CheckResult;
 import dev.holdfast.swarm.cluster.ConnectionFault;
 import dev.holdfast.swarm.cluster.Placements;
 import dev.holdfast.swarm.cluster.SwarmService;
@@ -185,6 +186,11 @@ public final class DockerServiceGateway implements ServiceGateway {
     /** A limit that is missing, 0 or too large for a long means unlimited. */
     private static boolean isFree(JsonNode limit, long used, long needed) {
         return !limit.canConvertToLong() || limit.asLong() == 0 || limit.asLong() - used >= needed;
+    }
+
+    @Override
+    public List<CheckResult> standaloneContainers() {
+        return StandaloneContainers.check(api);
     }
 
     @Override

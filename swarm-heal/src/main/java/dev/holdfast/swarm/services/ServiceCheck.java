@@ -108,6 +108,7 @@ public final class ServiceCheck {
                             + " of " + service.name() + ", because only TCP ports can be tried")));
         }
         checks.addAll(InContainerCheck.run(gateway, services, tasks));
+        checks.addAll(gateway.standaloneContainers());
         return checks;
     }
 

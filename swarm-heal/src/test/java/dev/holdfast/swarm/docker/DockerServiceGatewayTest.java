@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.holdfast.swarm.cluster.SwarmTask;
 import java.util.Comparator;
 import java.util.List;
+import java.util.Set;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -70,5 +71,24 @@ class DockerServiceGatewayTest {
                 .extracting(SwarmTask::id)
                 .containsExactly("old", "new");
         assertThat(tasks.getLast().at()).isBefore("2026-12-26T04:06:35Z");
+    }
+
+    @ParameterizedTest
+    @CsvSource(delimiter = '|', textBlock = """
+            # driver | announced | dropped off
+            overlay  | e1        | 0
+            overlay  | e2        | 1
+            macvlan  | e2        | 0
+            """)
+    void aStandaloneContainerHasDroppedOffIfItsEndpointIsNotAnnounced(String driver, String announced, int dropped)
+            throws Exception {
+        String network = """
+                {"Name":"net","Driver":"%s",
+                 "Containers":{"c1":{"Name":"proxy","EndpointID":"e1"},"lb-net":{"EndpointID":"e3"},"task":{"EndpointID":"e4"}},
+                 "Services":{"":{"Tasks":[{"EndpointID":"%s"}]}}}
+                """.formatted(driver, announced);
+        assertThat(StandaloneContainers.droppedOff(DockerApi.JSON.readTree(network), Set.of("c1")))
+                .hasSize(dropped)
+                .allMatch(check -> !check.good() && check.text().contains("docker restart proxy"));
     }
 }

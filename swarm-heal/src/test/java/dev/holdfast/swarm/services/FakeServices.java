@@ -2,6 +2,7 @@ package dev.holdfast.swarm.services;
 
 import dev.holdfast.swarm.api.ApiReply;
 import dev.holdfast.swarm.api.ServiceGateway;
+import dev.holdfast.swarm.cluster.CheckResult;
 import dev.holdfast.swarm.cluster.Placements;
 import dev.holdfast.swarm.cluster.SwarmService;
 import dev.holdfast.swarm.cluster.SwarmTask;
@@ -48,5 +49,10 @@ public class FakeServices implements ServiceGateway {
     @Override
     public ApiReply<Placements> placements() {
         return new ApiReply.NotAsked<>();
+    }
+
+    @Override
+    public List<CheckResult> standaloneContainers() {
+        return List.of();
     }
 }

@@ -1,0 +1,63 @@
+package dev.holdfast.swarm.docker;
+
+import static dev.holdfast.swarm.docker.DockerApi.text;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import dev.holdfast.swarm.api.ApiReply;
+import dev.holdfast.swarm.cluster.CheckResult;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Set;
+import java.util.stream.Collectors;
+
+/**
+ * Checks the containers that belong to no service but use an overlay network. They outlive a force or a rejoin of their
+ * node, but the engine does not announce them again. Then their names are not found, and other hosts don't reach them.
+ */
+final class StandaloneContainers {
+    /** The Swarm's ids have this length. Those of local networks have 64 characters. */
+    private static final int SWARM_ID = 25;
+
+    private StandaloneContainers() {}
+
+    /** {@return a failed check for each container that has dropped off a network} */
+    static List<CheckResult> check(DockerApi api) {
+        if (!(api.get("/containers/json", list -> DockerApi.items(list, container -> container))
+                instanceof ApiReply.Ok<List<JsonNode>>(List<JsonNode> all))) {
+            return List.of(CheckResult.notChecked("containers outside of services, because the engine lists none"));
+        }
+        List<JsonNode> standalone = all.stream()
+                .filter(container -> !container.path("Labels").has("com.docker.swarm.service.id"))
+                .toList();
+        Set<String> ids = standalone.stream().map(each -> text(each, "Id")).collect(Collectors.toSet());
+        List<CheckResult> checks = new ArrayList<>();
+        standalone.stream()
+                .flatMap(container -> container.at("/NetworkSettings/Networks").valueStream())
+                .map(network -> text(network, "NetworkID"))
+                .filter(id -> id.length() == SWARM_ID)
+                .distinct()
+                .forEach(id -> checks.addAll(
+                        api.get("/networks/" + id + "?verbose=true", network -> droppedOff(network, ids))
+                                        instanceof ApiReply.Ok<List<CheckResult>>(List<CheckResult> dropped)
+                                ? dropped
+                                : List.of(CheckResult.notChecked("containers outside of services on network " + id))));
+        return List.copyOf(checks);
+    }
+
+    /** {@code Containers} has the endpoints on this host, and {@code Services} those that all hosts know. */
+    static List<CheckResult> droppedOff(JsonNode network, Set<String> containerIds) {
+        List<String> announced = network.path("Services").findValuesAsText("EndpointID");
+        return network.path("Containers")
+                .propertyStream()
+                .filter(each -> text(network, "Driver").equals("overlay")
+                        && containerIds.contains(each.getKey())
+                        && !announced.contains(text(each.getValue(), "EndpointID")))
+                .map(each -> CheckResult.of(
+                        CheckResult.Kind.CONTAINER,
+                        each.getKey(),
+                        false,
+                        "container %1$s has dropped off network %2$s; docker restart %1$s brings it back"
+                                .formatted(text(each.getValue(), "Name"), text(network, "Name"))))
+                .toList();
+    }
+}
