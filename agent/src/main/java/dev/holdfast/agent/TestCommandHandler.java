@@ -17,7 +17,7 @@ import dev.holdfast.swarm.peer.Peers;
 import dev.holdfast.swarm.probe.ManagerProbe.TcpManagerProbe;
 import dev.holdfast.swarm.services.ServiceCheck;
 import dev.holdfast.swarm.services.ServiceListReader;
-import dev.holdfast.swarm.services.TasksStoppedByForce;
+import dev.holdfast.swarm.services.StoppedTasks;
 import java.net.URI;
 import java.time.DateTimeException;
 import java.time.Duration;
@@ -55,11 +55,7 @@ final class TestCommandHandler {
      *     {@code checked}, {@code from} and {@code text}
      */
     static ObjectNode run(
-            Cluster cluster,
-            Optional<SwarmSnapshot> seen,
-            URI dockerHost,
-            Peers peers,
-            @Nullable TasksStoppedByForce stopped)
+            Cluster cluster, Optional<SwarmSnapshot> seen, URI dockerHost, Peers peers, @Nullable StoppedTasks stopped)
             throws InterruptedException {
         long deadline = System.nanoTime() + FRESH_WITHIN.toNanos();
         ObjectNode answer = JsonNodeFactory.instance.objectNode();
@@ -169,7 +165,7 @@ final class TestCommandHandler {
             DockerServiceGateway gateway,
             SwarmSnapshot seen,
             Peers peers,
-            @Nullable TasksStoppedByForce stopped,
+            @Nullable StoppedTasks stopped,
             ExecutorService threads) {
         ServiceList list = seen.state() == SwarmState.WORKER
                 ? ServiceListReader.ask(peers, seen)

@@ -25,7 +25,7 @@ import dev.holdfast.swarm.promise.PromiseStore;
 import dev.holdfast.swarm.repair.DownNodeReconnector;
 import dev.holdfast.swarm.repair.StaleVxlanCleaner;
 import dev.holdfast.swarm.repair.StalledConnectionResetter;
-import dev.holdfast.swarm.services.TasksStoppedByForce;
+import dev.holdfast.swarm.services.StoppedTasks;
 import java.io.IOException;
 import java.time.Duration;
 import java.time.Instant;
@@ -485,7 +485,7 @@ public final class SwarmHealer implements AutoCloseable {
     // ---- status
 
     /** {@return the tasks that healing has stopped} */
-    public TasksStoppedByForce stoppedTasks() {
+    public StoppedTasks stoppedTasks() {
         return cycle.services().stopped();
     }
 

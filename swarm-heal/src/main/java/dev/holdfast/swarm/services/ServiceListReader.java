@@ -31,7 +31,7 @@ public final class ServiceListReader {
 
     /** {@return the list from this node's engine; null without a leader} */
     public static @Nullable ServiceList read(
-            ServiceGateway gateway, SwarmSnapshot seen, @Nullable TasksStoppedByForce stopped, Instant now) {
+            ServiceGateway gateway, SwarmSnapshot seen, @Nullable StoppedTasks stopped, Instant now) {
         if (seen.state() != SwarmState.HAS_LEADER
                 || !(gateway.services() instanceof ApiReply.Ok<List<SwarmService>>(List<SwarmService> services))
                 || !(gateway.tasks() instanceof ApiReply.Ok<List<SwarmTask>>(List<SwarmTask> tasks))) {

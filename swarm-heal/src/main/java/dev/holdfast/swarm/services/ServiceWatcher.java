@@ -94,7 +94,7 @@ public final class ServiceWatcher {
     private final Map<String, Long> answered = new HashMap<>();
 
     private final FaultTracker tracker;
-    private final TasksStoppedByForce stopped;
+    private final StoppedTasks stopped;
     private List<SwarmService> toStart = List.of();
     private Set<String> ready = Set.of();
     private Map<String, String> told = Map.of();
@@ -138,7 +138,7 @@ public final class ServiceWatcher {
         this.clock = clock;
         this.executor = executor;
         this.tracker = new FaultTracker(folder);
-        this.stopped = new TasksStoppedByForce(folder);
+        this.stopped = new StoppedTasks(folder);
         this.map = folder.recall(
                 FILE,
                 TaskMap.class,
@@ -178,6 +178,7 @@ public final class ServiceWatcher {
         if (!worker) {
             answered.clear();
             remember(seen, services, list.tasks());
+            stopped.polled(seen, list.tasks(), clock.now());
         }
         List<CheckResult> checks = new ArrayList<>(list.checks());
         checkNetwork(seen).ifPresent(checks::add);
@@ -420,7 +421,7 @@ public final class ServiceWatcher {
     }
 
     /** {@return the tasks that healing has stopped; may be called from any thread} */
-    public TasksStoppedByForce stopped() {
+    public StoppedTasks stopped() {
         return stopped;
     }
 

@@ -1,7 +1,9 @@
 package dev.holdfast.swarm.services;
 
 import dev.holdfast.swarm.cluster.ServiceList;
+import dev.holdfast.swarm.cluster.SwarmNode;
 import dev.holdfast.swarm.cluster.SwarmService;
+import dev.holdfast.swarm.cluster.SwarmSnapshot;
 import dev.holdfast.swarm.cluster.SwarmTask;
 import dev.holdfast.swarm.cluster.TaskContainer;
 import dev.holdfast.swarm.host.StateFolder;
@@ -13,26 +15,66 @@ import java.util.Map;
 import java.util.Objects;
 
 /**
- * Remembers the tasks that a force or a restart of the engine stops. Swarm does not replace one that exits with 0 under
+ * Remembers the tasks that a force, a restart of the engine or a reboot stops. Swarm does not replace one that exits with 0 under
  * the restart policy {@code on-failure}, or one that has used up {@code max_attempts}. It would look as if it were done.
  */
-public final class TasksStoppedByForce {
+public final class StoppedTasks {
     private static final String FILE = "stopped-tasks.json";
 
     /** A task that ends later has ended by itself. Covers a slow force and the revival of the overlay network. */
     private static final Duration ENDS_WITHIN = Duration.ofMinutes(3);
+
+    private static final String RUNNING_FILE = "running-tasks.json";
+
+    /** Tasks that end sooner are no servers. A node reports its tasks within this time after it has registered. */
+    private static final Duration WHILE = Duration.ofMinutes(1);
+
+    /** A host that boots may wait this long for a leader, and only then the end of its tasks is seen. */
+    private static final Duration BOOT = Duration.ofMinutes(10);
 
     private static final Duration KEPT = Duration.ofDays(30);
 
     /** @param tasks when each was about to be stopped, in seconds since 1970, by id */
     private record Stopped(Map<String, Long> tasks) {}
 
+    /**
+     * @param nodeVersions for each task that has been running for a while, by id: the version of its node
+     * @param interrupted when the node of such a task was seen to have changed, in seconds since 1970, by the task's id
+     */
+    private record Running(Map<String, Long> nodeVersions, Map<String, Long> interrupted) {}
+
     private final StateFolder folder;
+    private volatile Running running;
     private volatile Stopped stopped;
 
-    TasksStoppedByForce(StateFolder folder) {
+    StoppedTasks(StateFolder folder) {
         this.folder = folder;
         this.stopped = Objects.requireNonNullElse(folder.recall(FILE, Stopped.class), new Stopped(Map.of()));
+        this.running =
+                Objects.requireNonNullElse(folder.recall(RUNNING_FILE, Running.class), new Running(Map.of(), Map.of()));
+    }
+
+    /** Notes the tasks whose node has changed. It does so when it registers again, after a reboot and after an election. */
+    void polled(SwarmSnapshot seen, List<SwarmTask> tasks, Instant now) {
+        Map<String, Long> versions = new HashMap<>();
+        Map<String, Long> interrupted = new HashMap<>();
+        for (SwarmTask task : tasks) {
+            long version = seen.node(task.nodeId()).map(SwarmNode::version).orElse(0L);
+            Long before = running.nodeVersions().get(task.id());
+            if (task.isRunning() && (before != null || task.at().isBefore(now.minus(WHILE)))) {
+                versions.put(task.id(), version);
+            }
+            if (before != null && before != version) {
+                interrupted.put(task.id(), now.getEpochSecond());
+            } else if (running.interrupted().containsKey(task.id())) {
+                interrupted.put(task.id(), running.interrupted().get(task.id()));
+            }
+        }
+        Running latest = new Running(versions, interrupted);
+        if (!latest.equals(running)) {
+            running = latest;
+            folder.keep(RUNNING_FILE, latest);
+        }
     }
 
     /** {@return what forgets them again, if they are not stopped after all} */
@@ -57,11 +99,15 @@ public final class TasksStoppedByForce {
     public List<SwarmTask> marked(List<SwarmService> services, List<SwarmTask> tasks) {
         return tasks.stream()
                 .map(task -> services.stream()
-                        .filter(service -> isLeftStopped(task, service, tasks))
+                        .filter(service ->
+                                isLeftStopped(task, service, tasks) || endedWithItsNode(task, service, tasks))
                         .findFirst()
                         .map(service -> task.with(
                                 "failed",
-                                "healing stopped it, and Swarm does not restart it; docker service update --force "
+                                (isLeftStopped(task, service, tasks)
+                                                ? "healing stopped it"
+                                                : "it ended when its node restarted or reconnected")
+                                        + ", and Swarm does not restart it; docker service update --force "
                                         + service.name() + " does"))
                         .orElse(task))
                 .toList();
@@ -87,6 +133,20 @@ public final class TasksStoppedByForce {
                 && task.desired().equals("shutdown")
                 && List.of("complete", "failed").contains(task.state())
                 && task.at().isBefore(Instant.ofEpochSecond(at).plus(ENDS_WITHIN))
+                && isLast(task, tasks);
+    }
+
+    /** It may also have finished its work just then, so it is only reported. */
+    private boolean endedWithItsNode(SwarmTask task, SwarmService service, List<SwarmTask> tasks) {
+        Long at = running.interrupted().get(task.id());
+        return at != null
+                && task.serviceId().equals(service.id())
+                && service.wantsTasks()
+                && task.state().equals("complete")
+                && task.at().isAfter(Instant.ofEpochSecond(at).minus(BOOT))
+                && task.at().isBefore(Instant.ofEpochSecond(at).plus(WHILE))
+                && tasks.stream()
+                        .noneMatch(next -> isDelayed(next) && next.serviceId().equals(service.id()))
                 && isLast(task, tasks);
     }
 
