@@ -10,6 +10,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.LongSummaryStatistics;
+import java.util.function.BooleanSupplier;
 import java.util.stream.Collectors;
 import java.util.stream.LongStream;
 import java.util.stream.Stream;
@@ -268,6 +269,27 @@ class OnceTest {
         scene.home.host().link().cut();
         scene.awaitTasks("frozen", 1);
         scene.home.host().link().mend();
+        scene.awaitTasks("running", 1);
+    }
+
+    /** The leader lists it as ready for 15 s more. A cut at the end of that time must find the task frozen. */
+    @Test
+    @Tag("soak")
+    void aWorkerWhoseEngineAloneIsCutOffFreezesBeforeItIsListedAsDown(Lab lab) {
+        Scene scene = new Scene(lab, 1, 1);
+        Dockerd leader = scene.engines.getFirst();
+        BooleanSupplier down =
+                () -> Swarm.nodes(leader).stream().anyMatch(node -> node.state().equals("down"));
+        scene.home.host().exec("iptables", "-I", "OUTPUT", "-p", "tcp", "--dport", "2377", "-j", "DROP");
+        Await.until("the worker to be listed as down", SOON, down);
+        long last = scene.stretches().getLast().last();
+        assertThat(Double.parseDouble(Command.run("cut", "-d ", "-f1", "/proc/uptime")
+                                        .out())
+                                * 100
+                        - last)
+                .as("hundredths of a second since the last line")
+                .isGreaterThan(30);
+        scene.home.host().exec("iptables", "-D", "OUTPUT", "1");
         scene.awaitTasks("running", 1);
     }
 

@@ -23,6 +23,11 @@ public interface OnceEngine extends AutoCloseable {
     /** {@return the managers' addresses if this engine is a worker; otherwise empty} */
     List<Endpoint> managers();
 
+    /** {@return whether this host has a TCP connection to the port of these managers on which data gets through} */
+    default boolean isConnected(List<Endpoint> managers) {
+        return false;
+    }
+
     @Override
     void close();
 }

@@ -101,6 +101,9 @@ public final class OnceKeeper implements PeerRequestHandler, AutoCloseable {
     /** Whether the leader's last answer listed this node as lost. */
     private boolean givenUp;
 
+    /** Whether this worker's connection to a manager was ever found. Behind a forwarded port it is not. */
+    private boolean connectionSeen;
+
     /** The agents that have asked the leader for this one. */
     private final Set<String> helpers = new HashSet<>();
 
@@ -197,7 +200,7 @@ public final class OnceKeeper implements PeerRequestHandler, AutoCloseable {
             List<Endpoint> managers = engine.managers();
             // A worker's engine takes a second to refuse, which must not shorten the time that the answer gives.
             asked = managers.isEmpty() ? asked : clock.sinceBoot().toMillis();
-            word = askOthers(node, managers);
+            word = unlessDisconnected(askOthers(node, managers), managers);
             if (manager && !managers.isEmpty()) {
                 // It was demoted. Its engine will never answer again, and there may be no agent to ask.
                 manager = false;
@@ -205,6 +208,27 @@ public final class OnceKeeper implements PeerRequestHandler, AutoCloseable {
             }
         }
         save(apply(asked, word));
+    }
+
+    /**
+     * The leader lists a worker as ready until it has missed three heartbeats. The agents may still reach each other in
+     * that time, so their answer counts only while the engine's own connection works.
+     */
+    private @Nullable TaskAssignments unlessDisconnected(@Nullable TaskAssignments word, List<Endpoint> managers) {
+        if (word == null || !word.isReady() || (word.services().isEmpty() && !isInUse())) {
+            return word;
+        }
+        boolean connected = engine.isConnected(managers);
+        connectionSeen |= connected;
+        return connected || !connectionSeen
+                ? word
+                : new TaskAssignments(
+                        "unknown",
+                        word.wanted(),
+                        word.replaced(),
+                        word.followed(),
+                        word.services(),
+                        word.heartbeatMillis());
     }
 
     private synchronized boolean exists(TaskContainer task) {

@@ -23,6 +23,8 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /** Against an engine made of canned answers, over loopback. */
 class DockerOnceEngineTest {
@@ -165,5 +167,20 @@ class DockerOnceEngineTest {
         assertThat(engine.managers()).containsExactly(new Endpoint("10.0.0.1", 2377), new Endpoint("fd00::2", 2377));
         answers.put("/info", info.replace("false", "true"));
         assertThat(engine.managers()).isEmpty();
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        "0949, 01, 00000001, true",
+        "0949, 01, 00000002, false",
+        "0949, 02, 00000000, false",
+        "1F0A, 01, 00000000, false"
+    })
+    void aConnectionWorksIfItIsEstablishedAndDoesNotRetransmit(
+            String port, String state, String retries, boolean works) {
+        String line = "  0: 0D004D0A:9C4E 0B004D0A:%s %s 00000000:00000000 02:000001F4 %s 0 0 1"
+                .formatted(port, state, retries);
+        assertThat(DockerOnceEngine.isConnected(List.of(new Endpoint("m1", 2377)), line))
+                .isEqualTo(works);
     }
 }

@@ -39,6 +39,7 @@ class OnceKeeperTest {
     private List<String> guarded = List.of();
     private boolean started = true;
     private boolean containerLabel = true;
+    private boolean connected = true;
     private boolean isManager;
     private boolean hasLeader = true;
     private String state = "ready";
@@ -54,6 +55,21 @@ class OnceKeeperTest {
     private void lookAfter(long millis) {
         now += millis;
         keeper.poll();
+    }
+
+    @Test
+    void getsNoMoreTimeWhileItsEngineCannotSendHeartbeats() {
+        lookAfter(0);
+        connected = false;
+        lookAfter(1_000);
+        assertThat(until).isEqualTo(START + 7_000);
+    }
+
+    @Test
+    void aConnectionThatWasNeverSeenIsNotMissed() {
+        connected = false;
+        lookAfter(0);
+        assertThat(until).isEqualTo(START + 7_000);
     }
 
     @Test
@@ -243,6 +259,11 @@ class OnceKeeperTest {
             return isManager && hasLeader
                     ? new TaskAssignments(state, wanted, List.of(), followed, services, 5_000)
                     : null;
+        }
+
+        @Override
+        public boolean isConnected(List<Endpoint> managers) {
+            return connected;
         }
 
         @Override
