@@ -8,8 +8,9 @@ import dev.holdfast.vrrp.net.IpAddress;
 import java.io.UncheckedIOException;
 import java.net.InetAddress;
 import java.time.Duration;
-import java.util.OptionalLong;
+import java.util.Set;
 import java.util.function.BooleanSupplier;
+import java.util.stream.Collectors;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -33,13 +34,13 @@ final class ArpProbes {
         return logged(host, () -> {
             // Without a route there is no address to ask from, but the host may still be in a subnet of ours.
             IpAddress own = ip(way == null ? host : way.address());
-            OptionalLong mac = ArpPing.macOf(ip(host), own, timeout);
-            return mac.isPresent()
-                    && DefaultGateway.ipv4Routers().stream()
-                            .filter(router -> !router.equals(host))
-                            .limit(MOST_ROUTERS)
-                            .noneMatch(router ->
-                                    mac.equals(ArpPing.macOf(ip(router), own, timeout.dividedBy(MOST_ROUTERS))));
+            Set<Long> routers = DefaultGateway.ipv4Routers().stream()
+                    .filter(router -> !router.equals(host))
+                    .limit(MOST_ROUTERS)
+                    .map(router -> ArpPing.macOf(ip(router), own, Set.of(), timeout.dividedBy(MOST_ROUTERS)))
+                    .flatMap(mac -> mac.stream().boxed())
+                    .collect(Collectors.toSet());
+            return ArpPing.macOf(ip(host), own, routers, timeout).isPresent();
         });
     }
 

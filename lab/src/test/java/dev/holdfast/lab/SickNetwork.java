@@ -101,6 +101,40 @@ enum SickNetwork implements SwarmTrial.Story {
             host.exec("ip", "route", "replace", "default", "via", gateway, "dev", card, "onlink");
         }
     },
+    /** It has wrong MAC addresses for the others. They answer its ARP requests, but the gateway answers first. */
+    PROXY_ARP("leader's host has wrong ARP entries, and the gateway has proxy ARP") {
+        @Override
+        public void tell(SwarmTrial trial) {
+            Dockerd leader = trial.manager(1);
+            Host host = leader.host();
+            Host gateway = trial.cluster().gateway();
+            List<Host> others = SwarmCluster.hosts(trial.managersBut(List.of(leader)));
+            for (Host other : others) {
+                host.exec("ip", "neigh", "replace", other.address(), "lladdr", "02:00:00:00:00:99", "dev", "eth0");
+            }
+            // It answers only this host, and the switch gives it each request first.
+            gateway.exec(
+                    "nft",
+                    "add table arp one { chain in { type filter hook input priority 0; arp saddr ip != %s arp daddr ip != %s drop; }; }"
+                            .formatted(host.address(), gateway.address()));
+            gateway.link().cut();
+            gateway.link().mend();
+            gateway.exec("iptables", "-P", "FORWARD", "DROP");
+            gateway.exec(
+                    "sysctl",
+                    "-qw",
+                    "net.ipv4.ip_forward=1",
+                    "net.ipv4.conf.eth0.proxy_arp_pvlan=1",
+                    "net.ipv4.neigh.eth0.proxy_delay=0");
+            trial.agent(leader).awaitRefusal("manager-hidden", SwarmTrial.RAFT);
+            trial.giveForcesTheirTime();
+            trial.assertForces(0);
+            gateway.exec("sysctl", "-qw", "net.ipv4.conf.eth0.proxy_arp_pvlan=0");
+            host.exec("ip", "neigh", "flush", "nud", "permanent", "dev", host.interfaceName());
+            mended(trial);
+            trial.assertForces(0);
+        }
+    },
     /** The cable of the leader's host is cut for 5 s and mended for 5 s, for three minutes. */
     FLAPPING("leader's host comes and goes each 5 s for 3 min") {
         private static final Duration LASTS = Duration.ofMinutes(3);

@@ -19,6 +19,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 import java.util.OptionalLong;
+import java.util.Set;
 import java.util.function.Predicate;
 
 /**
@@ -45,22 +46,24 @@ public final class ArpPing {
      * @throws UncheckedIOException if the host's interfaces can't be listed
      */
     public static boolean answers(IpAddress neighbour, Duration timeout) {
-        return macOf(neighbour, onLink(neighbour), timeout).isPresent();
+        return macOf(neighbour, onLink(neighbour), Set.of(), timeout).isPresent();
     }
 
     /**
      * Asks on the interface whose subnet contains the neighbour, or else on the one that has the address {@code own}.
      * Throws as {@link #answers} does.
      *
+     * @param ignored MAC addresses whose answers do not count
      * @return the MAC address that answered; empty if none did, and for IPv6
      */
-    public static OptionalLong macOf(IpAddress neighbour, IpAddress own, Duration timeout) {
+    public static OptionalLong macOf(IpAddress neighbour, IpAddress own, Set<Long> ignored, Duration timeout) {
         Predicate<InterfaceAddress> onLink = onLink(neighbour);
         return macOf(
                 neighbour,
                 route(neighbour, onLink).isPresent()
                         ? onLink
                         : entry -> address(entry).equals(own) && isOnLink(own, 0, neighbour),
+                ignored,
                 timeout);
     }
 
@@ -68,9 +71,13 @@ public final class ArpPing {
         return entry -> isOnLink(address(entry), entry.getNetworkPrefixLength(), neighbour);
     }
 
-    private static OptionalLong macOf(IpAddress neighbour, Predicate<InterfaceAddress> source, Duration timeout) {
+    private static OptionalLong macOf(
+            IpAddress neighbour, Predicate<InterfaceAddress> source, Set<Long> ignored, Duration timeout) {
         long end = System.nanoTime() + timeout.toNanos();
-        return route(neighbour, source).map(from -> ask(from, neighbour, end)).orElse(OptionalLong.empty());
+        Predicate<ArpFrame.Message> counts = message -> message.opcode() == ArpFrame.REPLY
+                && message.senderIp().equals(neighbour)
+                && !ignored.contains(message.senderMac());
+        return route(neighbour, source).map(from -> ask(from, counts, end)).orElse(OptionalLong.empty());
     }
 
     private static IpAddress address(InterfaceAddress entry) {
@@ -112,7 +119,7 @@ public final class ArpPing {
                 && !own.equals(neighbour);
     }
 
-    private static OptionalLong ask(From from, IpAddress neighbour, long end) {
+    private static OptionalLong ask(From from, Predicate<ArpFrame.Message> counts, long end) {
         try (Arena arena = Arena.ofConfined()) {
             Libc libc = new Libc(arena);
             int fd = SystemCallException.check(
@@ -122,21 +129,22 @@ public final class ArpPing {
                             Linux.SOCK_RAW | Linux.SOCK_CLOEXEC,
                             Short.toUnsignedInt(Short.reverseBytes((short) Linux.ETH_P_ARP))));
             try {
-                return exchange(libc, arena, fd, from, neighbour, end);
+                return exchange(libc, arena, fd, from, counts, end);
             } finally {
                 libc.close(fd);
             }
         }
     }
 
-    private static OptionalLong exchange(Libc libc, Arena arena, int fd, From from, IpAddress neighbour, long end) {
+    private static OptionalLong exchange(
+            Libc libc, Arena arena, int fd, From from, Predicate<ArpFrame.Message> counts, long end) {
         MemorySegment address = Layouts.sockaddrLl(arena, Linux.ETH_P_ARP, from.ifindex(), BROADCAST);
         SystemCallException.check("the packet socket for ARP cannot be bound", libc.bind(fd, address));
         MemorySegment request = arena.allocate(ArpFrame.LENGTH, 8).copyFrom(MemorySegment.ofBuffer(from.request()));
         MemorySegment received = arena.allocate(RECEIVE_BYTES, 8);
         for (long now = System.nanoTime(); end - now > 0; now = System.nanoTime()) {
             libc.sendto(fd, request, ArpFrame.LENGTH, 0, address);
-            OptionalLong mac = awaitReply(libc, arena, fd, received, neighbour, Math.min(end, now + EVERY_NANOS));
+            OptionalLong mac = awaitReply(libc, arena, fd, received, counts, Math.min(end, now + EVERY_NANOS));
             if (mac.isPresent()) {
                 return mac;
             }
@@ -145,7 +153,7 @@ public final class ArpPing {
     }
 
     private static OptionalLong awaitReply(
-            Libc libc, Arena arena, int fd, MemorySegment received, IpAddress neighbour, long until) {
+            Libc libc, Arena arena, int fd, MemorySegment received, Predicate<ArpFrame.Message> counts, long until) {
         for (long left = until - System.nanoTime(); left > 0; left = until - System.nanoTime()) {
             // Zero would mean to wait for ever.
             MemorySegment patience = Layouts.timeval(arena, Math.max(1, left / 1000));
@@ -153,7 +161,7 @@ public final class ArpPing {
                     "a receive timeout cannot be set",
                     libc.setsockopt(fd, Linux.SOL_SOCKET, Linux.SO_RCVTIMEO, patience));
             long length = libc.recv(fd, received, 0);
-            OptionalLong mac = length > 0 ? replyFrom(received.asSlice(0, length), neighbour) : OptionalLong.empty();
+            OptionalLong mac = length > 0 ? replyFrom(received.asSlice(0, length), counts) : OptionalLong.empty();
             if (mac.isPresent() || (length < 0 && !Errno.EAGAIN.is(length) && !Errno.EINTR.is(length))) {
                 return mac;
             }
@@ -161,10 +169,9 @@ public final class ArpPing {
         return OptionalLong.empty();
     }
 
-    private static OptionalLong replyFrom(MemorySegment frame, IpAddress neighbour) {
+    private static OptionalLong replyFrom(MemorySegment frame, Predicate<ArpFrame.Message> counts) {
         return ArpFrame.parse(frame.asByteBuffer()).stream()
-                .filter(message ->
-                        message.opcode() == ArpFrame.REPLY && message.senderIp().equals(neighbour))
+                .filter(counts)
                 .mapToLong(ArpFrame.Message::senderMac)
                 .findFirst();
     }
