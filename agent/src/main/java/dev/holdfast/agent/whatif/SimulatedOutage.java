@@ -184,11 +184,11 @@ record SimulatedOutage(
         for (Placements.Service service : placements.services()) {
             SwarmService spec = service.spec();
             places.add(new TaskMap.Placement(spec.id(), spec.name(), Set.copyOf(service.nodeIds()), spec.oneShot()));
-            for (String node : service.nodeIds()) {
-                // A task that must not run twice is frozen on a manager without a leader.
-                if (node.equals(id) && !spec.once()) {
+            // Without a leader, a task that must not run twice is frozen on every host.
+            for (String node : spec.once() ? List.<String>of() : service.nodeIds()) {
+                if (node.equals(id)) {
                     here.add(new TaskContainer("", "", spec.id(), spec.name(), id, false, false));
-                } else if (!node.equals(id) && !loss.has(node)) {
+                } else if (!loss.has(node)) {
                     elsewhere.add(spec.id());
                 }
             }

@@ -95,6 +95,15 @@ class WhatIfTest {
         assertThat(lose("a c").at("/healing/afterSeconds").asInt()).isEqualTo(30);
     }
 
+    @Test
+    void aTaskThatMustNotRunTwiceIsFrozenOnEveryHostAndEndsTheWait() {
+        SwarmService once =
+                new SwarmService("db", "db", 1, Map.of("holdfast.once", "true"), List.of(), 1, false, false, false);
+        services.add(new Placements.Service(once, List.of(), List.of(), NOTHING, List.of("id-worker")));
+
+        assertThat(lose("a b").at("/healing/afterSeconds").asInt()).isEqualTo(30);
+    }
+
     @ParameterizedTest
     @CsvSource(textBlock = """
             /swarm,               policy,   observe,   would-force, quorum-lost
