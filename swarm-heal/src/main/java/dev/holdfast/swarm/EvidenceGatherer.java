@@ -74,6 +74,9 @@ final class EvidenceGatherer {
 
     private @Nullable Evidence latest;
 
+    /** Since when a witness has been silent. */
+    private @Nullable Long cutOffNanos;
+
     EvidenceGatherer(HealDependencies ports, Executor executor) {
         this.ports = ports;
         this.executor = executor;
@@ -95,6 +98,7 @@ final class EvidenceGatherer {
         sightings.clear();
         silentSince.clear();
         hidden.clear();
+        cutOffNanos = null;
     }
 
     /**
@@ -102,8 +106,9 @@ final class EvidenceGatherer {
      *
      * @param swarmAddress the address by which the Swarm knows this node, null if it is not known
      * @param agents these probe the managers too, as SWIM does; one yes is a sighting
+     * @return whether this host was cut off until now, so that the silence of the managers has proved nothing
      */
-    void gather(
+    boolean gather(
             RaftMembership membership,
             List<Witness> witnesses,
             @Nullable InetAddress swarmAddress,
@@ -129,6 +134,10 @@ final class EvidenceGatherer {
                 .filter(Objects::nonNull)
                 .toList();
         latest = new Evidence(started, sightings, hidden.keySet(), heard);
+        Long since = cutOffNanos;
+        boolean cutOff = heard.stream().anyMatch(answer -> answer.outcome() == WitnessProbe.Outcome.SILENT);
+        cutOffNanos = cutOff ? Objects.requireNonNullElse(since, started) : null;
+        return !cutOff && since != null && started - since >= AWAY.toNanos();
     }
 
     private Probe probe(Endpoint endpoint, @Nullable InetAddress own, List<String> agents) {

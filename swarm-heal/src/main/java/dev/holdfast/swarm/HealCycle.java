@@ -35,6 +35,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.UUID;
+import java.util.concurrent.CancellationException;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.function.BooleanSupplier;
@@ -222,11 +223,15 @@ final class HealCycle {
                         () -> ports.statuses().ask(membership.others()), executor)
                 .exceptionally(_ -> List.of());
         SwarmSnapshot seen = engine.snapshot();
-        evidence.gather(
+        boolean wasCutOff = evidence.gather(
                 membership,
                 heal.mode() == HealMode.EAGER ? List.of() : heal.effectiveWitnesses(),
                 seen == null ? null : AdvertiseAddress.literal(seen.nodeAddress()),
                 peers.present());
+        if (wasCutOff) {
+            // Another host may be forcing right now, with its port closed: the hold begins again.
+            engine.breakHere(clock.nanos());
+        }
         peers.consult(heal, asking, open.join());
     }
 
@@ -312,15 +317,26 @@ final class HealCycle {
         } catch (IOException e) {
             return new Plan.Refuse(Reason.STATE_NOT_SAVED, e.toString());
         }
-        engine.poll();
-        Runnable notStopped = services.beforeStoppingAll();
         PromiseStore.Called lastCall = promises.called();
-        stopped = finalPoll(mine, seen.nodeId(), decide, promised);
+        Runnable notStopped = () -> {};
+        try {
+            engine.poll();
+            notStopped = services.beforeStoppingAll();
+            stopped = finalPoll(mine, seen.nodeId(), decide, promised);
+        } catch (CancellationException e) {
+            stopped = new Plan.Refuse(Reason.MASTERSHIP_LOST, "the agent stops");
+        }
         if (stopped != null) {
+            // An interrupted thread can't write files, and the attempt would count.
+            boolean interrupted = Thread.interrupted();
             retryNanos = clock.nanos() + RETRY.toNanos();
             promises.takeBack(lastCall);
             notStopped.run();
             journal.cancelled(id, stopped.explanation());
+            if (interrupted) {
+                Thread.currentThread().interrupt();
+                throw new CancellationException("the agent stopped before a force");
+            }
             return stopped;
         }
         // Only log it: the journal already has the attempt.

@@ -30,7 +30,9 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.CancellationException;
 import java.util.concurrent.Executors;
+import java.util.concurrent.atomic.AtomicInteger;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -368,6 +370,43 @@ class SwarmHealerTest {
         rig.run(Duration.ofHours(2));
         assertThat(rig.forced).isEmpty();
         assertThat(rig.healer.status().plan().reasonLabel()).isEqualTo("witness-silent");
+    }
+
+    @ParameterizedTest
+    @CsvSource({"2, 1", "60, 0"})
+    void theHoldBeginsAgainWhenThisHostWasCutOff(int silentSeconds, int forces) {
+        Rig rig = new Rig(stateDir);
+        rig.engine = () -> Swarms.noLeader(2);
+        rig.master();
+        rig.runSeconds(20);
+        rig.witness = WitnessProbe.Outcome.SILENT;
+        rig.runSeconds(silentSeconds);
+        rig.witness = WitnessProbe.Outcome.ANSWERED;
+        rig.runSeconds(25);
+        assertThat(rig.forced).hasSize(forces);
+        rig.runSeconds(10);
+        assertThat(rig.forced).hasSize(1);
+    }
+
+    @Test
+    void anAgentThatIsStoppedBeforeTheCallHasMadeNoAttempt() {
+        Rig rig = new Rig(stateDir);
+        AtomicInteger pollsSinceTheDecision = new AtomicInteger();
+        rig.engine = () -> {
+            if (Files.exists(stateDir.resolve(KnownManagers.FILE_BEFORE_HEAL))
+                    && pollsSinceTheDecision.incrementAndGet() > 1) {
+                Thread.currentThread().interrupt();
+            }
+            return Swarms.noLeader(2);
+        };
+        rig.master();
+        assertThatThrownBy(() -> rig.runSeconds(60)).isInstanceOf(CancellationException.class);
+        assertThat(Thread.interrupted()).isTrue();
+        rig.engine = () -> Swarms.noLeader(2);
+        rig.newHealer(HealMode.GUARDED);
+        rig.runSeconds(1);
+        assertThat(rig.forced).isEmpty();
+        assertThat(rig.healer.status().attempts()).isZero();
     }
 
     /** A cut of the Swarm's own network alone: over another one the agents of the living quorum tell of their leader. */

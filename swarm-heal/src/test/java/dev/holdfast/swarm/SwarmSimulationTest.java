@@ -76,6 +76,15 @@ class SwarmSimulationTest {
                 SLOW_DISK at=0 lasts=99999 host=1
                 POWER at=30 lasts=75 host=2
                 """),
+        /** A MASTER hears again just while the other one forces. */
+        DEAF_UNTIL_THE_FORCE("""
+                world seed=3 managers=3 workers=0 networks=1 swarm=1 gateway=1 witness=0 channel=0 promises=0
+                address network=1 first=1
+                address network=1 first=2
+                CARD at=36 lasts=99999 host=2 network=1
+                SLOW_ENGINE at=296 lasts=99999 host=3
+                DEAF at=555 lasts=105 host=1 network=1
+                """),
         /** A task moves while the later MASTER has no power. */
         TASK_MOVED_UNSEEN("""
                 world seed=30066 managers=4 workers=1 networks=1 swarm=1 gateway=1 witness=0 channel=0 promises=0
