@@ -186,9 +186,10 @@ public final class DockerOnceEngine implements OnceEngine {
     /** Only the port counts: a worker may have joined through a virtual address. One retransmission is normal. */
     static boolean isConnected(List<Endpoint> managers, String sockets) {
         // Columns: number, local address, remote address, state (01 is established), queues, timer, retransmissions.
+        // Timer 04 runs while nothing can be sent, as behind this host's own firewall.
         return sockets.lines()
                 .map(line -> line.strip().split("\\s+", -1))
-                .filter(c -> c.length > 6 && c[3].equals("01") && c[6].matches("0+[01]"))
+                .filter(c -> c.length > 6 && c[3].equals("01") && !c[5].startsWith("04") && c[6].matches("0+[01]"))
                 .anyMatch(c -> managers.stream().anyMatch(manager -> c[2].endsWith(":%04X".formatted(manager.port()))));
     }
 

@@ -170,16 +170,18 @@ class DockerOnceEngineTest {
     }
 
     @ParameterizedTest
-    @CsvSource({
-        "0949, 01, 00000001, true",
-        "0949, 01, 00000002, false",
-        "0949, 02, 00000000, false",
-        "1F0A, 01, 00000000, false"
-    })
-    void aConnectionWorksIfItIsEstablishedAndDoesNotRetransmit(
-            String port, String state, String retries, boolean works) {
-        String line = "  0: 0D004D0A:9C4E 0B004D0A:%s %s 00000000:00000000 02:000001F4 %s 0 0 1"
-                .formatted(port, state, retries);
+    @CsvSource(textBlock = """
+            # port, state, timer, retransmissions, works
+            0949,   01,    01,    00000001,        true
+            0949,   01,    01,    00000002,        false
+            0949,   01,    04,    00000000,        false
+            0949,   02,    01,    00000000,        false
+            1F0A,   01,    02,    00000000,        false
+            """)
+    void aConnectionWorksIfItIsEstablishedAndItsDataLeaves(
+            String port, String state, String timer, String retries, boolean works) {
+        String line = "  0: 0D004D0A:9C4E 0B004D0A:%s %s 00000057:00000000 %s:000001F4 %s 0 0 1"
+                .formatted(port, state, timer, retries);
         assertThat(DockerOnceEngine.isConnected(List.of(new Endpoint("m1", 2377)), line))
                 .isEqualTo(works);
     }
