@@ -11,6 +11,7 @@ import java.util.List;
 import java.util.function.BooleanSupplier;
 import java.util.regex.MatchResult;
 import java.util.regex.Pattern;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
@@ -302,6 +303,45 @@ class CuresTest {
                     assertThat(agent.tryCommand("test").out())
                             .contains("name api")
                             .doesNotContain(advice);
+                });
+    }
+
+    /** At a shutdown, systemd may stop the containers before the engine. */
+    @Test
+    @Tag("soak")
+    void aTaskThatARebootLeftStoppedIsReported(Lab lab) throws Exception {
+        SwarmTrial.run(
+                "a reboot leaves a task stopped",
+                lab,
+                Setup.of(1).withWorkers(1).withClient(),
+                trial -> {
+                    Dockerd manager = trial.manager(1);
+                    Dockerd worker = trial.cluster().workers().getFirst();
+                    AgentProcess agent = trial.agent(manager);
+                    String create = "service create -d --no-resolve-image --name db --constraint node.role==worker"
+                            + " --restart-condition on-failure " + Dockerd.IMAGE + " sh -c";
+                    String server = "trap exit TERM; while /bin/busybox sleep 0.2; do :; done";
+                    manager.docker(Stream.concat(Stream.of(create.split(" ")), Stream.of(server))
+                            .toArray(String[]::new));
+                    String task = awaitAnother(worker, "db", "");
+                    SwarmTrial.pass(Duration.ofSeconds(75));
+
+                    worker.docker("stop", task);
+                    Await.until(
+                            "the task to complete",
+                            SwarmTrial.SOON,
+                            () -> manager.docker("service", "ps", "db").contains("Complete"));
+                    worker.stop();
+                    agent.process().awaitLine("a service lacks tasks: db", CURE);
+                    worker.restart(lab);
+
+                    String advice = "docker service update --force db";
+                    Await.until("the worker to be back", SwarmTrial.RAFT, () -> !isDown(manager, worker));
+                    assertThat(agent.tryCommand("test").out()).contains(advice);
+                    assertThat(containers(worker, "db")).isEmpty();
+                    manager.docker("service", "update", "-d", "--no-resolve-image", "--force", "db");
+                    awaitAnother(worker, "db", task);
+                    assertThat(agent.tryCommand("test").out()).contains("db ").doesNotContain(advice);
                 });
     }
 

@@ -213,11 +213,23 @@ class StoppedTasksTest {
         assertThat(missing()).hasSize(reported).allMatch(text -> text.contains("docker service update --force db"));
     }
 
+    @ParameterizedTest
+    @CsvSource({"20, 1", "120, 0"})
+    void oneThatEndsRightBeforeARebootIsReported(int secondsBefore, int reported) {
+        rig.runSeconds(30);
+        complete();
+        rig.runSeconds(secondsBefore);
+        rig.engine = () -> Swarms.hasLeader(2, 2, 11);
+        rig.newHealer(HealMode.EAGER);
+        rig.runSeconds(30);
+        assertThat(missing()).hasSize(reported);
+    }
+
     @Test
-    void oneThatRunsOnAfterAnElectionAndEndsLaterIsDone() {
+    void oneThatEndsAfterItsNodeGotALabelIsDone() {
         rig.runSeconds(30);
         rig.engine = () -> Swarms.hasLeader(2, 2, 11);
-        rig.runSeconds(120);
+        rig.runSeconds(20);
         complete();
         rig.runSeconds(30);
         assertThat(missing()).isEmpty();

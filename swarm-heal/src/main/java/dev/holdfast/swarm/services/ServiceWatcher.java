@@ -178,7 +178,7 @@ public final class ServiceWatcher {
         if (!worker) {
             answered.clear();
             remember(seen, services, list.tasks());
-            stopped.polled(seen, list.tasks(), clock.now());
+            stopped.polled(seen, list.tasks(), ready.isEmpty(), clock.now());
         }
         List<CheckResult> checks = new ArrayList<>(list.checks());
         checkNetwork(seen).ifPresent(checks::add);

@@ -13,6 +13,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Set;
 
 /**
  * Remembers the tasks that a force, a restart of the engine or a reboot stops. Swarm does not replace one that exits with 0 under
@@ -26,7 +27,7 @@ public final class StoppedTasks {
 
     private static final String RUNNING_FILE = "running-tasks.json";
 
-    /** Tasks that end sooner are no servers. A node reports its tasks within this time after it has registered. */
+    /** Tasks that end sooner are no servers. A task that a reboot stops ends within this time of it. */
     private static final Duration WHILE = Duration.ofMinutes(1);
 
     /** A host that boots may wait this long for a leader, and only then the end of its tasks is seen. */
@@ -38,8 +39,8 @@ public final class StoppedTasks {
     private record Stopped(Map<String, Long> tasks) {}
 
     /**
-     * @param nodeVersions for each task that has been running for a while, by id: the version of its node
-     * @param interrupted when the node of such a task was seen to have changed, in seconds since 1970, by the task's id
+     * @param nodeVersions for each task that has been running for a while, until shortly after its end, by id: the version of its node
+     * @param interrupted when the node of such a task was found to be away or changed, in seconds since 1970, by the task's id
      */
     private record Running(Map<String, Long> nodeVersions, Map<String, Long> interrupted) {}
 
@@ -54,17 +55,24 @@ public final class StoppedTasks {
                 Objects.requireNonNullElse(folder.recall(RUNNING_FILE, Running.class), new Running(Map.of(), Map.of()));
     }
 
-    /** Notes the tasks whose node has changed. It does so when it registers again, after a reboot and after an election. */
-    void polled(SwarmSnapshot seen, List<SwarmTask> tasks, Instant now) {
+    /**
+     * Notes the tasks whose node is away, or has changed unseen. A node changes when it registers again after a reboot.
+     *
+     * @param afterGap whether this agent has just started, or has just found a leader again
+     */
+    void polled(SwarmSnapshot seen, List<SwarmTask> tasks, boolean afterGap, Instant now) {
         Map<String, Long> versions = new HashMap<>();
         Map<String, Long> interrupted = new HashMap<>();
+        Set<String> ready = seen.readyNodes();
         for (SwarmTask task : tasks) {
             long version = seen.node(task.nodeId()).map(SwarmNode::version).orElse(0L);
             Long before = running.nodeVersions().get(task.id());
-            if (task.isRunning() && (before != null || task.at().isBefore(now.minus(WHILE)))) {
+            boolean recent = task.at().isAfter(now.minus(WHILE));
+            // At a shutdown, a task may end before its node goes away.
+            if (before == null ? task.isRunning() && !recent : task.isRunning() || recent) {
                 versions.put(task.id(), version);
             }
-            if (before != null && before != version) {
+            if (before != null && before != version && (afterGap || !ready.contains(task.nodeId()))) {
                 interrupted.put(task.id(), now.getEpochSecond());
             } else if (running.interrupted().containsKey(task.id())) {
                 interrupted.put(task.id(), running.interrupted().get(task.id()));
@@ -106,7 +114,7 @@ public final class StoppedTasks {
                                 "failed",
                                 (isLeftStopped(task, service, tasks)
                                                 ? "healing stopped it"
-                                                : "it ended when its node restarted or reconnected")
+                                                : "it ended just when its node was away")
                                         + ", and Swarm does not restart it; docker service update --force "
                                         + service.name() + " does"))
                         .orElse(task))
