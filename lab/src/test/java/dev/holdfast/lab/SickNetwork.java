@@ -111,14 +111,17 @@ enum SickNetwork implements SwarmTrial.Story {
             List<Host> others = SwarmCluster.hosts(trial.managersBut(List.of(leader)));
             for (Host other : others) {
                 host.exec("ip", "neigh", "replace", other.address(), "lladdr", "02:00:00:00:00:99", "dev", "eth0");
+                // It ignores the first few requests of each second, so that its answer comes late.
+                other.exec(
+                        "nft",
+                        "add table arp late { chain in { type filter hook input priority 0; arp saddr ip %s arp daddr ip %s limit rate 5/second drop; }; }"
+                                .formatted(host.address(), other.address()));
             }
-            // It answers only this host, and the switch gives it each request first.
+            // The gateway answers only this host for the others.
             gateway.exec(
                     "nft",
                     "add table arp one { chain in { type filter hook input priority 0; arp saddr ip != %s arp daddr ip != %s drop; }; }"
                             .formatted(host.address(), gateway.address()));
-            gateway.link().cut();
-            gateway.link().mend();
             gateway.exec("iptables", "-P", "FORWARD", "DROP");
             gateway.exec(
                     "sysctl",
@@ -130,6 +133,7 @@ enum SickNetwork implements SwarmTrial.Story {
             trial.giveForcesTheirTime();
             trial.assertForces(0);
             gateway.exec("sysctl", "-qw", "net.ipv4.conf.eth0.proxy_arp_pvlan=0");
+            others.forEach(other -> other.exec("nft", "delete table arp late"));
             host.exec("ip", "neigh", "flush", "nud", "permanent", "dev", host.interfaceName());
             mended(trial);
             trial.assertForces(0);

@@ -180,6 +180,11 @@ final class EngineWatcher {
         stateSinceWall = clock.now();
     }
 
+    /** Restarts that timer, but not the time that the status shows. */
+    void restartHold() {
+        stateSince = clock.nanos();
+    }
+
     /** The engine is not watched any more. */
     void forget() {
         snapshot = null;

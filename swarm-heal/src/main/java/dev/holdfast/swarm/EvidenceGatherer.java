@@ -74,7 +74,7 @@ final class EvidenceGatherer {
 
     private @Nullable Evidence latest;
 
-    /** Since when a witness has been silent. */
+    /** Since when a witness has not answered on the Swarm's network. */
     private @Nullable Long cutOffNanos;
 
     EvidenceGatherer(HealDependencies ports, Executor executor) {
@@ -135,7 +135,7 @@ final class EvidenceGatherer {
                 .toList();
         latest = new Evidence(started, sightings, hidden.keySet(), heard);
         Long since = cutOffNanos;
-        boolean cutOff = heard.stream().anyMatch(answer -> answer.outcome() == WitnessProbe.Outcome.SILENT);
+        boolean cutOff = heard.stream().anyMatch(answer -> answer.outcome() != WitnessProbe.Outcome.ANSWERED);
         cutOffNanos = cutOff ? Objects.requireNonNullElse(since, started) : null;
         return !cutOff && since != null && started - since >= AWAY.toNanos();
     }

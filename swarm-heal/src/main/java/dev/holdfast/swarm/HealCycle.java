@@ -229,8 +229,8 @@ final class HealCycle {
                 seen == null ? null : AdvertiseAddress.literal(seen.nodeAddress()),
                 peers.present());
         if (wasCutOff) {
-            // Another host may be forcing right now, with its port closed: the hold begins again.
-            engine.breakHere(clock.nanos());
+            // Another host may be forcing right now, with its port closed.
+            engine.restartHold();
         }
         peers.consult(heal, asking, open.join());
     }

@@ -373,14 +373,14 @@ class SwarmHealerTest {
     }
 
     @ParameterizedTest
-    @CsvSource({"2, 1", "60, 0"})
-    void theHoldBeginsAgainWhenThisHostWasCutOff(int silentSeconds, int forces) {
+    @CsvSource({"SILENT, 2, 1", "SILENT, 60, 0", "ABSENT, 60, 0", "ELSEWHERE, 60, 0"})
+    void theHoldBeginsAgainWhenThisHostWasCutOff(WitnessProbe.Outcome witness, int seconds, int forces) {
         Rig rig = new Rig(stateDir);
         rig.engine = () -> Swarms.noLeader(2);
         rig.master();
         rig.runSeconds(20);
-        rig.witness = WitnessProbe.Outcome.SILENT;
-        rig.runSeconds(silentSeconds);
+        rig.witness = witness;
+        rig.runSeconds(seconds);
         rig.witness = WitnessProbe.Outcome.ANSWERED;
         rig.runSeconds(25);
         assertThat(rig.forced).hasSize(forces);

@@ -24,7 +24,7 @@ final class StandaloneContainers {
     static List<CheckResult> check(DockerApi api) {
         if (!(api.get("/containers/json", list -> DockerApi.items(list, container -> container))
                 instanceof ApiReply.Ok<List<JsonNode>>(List<JsonNode> all))) {
-            return List.of(CheckResult.notChecked("containers outside of services, because the engine lists none"));
+            return List.of(CheckResult.notChecked("containers outside of services, because the engine did not answer"));
         }
         List<JsonNode> standalone = all.stream()
                 .filter(container -> !container.path("Labels").has("com.docker.swarm.service.id"))

@@ -51,6 +51,9 @@ public final class OnceKeeper implements PeerRequestHandler, AutoCloseable {
     private static final Duration PEER_LIMIT = Duration.ofSeconds(1);
     private static final int MOST_PEERS = 3;
 
+    /** Twice as many heartbeats as a node may miss. */
+    private static final int LATE_BEATS = 6;
+
     /**
      * Saved state, for an agent that starts without a leader or while the engine hangs.
      *
@@ -101,8 +104,8 @@ public final class OnceKeeper implements PeerRequestHandler, AutoCloseable {
     /** Whether the leader's last answer listed this node as lost. */
     private boolean givenUp;
 
-    /** Whether this worker's connection to a manager was ever found. Behind a forwarded port it is not. */
-    private boolean connectionSeen;
+    /** When this worker's connection to a manager last worked; null if it was never found. */
+    private @Nullable Long connectedAt;
 
     /** The agents that have asked the leader for this one. */
     private final Set<String> helpers = new HashSet<>();
@@ -200,7 +203,8 @@ public final class OnceKeeper implements PeerRequestHandler, AutoCloseable {
             List<Endpoint> managers = engine.managers();
             // A worker's engine takes a second to refuse, which must not shorten the time that the answer gives.
             asked = managers.isEmpty() ? asked : clock.sinceBoot().toMillis();
-            word = unlessDisconnected(askOthers(node, managers), managers);
+            word = askOthers(node, managers);
+            asked = word == null || !word.isReady() ? asked : validFrom(asked, word, managers);
             if (manager && !managers.isEmpty()) {
                 // It was demoted. Its engine will never answer again, and there may be no agent to ask.
                 manager = false;
@@ -211,24 +215,15 @@ public final class OnceKeeper implements PeerRequestHandler, AutoCloseable {
     }
 
     /**
-     * The leader lists a worker as ready until it has missed three heartbeats. The agents may still reach each other in
-     * that time, so their answer counts only while the engine's own connection works.
+     * {@return the time from which the answer "ready" counts} The leader says it until the worker has missed three
+     * heartbeats, so it gives no more time while the engine's connection is stuck. If the leader still says it much
+     * later, heartbeats arrive on a way that this agent does not see, such as a forwarded port.
      */
-    private @Nullable TaskAssignments unlessDisconnected(@Nullable TaskAssignments word, List<Endpoint> managers) {
-        if (word == null || !word.isReady() || (word.services().isEmpty() && !isInUse())) {
-            return word;
+    private long validFrom(long asked, TaskAssignments word, List<Endpoint> managers) {
+        if ((isInUse() || !word.services().isEmpty()) && engine.isConnected(managers)) {
+            connectedAt = asked;
         }
-        boolean connected = engine.isConnected(managers);
-        connectionSeen |= connected;
-        return connected || !connectionSeen
-                ? word
-                : new TaskAssignments(
-                        "unknown",
-                        word.wanted(),
-                        word.replaced(),
-                        word.followed(),
-                        word.services(),
-                        word.heartbeatMillis());
+        return connectedAt == null || asked - connectedAt > LATE_BEATS * word.heartbeatMillis() ? asked : connectedAt;
     }
 
     private synchronized boolean exists(TaskContainer task) {

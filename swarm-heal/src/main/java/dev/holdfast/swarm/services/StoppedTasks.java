@@ -13,7 +13,6 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
-import java.util.Set;
 
 /**
  * Remembers the tasks that a force, a restart of the engine or a reboot stops. Swarm does not replace one that exits with 0 under
@@ -63,16 +62,18 @@ public final class StoppedTasks {
     void polled(SwarmSnapshot seen, List<SwarmTask> tasks, boolean afterGap, Instant now) {
         Map<String, Long> versions = new HashMap<>();
         Map<String, Long> interrupted = new HashMap<>();
-        Set<String> ready = seen.readyNodes();
         for (SwarmTask task : tasks) {
             long version = seen.node(task.nodeId()).map(SwarmNode::version).orElse(0L);
+            boolean down = seen.node(task.nodeId())
+                    .filter(node -> node.state().equals("down"))
+                    .isPresent();
             Long before = running.nodeVersions().get(task.id());
             boolean recent = task.at().isAfter(now.minus(WHILE));
             // At a shutdown, a task may end before its node goes away.
             if (before == null ? task.isRunning() && !recent : task.isRunning() || recent) {
                 versions.put(task.id(), version);
             }
-            if (before != null && before != version && (afterGap || !ready.contains(task.nodeId()))) {
+            if (before != null && before != version && (afterGap || down)) {
                 interrupted.put(task.id(), now.getEpochSecond());
             } else if (running.interrupted().containsKey(task.id())) {
                 interrupted.put(task.id(), running.interrupted().get(task.id()));
@@ -114,7 +115,7 @@ public final class StoppedTasks {
                                 "failed",
                                 (isLeftStopped(task, service, tasks)
                                                 ? "healing stopped it"
-                                                : "it ended just when its node was away")
+                                                : "a reboot may have stopped it")
                                         + ", and Swarm does not restart it; docker service update --force "
                                         + service.name() + " does"))
                         .orElse(task))

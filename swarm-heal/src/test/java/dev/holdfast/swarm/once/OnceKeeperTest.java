@@ -63,6 +63,17 @@ class OnceKeeperTest {
         connected = false;
         lookAfter(1_000);
         assertThat(until).isEqualTo(START + 7_000);
+        connected = true;
+        lookAfter(1_000);
+        assertThat(until).as("a short stall costs nothing").isEqualTo(START + 9_000);
+    }
+
+    @Test
+    void runsOnIfItsHeartbeatsArriveOnAnUnseenConnection() {
+        lookAfter(0);
+        connected = false;
+        lookAfter(31_000);
+        assertThat(until).isEqualTo(START + 38_000);
     }
 
     @Test
