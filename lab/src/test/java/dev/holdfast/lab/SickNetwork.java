@@ -109,19 +109,20 @@ enum SickNetwork implements SwarmTrial.Story {
             Host host = leader.host();
             Host gateway = trial.cluster().gateway();
             List<Host> others = SwarmCluster.hosts(trial.managersBut(List.of(leader)));
+            String asker = "{ %s, %s }".formatted(host.address(), Router.VIP);
             for (Host other : others) {
                 host.exec("ip", "neigh", "replace", other.address(), "lladdr", "02:00:00:00:00:99", "dev", "eth0");
                 // It ignores the first few requests of each second, so that its answer comes late.
                 other.exec(
                         "nft",
                         "add table arp late { chain in { type filter hook input priority 0; arp saddr ip %s arp daddr ip %s limit rate 5/second drop; }; }"
-                                .formatted(host.address(), other.address()));
+                                .formatted(asker, other.address()));
             }
             // The gateway answers only this host for the others.
             gateway.exec(
                     "nft",
                     "add table arp one { chain in { type filter hook input priority 0; arp saddr ip != %s arp daddr ip != %s drop; }; }"
-                            .formatted(host.address(), gateway.address()));
+                            .formatted(asker, gateway.address()));
             gateway.exec("iptables", "-P", "FORWARD", "DROP");
             gateway.exec(
                     "sysctl",
