@@ -324,6 +324,7 @@ class CuresTest {
                     manager.docker(Stream.concat(Stream.of(create.split(" ")), Stream.of(server))
                             .toArray(String[]::new));
                     String task = awaitAnother(worker, "db", "");
+                    // The agent watches only tasks that have run for a minute.
                     SwarmTrial.pass(Duration.ofSeconds(75));
 
                     worker.docker("stop", task);

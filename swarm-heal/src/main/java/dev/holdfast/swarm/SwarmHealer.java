@@ -484,7 +484,7 @@ public final class SwarmHealer implements AutoCloseable {
 
     // ---- status
 
-    /** {@return the tasks that healing has stopped} */
+    /** {@return the tasks that healing or a reboot has stopped} */
     public StoppedTasks stoppedTasks() {
         return cycle.services().stopped();
     }

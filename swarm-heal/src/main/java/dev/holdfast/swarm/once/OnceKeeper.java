@@ -215,9 +215,9 @@ public final class OnceKeeper implements PeerRequestHandler, AutoCloseable {
     }
 
     /**
-     * {@return the time from which the answer "ready" counts} The leader says it until the worker has missed three
-     * heartbeats, so it gives no more time while the engine's connection is stuck. If the leader still says it much
-     * later, heartbeats arrive on a way that this agent does not see, such as a forwarded port.
+     * {@return the time from which the answer "ready" counts} A worker stays ready until it has missed three heartbeats.
+     * So while its connection is stuck, the answer counts from when the connection last worked. If the worker is still
+     * ready much later, its heartbeats take a path that this agent does not see, such as a forwarded port.
      */
     private long validFrom(long asked, TaskAssignments word, List<Endpoint> managers) {
         if ((isInUse() || !word.services().isEmpty()) && engine.isConnected(managers)) {

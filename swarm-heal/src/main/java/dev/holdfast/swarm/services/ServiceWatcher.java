@@ -420,7 +420,7 @@ public final class ServiceWatcher {
                 : () -> {};
     }
 
-    /** {@return the tasks that healing has stopped; may be called from any thread} */
+    /** {@return the tasks that healing or a reboot has stopped; may be called from any thread} */
     public StoppedTasks stopped() {
         return stopped;
     }

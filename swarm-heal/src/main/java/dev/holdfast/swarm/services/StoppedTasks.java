@@ -26,11 +26,14 @@ public final class StoppedTasks {
 
     private static final String RUNNING_FILE = "running-tasks.json";
 
-    /** Tasks that end sooner are no servers. A task that a reboot stops ends within this time of it. */
-    private static final Duration WHILE = Duration.ofMinutes(1);
+    /** A task that has run for less than this is not taken for a server. */
+    private static final Duration MIN_RUNTIME = Duration.ofMinutes(1);
+
+    /** A task that a reboot stops ends at most this long before or after it. */
+    private static final Duration AROUND_REBOOT = Duration.ofMinutes(1);
 
     /** A host that boots may wait this long for a leader, and only then the end of its tasks is seen. */
-    private static final Duration BOOT = Duration.ofMinutes(10);
+    private static final Duration LONGEST_BOOT = Duration.ofMinutes(10);
 
     private static final Duration KEPT = Duration.ofDays(30);
 
@@ -68,9 +71,11 @@ public final class StoppedTasks {
                     .filter(node -> node.state().equals("down"))
                     .isPresent();
             Long before = running.nodeVersions().get(task.id());
-            boolean recent = task.at().isAfter(now.minus(WHILE));
             // At a shutdown, a task may end before its node goes away.
-            if (before == null ? task.isRunning() && !recent : task.isRunning() || recent) {
+            boolean watched = before == null
+                    ? task.isRunning() && !task.at().isAfter(now.minus(MIN_RUNTIME))
+                    : task.isRunning() || task.at().isAfter(now.minus(AROUND_REBOOT));
+            if (watched) {
                 versions.put(task.id(), version);
             }
             if (before != null && before != version && (afterGap || down)) {
@@ -87,14 +92,14 @@ public final class StoppedTasks {
     }
 
     /** {@return what forgets them again, if they are not stopped after all} */
-    Runnable remember(List<TaskContainer> running, Instant now) {
-        if (running.isEmpty()) {
+    Runnable remember(List<TaskContainer> containers, Instant now) {
+        if (containers.isEmpty()) {
             return () -> {};
         }
         Stopped before = stopped;
         Map<String, Long> tasks = new HashMap<>(stopped.tasks());
         tasks.values().removeIf(at -> now.getEpochSecond() - at > KEPT.toSeconds());
-        running.forEach(container -> tasks.put(container.taskId(), now.getEpochSecond()));
+        containers.forEach(container -> tasks.put(container.taskId(), now.getEpochSecond()));
         keep(new Stopped(tasks));
         return () -> keep(before);
     }
@@ -152,8 +157,8 @@ public final class StoppedTasks {
                 && task.serviceId().equals(service.id())
                 && service.wantsTasks()
                 && task.state().equals("complete")
-                && task.at().isAfter(Instant.ofEpochSecond(at).minus(BOOT))
-                && task.at().isBefore(Instant.ofEpochSecond(at).plus(WHILE))
+                && task.at().isAfter(Instant.ofEpochSecond(at).minus(LONGEST_BOOT))
+                && task.at().isBefore(Instant.ofEpochSecond(at).plus(AROUND_REBOOT))
                 && tasks.stream()
                         .noneMatch(next -> isDelayed(next) && next.serviceId().equals(service.id()))
                 && isLast(task, tasks);
