@@ -12,6 +12,7 @@ import dev.holdfast.agent.status.HealJson;
 import dev.holdfast.swarm.SwarmHealer;
 import dev.holdfast.swarm.config.HealMode;
 import dev.holdfast.swarm.managers.ManagersStatus;
+import dev.holdfast.swarm.plan.LabelledEnum;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
@@ -76,7 +77,8 @@ final class HealCommandHandler {
     }
 
     private JsonNode policy(JsonNode request) throws ControlException {
-        HealMode mode = HealMode.parse(request.path("policy").asText());
+        HealMode mode =
+                LabelledEnum.parse(HealMode.class, request.path("policy").asText());
         if (mode == null || !ORDERED.contains(mode)) {
             throw new ControlException("the policy must be one of "
                     + String.join(", ", ORDERED.stream().map(HealMode::label).toList())

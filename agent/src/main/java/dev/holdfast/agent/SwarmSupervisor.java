@@ -12,13 +12,16 @@ import dev.holdfast.swarm.api.ApiReply;
 import dev.holdfast.swarm.cluster.ConnectionFault;
 import dev.holdfast.swarm.cluster.Endpoint;
 import dev.holdfast.swarm.config.SwarmConfig;
+import dev.holdfast.swarm.config.Witness;
 import dev.holdfast.swarm.docker.DockerOnceEngine;
 import dev.holdfast.swarm.docker.DockerServiceGateway;
 import dev.holdfast.swarm.docker.DockerSwarmAdministration;
 import dev.holdfast.swarm.docker.DockerSwarmGateway;
 import dev.holdfast.swarm.host.HealClock;
+import dev.holdfast.swarm.host.HostUptime;
 import dev.holdfast.swarm.host.LocalAddresses;
 import dev.holdfast.swarm.host.StateFolder;
+import dev.holdfast.swarm.journal.Journal;
 import dev.holdfast.swarm.managers.KeeperDependencies;
 import dev.holdfast.swarm.managers.Keepers;
 import dev.holdfast.swarm.managers.ManagersConfig;
@@ -32,6 +35,8 @@ import dev.holdfast.swarm.peer.Peers.PublicStatusProbe;
 import dev.holdfast.swarm.peer.StateVersion;
 import dev.holdfast.swarm.plan.Reason;
 import dev.holdfast.swarm.probe.ManagerProbe.TcpManagerProbe;
+import dev.holdfast.swarm.probe.WitnessProbe;
+import dev.holdfast.swarm.probe.WitnessProbe.NetworkWitnessProbe;
 import dev.holdfast.swarm.repair.DownNodeReconnector;
 import dev.holdfast.swarm.repair.StaleVxlanCleaner;
 import dev.holdfast.swarm.repair.StalledConnectionResetter;
@@ -49,6 +54,7 @@ import java.util.Optional;
 import java.util.concurrent.Executors;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Supplier;
+import java.util.random.RandomGenerator;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -105,20 +111,21 @@ final class SwarmSupervisor implements AutoCloseable {
         close();
         if (wanted.enabled()) {
             AtomicReference<SwarmHealer> made = new AtomicReference<>();
+            Journal journal = new Journal(StateFolder.in(stateDir), HealClock.system());
             OnceKeeper guardian = new OnceKeeper(
                     new DockerOnceEngine(wanted.dockerHost()),
                     () -> Optional.ofNullable(made.get())
                             .map(one -> one.status().nodeId())
                             .orElse(""),
                     peers.get(),
-                    StateFolder.in(stateDir));
+                    journal.folder());
             once = guardian;
             DockerSwarmGateway engine = new DockerSwarmGateway(wanted.dockerHost());
             Keepers beside = new Keepers(
                     managers,
                     wanted,
                     new KeeperDependencies(
-                            new DockerSwarmAdministration(wanted.dockerHost(), engine, StateFolder.in(stateDir)),
+                            new DockerSwarmAdministration(wanted.dockerHost(), engine, journal.folder()),
                             peers.get(),
                             () -> Optional.ofNullable(made.get())
                                     .map(SwarmHealer::stateVersion)
@@ -126,18 +133,11 @@ final class SwarmSupervisor implements AutoCloseable {
                             new TcpManagerProbe(),
                             LocalAddresses.ofThisHost(),
                             HealClock.system()),
-                    StateFolder.in(stateDir));
+                    journal);
             SwarmHealer fresh = new SwarmHealer(
                     wanted,
-                    HealDependencies.ofThisHost(
-                            engine,
-                            new DockerServiceGateway(wanted.dockerHost(), guardian::isFrozen),
-                            peers.get(),
-                            statuses,
-                            ArpProbes::witnessAnswers,
-                            ArpProbes::managerAnswers,
-                            SwarmSupervisor::runCommand),
-                    StateFolder.in(stateDir),
+                    dependencies(engine, new DockerServiceGateway(wanted.dockerHost(), guardian::isFrozen)),
+                    journal,
                     listener,
                     beside,
                     Executors.newVirtualThreadPerTaskExecutor());
@@ -151,6 +151,24 @@ final class SwarmSupervisor implements AutoCloseable {
             fresh.startNetworkRepairs(new KernelConnections(), new KernelConnections(), new KernelLinks());
             guardian.start();
         }
+    }
+
+    private HealDependencies dependencies(DockerSwarmGateway engine, DockerServiceGateway services) {
+        LocalAddresses addresses = LocalAddresses.ofThisHost();
+        WitnessProbe hosts = new NetworkWitnessProbe(addresses, ArpProbes::managerAnswers);
+        return new HealDependencies(
+                engine,
+                services,
+                new TcpManagerProbe(
+                        host -> hosts.ask(new Witness.Host(host), null).outcome() == WitnessProbe.Outcome.ANSWERED),
+                new NetworkWitnessProbe(addresses, ArpProbes::witnessAnswers),
+                addresses,
+                HealClock.system(),
+                RandomGenerator.getDefault(),
+                peers.get(),
+                statuses,
+                HostUptime.ofThisHost(),
+                SwarmSupervisor::runCommand);
     }
 
     /** Sets whether a tracker needs fresh Swarm state even while this host is not MASTER. */

@@ -55,7 +55,7 @@ final class EvidenceGatherer {
     private record Probe(
             CompletableFuture<ManagerProbe.Outcome> direct, Map<String, CompletableFuture<PeerReply>> asked) {}
 
-    private static final Duration LEARN_EVERY = Duration.ofMinutes(5);
+    private static final Duration LEARN_EVERY = Duration.ofMinutes(1);
 
     private record Route(Endpoint manager, LocalAddresses.@Nullable Source source) {}
 
@@ -156,14 +156,17 @@ final class EvidenceGatherer {
                 : outcome;
     }
 
-    /** Notes the managers that answer over another interface than the Swarm's. That is their usual way, and no fault. */
-    void learnRoutes(@Nullable SwarmSnapshot seen) {
+    /**
+     * Learns what is normal while there is a leader: the other addresses of the managers' agents, and the managers that answer over another interface than the Swarm's.
+     */
+    void learn(@Nullable SwarmSnapshot seen) {
         if (seen == null
                 || seen.state() != SwarmState.HAS_LEADER
                 || (learnedNanos != null && seen.observedNanos() - learnedNanos < LEARN_EVERY.toNanos())) {
             return;
         }
         learnedNanos = seen.observedNanos();
+        executor.execute(() -> ports.statuses().ask(seen.managers()));
         for (Manager manager : seen.reachedManagers()) {
             Endpoint endpoint = manager.endpoint();
             Route route =

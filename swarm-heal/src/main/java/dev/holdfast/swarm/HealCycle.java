@@ -1,5 +1,6 @@
 package dev.holdfast.swarm;
 
+import dev.holdfast.swarm.SwarmHealer.HealOutcome;
 import dev.holdfast.swarm.api.ApiReply;
 import dev.holdfast.swarm.api.SwarmGateway;
 import dev.holdfast.swarm.cluster.AdvertiseAddress;
@@ -62,8 +63,6 @@ final class HealCycle {
     /** How long a force may take to show this node as leader. */
     static final Duration VERIFY_WITHIN = Duration.ofSeconds(60);
 
-    private static final Duration LEARN_ADDRESSES = Duration.ofMinutes(1);
-
     /**
      * The permission for a round to act.
      *
@@ -99,11 +98,9 @@ final class HealCycle {
     private @Nullable Plan stopped;
 
     private long retryNanos;
-    private @Nullable Long addressesNanos;
 
     HealCycle(
             HealDependencies ports,
-            StateFolder folder,
             Journal journal,
             HealRecorder recorder,
             EngineWatcher engine,
@@ -113,7 +110,7 @@ final class HealCycle {
             Runnable acting) {
         this.ports = ports;
         this.clock = ports.clock();
-        this.folder = folder;
+        this.folder = journal.folder();
         this.executor = executor;
         this.acting = acting;
         this.recorder = recorder;
@@ -142,10 +139,10 @@ final class HealCycle {
         ask(mine);
         Plan plan = Conditions.decide(situation(mine));
         if (plan instanceof Plan.Act act && !act.dryRun()) {
-            Plan obstacle = stopped != null && retryNanos - clock.nanos() > 0
-                    ? stopped
-                    : force(mine, act, Conditions::decide, false);
-            plan = obstacle == null ? Conditions.decide(situation(mine)) : obstacle;
+            HealOutcome outcome = stopped != null && retryNanos - clock.nanos() > 0
+                    ? HealOutcome.refused(stopped)
+                    : force(mine, act, false);
+            plan = outcome.result() == null ? outcome.plan() : Conditions.decide(situation(mine));
         }
         proposer.release();
         services.refreshRunningHere(seen.state());
@@ -168,17 +165,8 @@ final class HealCycle {
         recorder.finish(seen);
         services.polled(seen);
         diagnoses.polled(seen, mine.config().vips(), recorder.attempts());
-        learnAddresses(seen);
-        return seen;
-    }
 
-    /** Learns the other addresses of the managers' agents while the Swarm's network works. */
-    private void learnAddresses(SwarmSnapshot seen) {
-        if (seen.state() == SwarmState.HAS_LEADER
-                && (addressesNanos == null || clock.nanos() - addressesNanos >= LEARN_ADDRESSES.toNanos())) {
-            addressesNanos = clock.nanos();
-            executor.execute(() -> ports.statuses().ask(seen.managers()));
-        }
+        return seen;
     }
 
     /** Polls and probes for an operator, even if not MASTER. Several rounds tolerate a lost packet. */
@@ -200,7 +188,7 @@ final class HealCycle {
      * notice managers that return later because this host was cut off.
      */
     private void ask(Authority mine) {
-        evidence.learnRoutes(engine.snapshot());
+        evidence.learn(engine.snapshot());
         SwarmState state = mine.masterSinceNanos() == null ? null : engine.state();
         switch (state) {
             case NO_LEADER -> gather(mine, mine.config().heal().mode() != HealMode.OBSERVE);
@@ -291,20 +279,17 @@ final class HealCycle {
     /**
      * Forces a new cluster.
      *
-     * @param decide the conditions that must hold until the call
-     * @param ordered whether an operator's order replaces the others' promises
-     * @return null if the engine was called, or else what stopped it
+     * @param ordered whether an operator's order replaces the precautions and the others' promises
      */
-    @Nullable
-    Plan force(Authority mine, Plan.Act decided, Function<Situation, Plan> decide, boolean ordered) {
+    HealOutcome force(Authority mine, Plan.Act decided, boolean ordered) {
         SwarmSnapshot seen = engine.snapshot();
         if (!recorder.isLoaded() || seen == null) {
-            return new Plan.Refuse(Reason.STATE_NOT_SAVED, "the journal cannot be read");
+            return HealOutcome.refused(new Plan.Refuse(Reason.STATE_NOT_SAVED, "the journal cannot be read"));
         }
         boolean promised = mine.config().heal().mode() == HealMode.QUORUM && !ordered;
         Plan denied = promised ? proposer.ask(peers.view(seen.nodeId()), engine.membership()) : null;
         if (denied != null) {
-            return denied;
+            return HealOutcome.refused(denied);
         }
         // Write first: a slow disk must not delay the call after the final poll.
         KnownManagers before = engine.managersBefore(seen);
@@ -315,14 +300,14 @@ final class HealCycle {
             engine.poll();
             journal.before(id, decided, before.managers());
         } catch (IOException e) {
-            return new Plan.Refuse(Reason.STATE_NOT_SAVED, e.toString());
+            return HealOutcome.refused(new Plan.Refuse(Reason.STATE_NOT_SAVED, e.toString()));
         }
         PromiseStore.Called lastCall = promises.called();
         Runnable notStopped = () -> {};
         try {
             engine.poll();
             notStopped = services.beforeStoppingAll();
-            stopped = finalPoll(mine, seen.nodeId(), decide, promised);
+            stopped = finalPoll(mine, seen.nodeId(), ordered ? Conditions::order : Conditions::decide, promised);
         } catch (CancellationException e) {
             stopped = new Plan.Refuse(Reason.MASTERSHIP_LOST, "the agent stops");
         }
@@ -337,15 +322,17 @@ final class HealCycle {
                 Thread.currentThread().interrupt();
                 throw new CancellationException("the agent stopped before a force");
             }
-            return stopped;
+            return HealOutcome.refused(stopped);
         }
         // Only log it: the journal already has the attempt.
         recorder.decided(decided, seen.state(), false);
         acting.run();
         InetAddress address = InetAddress.ofLiteral(decided.subject());
-        call(mine, id, new SwarmGateway.ForceRequest(address, engine.raftPort(seen.nodeId()), engine.dataPathPort()));
-        evidence.expire();
-        return null;
+        return call(
+                mine,
+                decided,
+                id,
+                new SwarmGateway.ForceRequest(address, engine.raftPort(seen.nodeId()), engine.dataPathPort()));
     }
 
     /** Polls until a result is fresh enough; {@return null if the engine may be called now} */
@@ -389,13 +376,13 @@ final class HealCycle {
         return new Plan.Refuse(Reason.STALE_EVIDENCE, "this host is too slow to act on what it has just seen");
     }
 
-    private void call(Authority mine, String id, SwarmGateway.ForceRequest request) {
+    private HealOutcome call(Authority mine, Plan.Act decided, String id, SwarmGateway.ForceRequest request) {
         String answer;
         boolean accepted = false;
         try {
             ApiReply<String> reply = ports.gateway().forceNewCluster(request);
             accepted = reply instanceof ApiReply.Ok<String>;
-            answer = HealRecorder.describe(reply);
+            answer = reply.text();
         } catch (RuntimeException e) {
             answer = "the call failed: " + e;
         }
@@ -413,6 +400,8 @@ final class HealCycle {
                 : 0;
         String detail = answer + "; afterwards: " + (seen == null ? "unknown" : seen.state() + ", " + seen.detail());
         recorder.forced(id, result, pause, detail);
+        evidence.expire();
+        return new HealOutcome(decided, result, detail);
     }
 
     // ---- for the status

@@ -3,17 +3,13 @@ package dev.holdfast.swarm;
 import dev.holdfast.swarm.api.ApiReply;
 import dev.holdfast.swarm.api.ServiceGateway;
 import dev.holdfast.swarm.api.SwarmGateway;
-import dev.holdfast.swarm.config.Witness;
 import dev.holdfast.swarm.host.HealClock;
 import dev.holdfast.swarm.host.HostUptime;
 import dev.holdfast.swarm.host.LocalAddresses;
 import dev.holdfast.swarm.peer.Peers;
 import dev.holdfast.swarm.probe.ManagerProbe;
 import dev.holdfast.swarm.probe.WitnessProbe;
-import java.net.InetAddress;
-import java.time.Duration;
 import java.util.List;
-import java.util.function.BiPredicate;
 import java.util.function.Function;
 import java.util.random.RandomGenerator;
 
@@ -44,38 +40,4 @@ public record HealDependencies(
         Peers peers,
         Peers.PublicStatusProbe statuses,
         HostUptime uptime,
-        Function<List<String>, ApiReply<String>> commands) {
-
-    /**
-     * {@return the production ports for the given engine}
-     *
-     * @param neighbours asks an on-link host by ARP, for that long at most, which many gateways answer when they do not
-     *     answer ICMP
-     * @param managerHosts the same for the host of a manager
-     */
-    public static HealDependencies ofThisHost(
-            SwarmGateway gateway,
-            ServiceGateway services,
-            Peers peers,
-            Peers.PublicStatusProbe statuses,
-            BiPredicate<InetAddress, Duration> neighbours,
-            BiPredicate<InetAddress, Duration> managerHosts,
-            Function<List<String>, ApiReply<String>> commands) {
-        LocalAddresses addresses = LocalAddresses.ofThisHost();
-        WitnessProbe witnesses = new WitnessProbe.NetworkWitnessProbe(addresses, neighbours);
-        WitnessProbe hosts = new WitnessProbe.NetworkWitnessProbe(addresses, managerHosts);
-        return new HealDependencies(
-                gateway,
-                services,
-                new ManagerProbe.TcpManagerProbe(
-                        host -> hosts.ask(new Witness.Host(host), null).outcome() == WitnessProbe.Outcome.ANSWERED),
-                witnesses,
-                addresses,
-                HealClock.system(),
-                RandomGenerator.getDefault(),
-                peers,
-                statuses,
-                HostUptime.ofThisHost(),
-                commands);
-    }
-}
+        Function<List<String>, ApiReply<String>> commands) {}

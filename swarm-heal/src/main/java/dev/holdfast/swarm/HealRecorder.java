@@ -2,7 +2,6 @@ package dev.holdfast.swarm;
 
 import static dev.holdfast.swarm.SwarmHealer.LOG;
 
-import dev.holdfast.swarm.api.ApiReply;
 import dev.holdfast.swarm.cluster.SwarmSnapshot;
 import dev.holdfast.swarm.cluster.SwarmState;
 import dev.holdfast.swarm.host.HealClock;
@@ -20,8 +19,7 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Records decisions and actions in the journal, the log and the counters, and notifies the listener. Healer thread
- * only, except for journal access.
+ * Records decisions and actions in the journal, the log and the counters, and notifies the listener.  Healer thread only.
  */
 final class HealRecorder {
 
@@ -34,9 +32,8 @@ final class HealRecorder {
     private boolean loaded;
     private boolean loadFailed;
     private Plan plan = new Plan.Nothing(Reason.NOT_MASTER, "");
-    private Journal.@Nullable Begun unfinished;
+    private Journal.@Nullable Entry unfinished;
     private boolean firstDecision = true;
-    private String lastAnswer = "";
 
     HealRecorder(Journal journal, HealClock clock, HealListener listener) {
         this.journal = journal;
@@ -57,7 +54,7 @@ final class HealRecorder {
             return false;
         }
         try {
-            attempts = journal.forces(unknownPause);
+            attempts = ForceAttempts.of(journal.entries(Action.FORCE), clock.nanos(), unknownPause);
             unfinished = journal.unfinished(Action.FORCE);
             loaded = true;
             return true;
@@ -91,17 +88,11 @@ final class HealRecorder {
         return attempts;
     }
 
-    /** Records an operator's command. */
-    void operator(String event, String detail) {
-        LOG.warn("Swarm: {}", detail);
-        journal.note(event, detail);
-    }
-
     /** Records the result of a force. */
     void forced(String id, ForceResult result, long pauseNanos, String detail) {
         attempts = attempts.with(new ForceAttempts.Call(clock.nanos(), result, pauseNanos));
         forces.merge(result, 1L, Long::sum);
-        lastAnswer = detail;
+
         unfinished = null;
         journal.after(id, Action.FORCE, result, Duration.ofNanos(pauseNanos), detail);
         switch (result) {
@@ -116,11 +107,6 @@ final class HealRecorder {
             case FAILURE -> LOG.error("Swarm: the force did not help ({})", detail);
         }
         runSafely(() -> listener.forced(result, detail));
-    }
-
-    /** {@return the result of the latest force of this run as text} */
-    String lastAnswer() {
-        return lastAnswer;
     }
 
     /** Records a decision if it is new. */
@@ -155,11 +141,6 @@ final class HealRecorder {
 
     Map<Reason, Long> refusals() {
         return refusals;
-    }
-
-    /** {@return the result of a call, as the journal has it} */
-    static String describe(ApiReply<String> reply) {
-        return (reply instanceof ApiReply.Ok<String> ? "the engine answered " : "") + reply.text();
     }
 
     /** Catches listener failures, so that they cannot interrupt healing. */

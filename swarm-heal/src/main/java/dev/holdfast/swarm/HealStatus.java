@@ -8,6 +8,7 @@ import dev.holdfast.swarm.condition.BrokenNodeDiagnosis;
 import dev.holdfast.swarm.condition.Conditions;
 import dev.holdfast.swarm.config.HealMode;
 import dev.holdfast.swarm.journal.ForceResult;
+import dev.holdfast.swarm.journal.Journal;
 import dev.holdfast.swarm.peer.StateVersion;
 import dev.holdfast.swarm.plan.Action;
 import dev.holdfast.swarm.plan.Plan;
@@ -16,7 +17,6 @@ import dev.holdfast.swarm.services.ServiceHealth;
 import java.time.Instant;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
@@ -75,7 +75,7 @@ public record HealStatus(
         @Nullable Outage outage,
         @Nullable ServiceHealth services,
         Plan cure,
-        Map<Action, Long> cures,
+        Map<Action, Journal.Count> cures,
         @Nullable BrokenNodeDiagnosis diagnosis,
         List<Conditions.Checked> conditions,
         @Nullable Set<String> runningServices) {
@@ -92,36 +92,34 @@ public record HealStatus(
     HealStatus withLatest(HealMode now, HealMode configured, @Nullable Instant since, boolean masterNow) {
         boolean same = masterNow == master;
         Plan fresh = masterNow ? new Plan.Wait(Reason.FIRST_LOOK, "", 0) : new Plan.Nothing(Reason.NOT_MASTER, "");
-        return same && now == mode && configured == configuredMode && Objects.equals(since, modeSince)
-                ? this
-                : new HealStatus(
-                        state,
-                        stateDetail,
-                        fault,
-                        stateSince,
-                        observedAt,
-                        now,
-                        masterNow,
-                        same ? plan : fresh,
-                        same ? waitingUntil : null,
-                        attempts,
-                        forces,
-                        refusals,
-                        nodeId,
-                        clusterId,
-                        managers,
-                        leader,
-                        configured,
-                        since,
-                        lastForce,
-                        stateVersion,
-                        outage,
-                        services,
-                        cure,
-                        cures,
-                        diagnosis,
-                        conditions,
-                        runningServices);
+        return new HealStatus(
+                state,
+                stateDetail,
+                fault,
+                stateSince,
+                observedAt,
+                now,
+                masterNow,
+                same ? plan : fresh,
+                same ? waitingUntil : null,
+                attempts,
+                forces,
+                refusals,
+                nodeId,
+                clusterId,
+                managers,
+                leader,
+                configured,
+                since,
+                lastForce,
+                stateVersion,
+                outage,
+                services,
+                cure,
+                cures,
+                diagnosis,
+                conditions,
+                runningServices);
     }
 
     public HealStatus {

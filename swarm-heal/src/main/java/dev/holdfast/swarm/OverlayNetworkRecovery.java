@@ -106,7 +106,7 @@ final class OverlayNetworkRecovery {
             journal.end(id, Action.REVIVE_NETWORK, false, "cancelled right before the call");
             return accepted && isAlive(request, NETWORK_WITHIN);
         }
-        String answer = HealRecorder.describe(ports.gateway().reviveNetwork(request));
+        String answer = ports.gateway().reviveNetwork(request).text();
         ended = new Ended(
                 id, request, answer, index, clock.nanos() + limit(index).toNanos());
         boolean over = clock.await(
@@ -136,7 +136,7 @@ final class OverlayNetworkRecovery {
 
     /** Continues a revival that an agent restart interrupted. */
     void resume() {
-        Journal.Begun before;
+        Journal.Entry before;
         try {
             before = journal.unfinished(Action.REVIVE_NETWORK);
         } catch (IOException e) {
@@ -180,7 +180,7 @@ final class OverlayNetworkRecovery {
             if (!hasLeaderElsewhere()) {
                 journal.note("retry", "the node was stopped to revive its network; forcing again to start it");
                 if (engine.poll().state() == SwarmState.INACTIVE) {
-                    answer = HealRecorder.describe(ports.gateway().forceNewCluster(node.request()));
+                    answer = ports.gateway().forceNewCluster(node.request()).text();
                 }
                 leads = engine.isLeaderNow();
             }

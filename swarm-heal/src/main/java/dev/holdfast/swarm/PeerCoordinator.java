@@ -20,8 +20,6 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
-import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.Executor;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -43,21 +41,15 @@ final class PeerCoordinator {
     private final EngineWatcher engine;
     private final StateVersionTracker versions;
     private final PromiseStore promises;
-    private final Executor executor;
+
     private PeerEvidence latest = PeerEvidence.NONE;
     private ReportedServices services = ReportedServices.NONE;
 
-    PeerCoordinator(
-            HealDependencies ports,
-            EngineWatcher engine,
-            StateVersionTracker versions,
-            PromiseStore promises,
-            Executor executor) {
+    PeerCoordinator(HealDependencies ports, EngineWatcher engine, StateVersionTracker versions, PromiseStore promises) {
         this.ports = ports;
         this.engine = engine;
         this.versions = versions;
         this.promises = promises;
-        this.executor = executor;
     }
 
     PeerEvidence latest() {
@@ -178,10 +170,7 @@ final class PeerCoordinator {
     }
 
     private PeerEvidence.Better ask(String agent) {
-        PeerReply reply = CompletableFuture.supplyAsync(
-                        () -> ports.peers().ask(agent, new PeerRequest.Heal(), HEAL_WITHIN), executor)
-                .exceptionally(e -> new PeerReply.NoAnswer(e.toString()))
-                .join();
+        PeerReply reply = ports.peers().ask(agent, new PeerRequest.Heal(), HEAL_WITHIN);
         return reply instanceof PeerReply.Done(String detail)
                 ? new PeerEvidence.Better(agent, detail, ports.clock().nanos())
                 : new PeerEvidence.Better(agent, reply.objection(), null);

@@ -5,7 +5,6 @@ import dev.holdfast.swarm.cluster.Manager;
 import dev.holdfast.swarm.cluster.SwarmSnapshot;
 import dev.holdfast.swarm.cluster.SwarmState;
 import dev.holdfast.swarm.condition.Conditions;
-import dev.holdfast.swarm.condition.HealPreview;
 import dev.holdfast.swarm.condition.Situation;
 import dev.holdfast.swarm.config.HealMode;
 import dev.holdfast.swarm.config.SwarmConfig;
@@ -124,14 +123,14 @@ public final class SwarmHealer implements AutoCloseable {
     /**
      * A healer that does nothing until {@link #start()}.
      *
-     * @param folder for the journal and the known managers
+     *
      * @param maintenance called after each poll
      * @param probes runs blocking probes in parallel; the healer shuts it down
      */
     public SwarmHealer(
             SwarmConfig config,
             HealDependencies ports,
-            StateFolder folder,
+            Journal journal,
             HealListener listener,
             Maintenance maintenance,
             ExecutorService probes) {
@@ -139,14 +138,15 @@ public final class SwarmHealer implements AutoCloseable {
         this.ports = ports;
         this.clock = ports.clock();
         this.probes = probes;
-        this.journal = new Journal(folder, clock);
+        this.journal = journal;
+        StateFolder folder = journal.folder();
         this.recorder = new HealRecorder(journal, clock, listener);
         this.promises = new PromiseStore(folder, clock);
         this.versions = new StateVersionTracker(folder, promises, clock.nanos());
         this.engine = new EngineWatcher(ports, folder, versions, listener);
-        this.peers = new PeerCoordinator(ports, engine, versions, promises, probes);
-        this.cycle = new HealCycle(
-                ports, folder, journal, recorder, engine, peers, promises, probes, () -> status = describe());
+        this.peers = new PeerCoordinator(ports, engine, versions, promises);
+        this.cycle =
+                new HealCycle(ports, journal, recorder, engine, peers, promises, probes, () -> status = describe());
         this.maintenance = maintenance;
         this.status = describe();
     }
@@ -402,30 +402,14 @@ public final class SwarmHealer implements AutoCloseable {
             configured = file.heal().mode();
             settings = mode == configured ? new Settings(file, null, null) : new Settings(file, mode, clock.now());
         }
-        recorder.operator(
-                "policy", "policy " + mode.label() + ", set by an operator; configured: " + configured.label());
+        journal.note("policy", "policy " + mode.label() + ", set by an operator; configured: " + configured.label());
         wake.release();
         return status();
     }
 
-    /**
-     * Polls, probes and reports what {@link #order()} would do; changes nothing. Done on the healer's thread between
-     * two rounds.
-     */
-    public CompletableFuture<HealPreview> preview() {
-        return submit(() -> {
-            Situation now = cycle.examine(authority(true), 1);
-            SwarmSnapshot seen = engine.snapshot();
-            Plan plan = Conditions.order(now);
-            return new HealPreview(
-                    engine.state(),
-                    seen == null ? "" : seen.detail(),
-                    plan,
-                    plan instanceof Plan.Act ? Conditions.overruled(now) : List.of(),
-                    now.membership().others().stream()
-                            .map(manager -> new HealPreview.Asked(manager, now.answer(manager)))
-                            .toList());
-        });
+    /** Polls and probes as {@link #order()} does, but changes nothing. Done on the healer's thread between two rounds. */
+    public CompletableFuture<Situation> preview() {
+        return submit(() -> cycle.examine(authority(true), 1));
     }
 
     /**
@@ -437,16 +421,16 @@ public final class SwarmHealer implements AutoCloseable {
             LOG.warn("Swarm: an operator orders to heal now");
             HealCycle.Authority operator = authority(true);
             Plan plan = Conditions.order(cycle.examine(operator, ORDER_ROUNDS));
-            Plan stopped = plan instanceof Plan.Act act ? cycle.force(operator, act, Conditions::order, true) : plan;
-            if (stopped == null) {
-                status = describe();
-                ForceAttempts.Call last = recorder.attempts().last();
-                return new HealOutcome(plan, last == null ? null : last.result(), recorder.lastAnswer());
+            HealOutcome outcome =
+                    plan instanceof Plan.Act act ? cycle.force(operator, act, true) : HealOutcome.refused(plan);
+            if (outcome.result() == null) {
+                Plan why = outcome.plan();
+                journal.note(
+                        "order",
+                        "order to heal not carried out: " + why.explanation() + " [" + why.reasonLabel() + "]");
             }
-            recorder.operator(
-                    "order",
-                    "order to heal not carried out: " + stopped.explanation() + " [" + stopped.reasonLabel() + "]");
-            return new HealOutcome(stopped, null, "");
+            status = describe();
+            return outcome;
         });
     }
 
@@ -538,7 +522,7 @@ public final class SwarmHealer implements AutoCloseable {
                 leaderless ? cycle.outage() : null,
                 cycle.services().health(),
                 cycle.cure(),
-                journal.made(),
+                journal.counts(),
                 now.enabled() ? cycle.diagnosis() : null,
                 leaderless ? Conditions.all(cycle.situation(authority(false))) : List.of(),
                 cycle.services().runningHere());
@@ -560,5 +544,9 @@ public final class SwarmHealer implements AutoCloseable {
      * @param result null if no call was made
      * @param detail the engine's answer and the state after it, empty if no call was made
      */
-    public record HealOutcome(Plan plan, @Nullable ForceResult result, String detail) {}
+    public record HealOutcome(Plan plan, @Nullable ForceResult result, String detail) {
+        static HealOutcome refused(Plan why) {
+            return new HealOutcome(why, null, "");
+        }
+    }
 }

@@ -2,6 +2,7 @@ package dev.holdfast.swarm;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.holdfast.swarm.condition.Conditions;
 import dev.holdfast.swarm.config.HealConfig;
 import dev.holdfast.swarm.config.HealMode;
 import dev.holdfast.swarm.config.SwarmConfig;
@@ -209,7 +210,9 @@ class GraceTest {
         rig.runSeconds(30);
         var preview = rig.healer.preview();
         rig.healer.step();
-        assertThat(preview.join().overruled()).extracting(Plan::reasonLabel).contains("boot-grace");
+        assertThat(Conditions.overruled(preview.join()))
+                .extracting(Plan::reasonLabel)
+                .contains("boot-grace");
         var outcome = rig.healer.order();
         rig.healer.step();
         assertThat(outcome.join().result()).isEqualTo(ForceResult.SUCCESS);

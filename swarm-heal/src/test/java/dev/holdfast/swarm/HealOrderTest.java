@@ -7,7 +7,8 @@ import dev.holdfast.swarm.api.EngineReplies;
 import dev.holdfast.swarm.api.SwarmGateway;
 import dev.holdfast.swarm.cluster.KnownManagers;
 import dev.holdfast.swarm.cluster.SwarmState;
-import dev.holdfast.swarm.condition.HealPreview;
+import dev.holdfast.swarm.condition.Conditions;
+import dev.holdfast.swarm.condition.Situation;
 import dev.holdfast.swarm.config.HealMode;
 import dev.holdfast.swarm.journal.ForceResult;
 import dev.holdfast.swarm.plan.Plan;
@@ -35,8 +36,8 @@ class HealOrderTest {
         return outcome.join();
     }
 
-    private static HealPreview preview(Rig rig) {
-        CompletableFuture<HealPreview> preview = rig.healer.preview();
+    private static Situation preview(Rig rig) {
+        CompletableFuture<Situation> preview = rig.healer.preview();
         rig.healer.step();
         return preview.join();
     }
@@ -53,17 +54,17 @@ class HealOrderTest {
     @Test
     void aPreviewNamesTheAddressTheManagersAndTheGatesAndChangesNothing() {
         Rig rig = cautious();
-        HealPreview preview = preview(rig);
-        assertThat(preview.state()).isEqualTo(SwarmState.NO_LEADER);
-        assertThat(preview.plan())
+        Situation preview = preview(rig);
+        assertThat(preview.snapshot().state()).isEqualTo(SwarmState.NO_LEADER);
+        assertThat(Conditions.order(preview))
                 .isInstanceOfSatisfying(
                         Plan.Act.class, force -> assertThat(force.subject()).isEqualTo("10.0.0.1"));
-        assertThat(preview.overruled())
+        assertThat(Conditions.overruled(preview))
                 .extracting(Plan::reasonLabel)
                 .containsExactly("not-master", "hold", "witness-silent", "policy-observe");
-        assertThat(preview.managers()).singleElement().satisfies(asked -> {
-            assertThat(asked.manager().hostname()).isEqualTo("host2");
-            assertThat(asked.answer()).isEqualTo(HealPreview.Answer.SILENT);
+        assertThat(preview.membership().others()).singleElement().satisfies(asked -> {
+            assertThat(asked.hostname()).isEqualTo("host2");
+            assertThat(preview.answer(asked)).isEqualTo(Situation.Answer.SILENT);
         });
         rig.runSeconds(600);
         assertThat(rig.forced).isEmpty();
@@ -96,7 +97,9 @@ class HealOrderTest {
         rig.runSeconds(400);
         assertThat(rig.forced).hasSize(3);
         assertThat(rig.healer.status().plan().reasonLabel()).isEqualTo("cooldown");
-        assertThat(preview(rig).overruled()).extracting(Plan::reasonLabel).contains("cooldown");
+        assertThat(Conditions.overruled(preview(rig)))
+                .extracting(Plan::reasonLabel)
+                .contains("cooldown");
         SwarmHealer.HealOutcome outcome = order(rig);
         assertThat(outcome.result()).isEqualTo(ForceResult.FAILURE);
         assertThat(outcome.detail()).contains("500", "NO_LEADER");

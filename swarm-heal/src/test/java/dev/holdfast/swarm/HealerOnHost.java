@@ -16,6 +16,7 @@ import dev.holdfast.swarm.config.HealMode;
 import dev.holdfast.swarm.config.Witness;
 import dev.holdfast.swarm.host.HealClock;
 import dev.holdfast.swarm.host.StateFolder;
+import dev.holdfast.swarm.journal.Journal;
 import dev.holdfast.swarm.peer.AgentReport;
 import dev.holdfast.swarm.peer.NoPeers;
 import dev.holdfast.swarm.peer.PeerReply;
@@ -72,7 +73,7 @@ final class HealerOnHost implements Agent, SwarmGateway, Peers, HealListener, He
                         _ -> openReports(),
                         host::uptime,
                         _ -> new ApiReply.NotAsked<>()),
-                disk,
+                new Journal(disk, this),
                 this,
                 _ -> {},
                 new Aside());

@@ -3,7 +3,6 @@ package dev.holdfast.swarm;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.holdfast.swarm.cluster.SwarmState;
-import dev.holdfast.swarm.config.HealConfig;
 import dev.holdfast.swarm.config.HealMode;
 import dev.holdfast.swarm.host.StateFolder;
 import dev.holdfast.swarm.journal.ForceResult;
@@ -215,9 +214,7 @@ class KilledHealTest {
             }
             files.replace(Journal.FILE, holed);
             journal.before("last", plan, Swarms.managers(2, 0));
-            assertThat(new Journal(files, clock)
-                            .forces(HealConfig.defaults().backoffMax())
-                            .calls())
+            assertThat(new Journal(files, clock).entries(Action.FORCE))
                     .as("seed %d", seed)
                     .hasSizeBetween(6, 7);
         }

@@ -15,6 +15,7 @@ import dev.holdfast.swarm.config.Witness;
 import dev.holdfast.swarm.host.LocalAddresses;
 import dev.holdfast.swarm.host.StateFolder;
 import dev.holdfast.swarm.journal.ForceResult;
+import dev.holdfast.swarm.journal.Journal;
 import dev.holdfast.swarm.peer.AgentReport;
 import dev.holdfast.swarm.peer.NoPeers;
 import dev.holdfast.swarm.peer.PeerReply;
@@ -218,7 +219,7 @@ final class Rig implements HealListener {
                             commands.add(words);
                             return commandResult;
                         }),
-                store,
+                new Journal(store, clock),
                 this,
                 _ -> {},
                 Executors.newVirtualThreadPerTaskExecutor());

@@ -945,7 +945,7 @@ class SwarmHealerTest {
                         _ -> List.of(),
                         () -> Duration.ofDays(1000),
                         _ -> new ApiReply.NotAsked<>()),
-                StateFolder.in(stateDir),
+                new Journal(StateFolder.in(stateDir), rig.clock),
                 new HealListener() {
                     @Override
                     public void decided(Plan plan) {

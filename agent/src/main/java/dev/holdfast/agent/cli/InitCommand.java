@@ -22,6 +22,7 @@ import dev.holdfast.vrrp.engine.status.EngineException;
 import dev.holdfast.vrrp.net.IpAddress;
 import dev.holdfast.vrrp.net.IpFamily;
 import java.io.IOException;
+import java.net.URI;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
@@ -97,7 +98,7 @@ record InitCommand(Output output, Path keepalivedConf) implements Subcommand {
             if (asks(parsed) && !parsed.hasMatchedOption("--vip") && Files.isReadable(keepalivedConf) && takesOver()) {
                 return takeOver(file);
             }
-            HostSurvey host = HostSurvey.look(SwarmConfig.dockerHost(null, System.getenv()));
+            HostSurvey host = HostSurvey.look(URI.create(SwarmConfig.dockerHostOf(System.getenv())));
             // --force overrides only one refusal. Replacing a file must not also allow two holders of the address.
             return write(parsed, host, place(parsed, host, force && !replaces), file);
         } catch (IllegalArgumentException e) {

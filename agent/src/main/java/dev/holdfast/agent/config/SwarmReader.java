@@ -161,9 +161,7 @@ final class SwarmReader {
     }
 
     private URI dockerHostOfEnvironment(HoconSection swarm, String form) {
-        String host = Optional.ofNullable(environment.get("DOCKER_HOST"))
-                .filter(text -> !text.isBlank())
-                .orElse(SwarmConfig.DEFAULT_DOCKER_HOST.toString());
+        String host = SwarmConfig.dockerHostOf(environment);
         try {
             return dockerHost(host);
         } catch (IllegalArgumentException e) {

@@ -14,7 +14,7 @@ import dev.holdfast.peer.PeerRefusal;
 import dev.holdfast.swarm.cluster.Outage;
 import dev.holdfast.swarm.cluster.SwarmState;
 import dev.holdfast.swarm.journal.ForceResult;
-import dev.holdfast.swarm.managers.ManagersStatus;
+import dev.holdfast.swarm.journal.Journal;
 import dev.holdfast.swarm.managers.ManagersStatus.MaintenanceTask;
 import dev.holdfast.swarm.once.OnceKeeper;
 import dev.holdfast.swarm.plan.Action;
@@ -258,7 +258,8 @@ public final class AgentMetrics {
                     .count());
             plan.add(1, "plan", heal.plan().kind(), "reason", heal.plan().reasonLabel());
             for (Action action : Action.CURES) {
-                cures.add(heal.cures().getOrDefault(action, 0L), "action", action.label());
+                Journal.Count count = heal.cures().getOrDefault(action, Journal.Count.NONE);
+                cures.add(count.succeeded() + count.failed(), "action", action.label());
             }
             ServiceHealth services = heal.services();
             Outage outage = heal.outage();
@@ -289,7 +290,7 @@ public final class AgentMetrics {
             }
             wanted.add(kept.wanted());
             for (Action action : Action.REPAIRS) {
-                ManagersStatus.Count count = kept.repairs().getOrDefault(action, ManagersStatus.Count.NONE);
+                Journal.Count count = kept.repairs().getOrDefault(action, Journal.Count.NONE);
                 repairs.add(count.succeeded(), "action", action.label(), "result", "success");
                 repairs.add(count.failed(), "action", action.label(), "result", "failure");
             }

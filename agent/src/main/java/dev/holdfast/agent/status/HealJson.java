@@ -9,12 +9,16 @@ import dev.holdfast.swarm.HealStatus;
 import dev.holdfast.swarm.SwarmHealer;
 import dev.holdfast.swarm.cluster.Manager;
 import dev.holdfast.swarm.cluster.Outage;
+import dev.holdfast.swarm.cluster.SwarmSnapshot;
 import dev.holdfast.swarm.condition.BrokenNodeDiagnosis;
-import dev.holdfast.swarm.condition.HealPreview;
+import dev.holdfast.swarm.condition.Conditions;
+import dev.holdfast.swarm.condition.Situation;
+import dev.holdfast.swarm.journal.Journal;
 import dev.holdfast.swarm.managers.ManagersStatus;
 import dev.holdfast.swarm.plan.Action;
 import dev.holdfast.swarm.plan.Plan;
 import dev.holdfast.swarm.services.ServiceHealth;
+import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
@@ -144,35 +148,34 @@ public final class HealJson {
                         .put("explanation", task.explanation())
                         .put("waitingUntil", Objects.toString(task.waitingUntil(), null)));
         ObjectNode repairs = node.putObject("repairs");
-        for (Action action : Action.values()) {
-            ManagersStatus.Count count = status.repairs().get(action);
-            if (count != null) {
-                repairs.putObject(action.label())
-                        .put("success", count.succeeded())
-                        .put("failure", count.failed());
-            }
+        for (Action action : Action.REPAIRS) {
+            Journal.Count count = status.repairs().getOrDefault(action, Journal.Count.NONE);
+            repairs.putObject(action.label()).put("success", count.succeeded()).put("failure", count.failed());
         }
         return node;
     }
 
     /** What {@code heal now} would do. */
-    public static ObjectNode preview(HealPreview preview) {
+    public static ObjectNode preview(Situation now) {
+        SwarmSnapshot seen = now.snapshot();
+        Plan order = Conditions.order(now);
         ObjectNode node = NODES.objectNode()
-                .put("state", preview.state() == null ? null : preview.state().name())
-                .put("detail", preview.stateDetail())
-                .put("wouldForce", preview.plan() instanceof Plan.Act)
-                .put("advertise", preview.plan() instanceof Plan.Act force ? force.subject() : null)
-                .put("reason", preview.plan().reasonLabel())
-                .put("explanation", preview.plan().explanation());
+                .put("state", seen == null ? null : seen.state().name())
+                .put("detail", seen == null ? "" : seen.detail())
+                .put("wouldForce", order instanceof Plan.Act)
+                .put("advertise", order instanceof Plan.Act force ? force.subject() : null)
+                .put("reason", order.reasonLabel())
+                .put("explanation", order.explanation());
         ArrayNode managers = node.putArray("managers");
-        preview.managers()
-                .forEach(asked -> managers.addObject()
-                        .put("name", asked.manager().displayName())
-                        .put("answer", asked.answer().label()));
+        now.membership()
+                .others()
+                .forEach(manager -> managers.addObject()
+                        .put("name", manager.displayName())
+                        .put("answer", now.answer(manager).label()));
         ArrayNode overruled = node.putArray("overruled");
-        preview.overruled()
-                .forEach(plan ->
-                        overruled.addObject().put("reason", plan.reasonLabel()).put("text", plan.explanation()));
+        List<Plan> objections = order instanceof Plan.Act ? Conditions.overruled(now) : List.of();
+        objections.forEach(
+                plan -> overruled.addObject().put("reason", plan.reasonLabel()).put("text", plan.explanation()));
         return node;
     }
 

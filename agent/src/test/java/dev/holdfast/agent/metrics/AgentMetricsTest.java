@@ -16,6 +16,7 @@ import dev.holdfast.swarm.cluster.CheckResult;
 import dev.holdfast.swarm.cluster.SwarmState;
 import dev.holdfast.swarm.config.HealMode;
 import dev.holdfast.swarm.journal.ForceResult;
+import dev.holdfast.swarm.journal.Journal;
 import dev.holdfast.swarm.managers.ManagersConfig.MaintenanceMode;
 import dev.holdfast.swarm.managers.ManagersStatus;
 import dev.holdfast.swarm.peer.StateVersion;
@@ -242,7 +243,7 @@ class AgentMetricsTest {
                         List.of(new ServiceHealth.Fault(
                                 new CheckResult(CheckResult.Kind.TASKS, "s1", "s1", false, "web 1/2"), 0, 0, true))),
                 new Plan.Nothing(Reason.AS_IT_SHOULD_BE, ""),
-                Map.of(Action.REFRESH_SERVICE, 1L),
+                Map.of(Action.REFRESH_SERVICE, new Journal.Count(1, 0)),
                 null,
                 List.of(),
                 null);
@@ -260,7 +261,7 @@ class AgentMetricsTest {
                         Map.of("VI_1", 2L, "group G1", 4L), Map.of("VI_1", 1L), Map.of("VI_1", 9L), List.of()),
                 Optional.of(heal),
                 Optional.of(new ManagersStatus(
-                        MaintenanceMode.ON, 3, List.of(), Map.of(Action.PROMOTE, new ManagersStatus.Count(2, 1)))),
+                        MaintenanceMode.ON, 3, List.of(), Map.of(Action.PROMOTE, new Journal.Count(2, 1)))),
                 new PeersStatus(
                         true,
                         "",

@@ -1,6 +1,8 @@
 package dev.holdfast.swarm.cluster;
 
 import java.net.InetAddress;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -14,6 +16,10 @@ public record Endpoint(String host, int port) {
     /** The default raft port. */
     public static final int SWARM_PORT = 2377;
 
+    /** A host without a colon, one in brackets, or an IPv6 address; and perhaps a port. */
+    private static final Pattern FORM =
+            Pattern.compile("(?<host>[^:\\[]+|\\[.+]|[^:\\[]*:[^:]*:.*)(?::(?<port>\\d{1,5}))?");
+
     public Endpoint {
         if (host.isBlank() || port < 1 || port > 65_535) {
             throw new IllegalArgumentException("not an address: '" + host + "' port " + port);
@@ -26,31 +32,15 @@ public record Endpoint(String host, int port) {
      * @return null if the text is no address, or is the unspecified one, which some engines report for themselves
      */
     public static @Nullable Endpoint parse(@Nullable String text, int defaultPort) {
-        if (text == null || text.isBlank()) {
+        Matcher parts = FORM.matcher(text == null ? "" : text.strip());
+        if (!parts.matches()) {
             return null;
         }
-        String host = text.strip();
-        int port = defaultPort;
-        int colon = host.lastIndexOf(':');
-        boolean bracketed = host.startsWith("[");
-        if (colon > host.indexOf(']') && (bracketed || host.indexOf(':') == colon)) {
-            try {
-                port = Integer.parseInt(host.substring(colon + 1));
-            } catch (NumberFormatException e) {
-                return null;
-            }
-            host = host.substring(0, colon);
-        }
-        if (bracketed) {
-            if (!host.endsWith("]")) {
-                return null;
-            }
-            host = host.substring(1, host.length() - 1);
-        }
-        if (host.isBlank() || host.equals("0.0.0.0") || host.equals("::") || port < 1 || port > 65_535) {
-            return null;
-        }
-        return new Endpoint(host, port);
+        String host = parts.group("host").replaceAll("[\\[\\]]", "");
+        int port = parts.group("port") == null ? defaultPort : Integer.parseInt(parts.group("port"));
+        return host.isBlank() || host.equals("0.0.0.0") || host.equals("::") || port < 1 || port > 65_535
+                ? null
+                : new Endpoint(host, port);
     }
 
     /** {@return the host as an address, or null if it is a name; no name is ever looked up here} */

@@ -17,9 +17,11 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import javax.net.ssl.KeyManager;
 import javax.net.ssl.SSLContext;
 import javax.net.ssl.SSLSocket;
 import javax.net.ssl.TrustManagerFactory;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The CA of a Swarm, which identifies it. A forced copy keeps the same CA, and an outsider cannot sign with it.
@@ -58,8 +60,9 @@ public record SwarmCa(String clusterId, String trustRoot) {
             // A total deadline also stops a slow sender.
             CompletableFuture.delayedExecutor(millis, TimeUnit.MILLISECONDS).execute(() -> close(raw));
             raw.connect(new InetSocketAddress(manager.host(), manager.port()), millis);
-            try (SSLSocket tls =
-                    (SSLSocket) context().getSocketFactory().createSocket(raw, manager.host(), manager.port(), true)) {
+            try (SSLSocket tls = (SSLSocket) trusting(trustRoot, null)
+                    .getSocketFactory()
+                    .createSocket(raw, manager.host(), manager.port(), true)) {
                 tls.startHandshake();
                 Certificate[] chain = tls.getSession().getPeerCertificates();
                 Matcher subject = MANAGER.matcher(
@@ -81,17 +84,19 @@ public record SwarmCa(String clusterId, String trustRoot) {
         }
     }
 
-    private SSLContext context() throws GeneralSecurityException, IOException {
+    /** {@return a TLS context that trusts only the certificates of a PEM text, and shows these keys, if any} */
+    public static SSLContext trusting(String pem, KeyManager @Nullable [] keys)
+            throws GeneralSecurityException, IOException {
         KeyStore roots = KeyStore.getInstance(KeyStore.getDefaultType());
         roots.load(null, null);
         for (Certificate root : CertificateFactory.getInstance("X.509")
-                .generateCertificates(new ByteArrayInputStream(trustRoot.getBytes(StandardCharsets.UTF_8)))) {
+                .generateCertificates(new ByteArrayInputStream(pem.getBytes(StandardCharsets.UTF_8)))) {
             roots.setCertificateEntry("root" + roots.size(), root);
         }
         TrustManagerFactory trust = TrustManagerFactory.getInstance(TrustManagerFactory.getDefaultAlgorithm());
         trust.init(roots);
         SSLContext context = SSLContext.getInstance("TLS");
-        context.init(null, trust.getTrustManagers(), null);
+        context.init(keys, trust.getTrustManagers(), null);
         return context;
     }
 }

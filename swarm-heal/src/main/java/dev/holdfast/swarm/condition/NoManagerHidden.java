@@ -28,7 +28,7 @@ final class NoManagerHidden implements OverridableCondition {
                     .filter(manager -> evidence.hidden().contains(manager.endpoint()))
                     .toList();
             long perhapsAlive = view.stream()
-                    .filter(manager -> hidden.contains(manager) || now.answer(manager) != HealPreview.Answer.SILENT)
+                    .filter(manager -> hidden.contains(manager) || now.answer(manager) != Situation.Answer.SILENT)
                     .count();
             if (!hidden.isEmpty() && perhapsAlive + 1 >= NoQuorumAlive.quorum(view)) {
                 return new Plan.Refuse(Reason.MANAGER_HIDDEN, Manager.names(hidden));

@@ -54,7 +54,7 @@ final class NoQuorumAlive implements Condition {
             return new Plan.Refuse(Reason.MANAGERS_UNKNOWN, "");
         }
         List<Manager> unasked = others.stream()
-                .filter(manager -> now.answer(manager) == HealPreview.Answer.NOT_ASKED)
+                .filter(manager -> now.answer(manager) == Situation.Answer.NOT_ASKED)
                 .toList();
         if (!unasked.isEmpty()) {
             return new Plan.Refuse(Reason.MANAGER_NOT_PROBED, Manager.names(unasked));
@@ -95,7 +95,7 @@ final class NoQuorumAlive implements Condition {
     private static List<Manager> alive(List<Manager> view, Situation now) {
         Set<Object> addresses = new HashSet<>();
         return view.stream()
-                .filter(manager -> now.answer(manager) != HealPreview.Answer.SILENT)
+                .filter(manager -> now.answer(manager) != Situation.Answer.SILENT)
                 .filter(manager -> addresses.add(manager.endpoint() == null ? manager.id() : manager.endpoint()))
                 .toList();
     }

@@ -18,7 +18,7 @@ final class OthersHadTimeToBoot implements OverridableCondition {
         return until == null ? null : graceUntil(until, Reason.BOOT_GRACE, now);
     }
 
-    static @Nullable Plan graceUntil(long until, Reason reason, Situation now) {
+    static Plan.@Nullable Wait graceUntil(long until, Reason reason, Situation now) {
         long left = until - now.nowNanos();
         return left > 0
                 ? new Plan.Wait(reason, "%d s left".formatted((left + 999_999_999L) / 1_000_000_000L), until)

@@ -12,6 +12,7 @@ import dev.holdfast.swarm.config.HealConfig;
 import dev.holdfast.swarm.journal.ForceAttempts;
 import dev.holdfast.swarm.peer.AgentReport;
 import dev.holdfast.swarm.peer.StateVersion;
+import dev.holdfast.swarm.plan.LabelledEnum;
 import dev.holdfast.swarm.probe.ManagerProbe;
 import dev.holdfast.swarm.probe.WitnessProbe;
 import java.util.List;
@@ -53,22 +54,29 @@ public record Situation(
         ForceAttempts attempts,
         long nowNanos) {
 
+    /** Whether another manager is alive, as far as can be seen from here. */
+    public enum Answer implements LabelledEnum {
+        /** Its raft port took a connection within {@code hold}. */
+        ANSWERS,
+        SILENT,
+        /** Its address is not known. */
+        NOT_ASKED
+    }
+
     boolean isStale(long thenNanos) {
         return nowNanos - thenNanos > SwarmSnapshot.MAX_AGE.toNanos();
     }
 
     /** {@return whether that manager has answered within {@code hold}} */
-    public HealPreview.Answer answer(Manager manager) {
+    public Answer answer(Manager manager) {
         Endpoint endpoint = manager.endpoint();
         Evidence.Sighting sighting = evidence == null || endpoint == null
                 ? null
                 : evidence.sightings().get(endpoint);
         if (sighting == null) {
-            return HealPreview.Answer.NOT_ASKED;
+            return Answer.NOT_ASKED;
         }
-        return sighting.within(nowNanos, config.hold().toNanos())
-                ? HealPreview.Answer.ANSWERS
-                : HealPreview.Answer.SILENT;
+        return sighting.within(nowNanos, config.hold().toNanos()) ? Answer.ANSWERS : Answer.SILENT;
     }
 
     /** {@return the manager's name, plus the reporting agent if only another agent reached it} */
@@ -81,7 +89,7 @@ public record Situation(
     }
 
     boolean answers(Manager manager) {
-        return answer(manager) == HealPreview.Answer.ANSWERS;
+        return answer(manager) == Answer.ANSWERS;
     }
 
     boolean hasNoLeader() {

@@ -4,7 +4,7 @@ import java.time.Duration;
 import java.util.List;
 
 /**
- * {@code swarm.heal}.
+ * {@code swarm.heal}. The reader of the configuration checks the ranges.
  *
  * @param mode {@code policy}
  * @param hold how long the swarm must have had no leader, without a break; more than zero
@@ -34,18 +34,6 @@ public record HealConfig(
     public static final List<String> RESTART_BY_SYSTEMD = List.of("/usr/bin/systemctl", "restart", "docker");
 
     public HealConfig {
-        positive("hold", hold);
-        positive("backoff.min", backoffMin);
-        positive("cooldown", cooldown);
-        notNegative("boot-grace", bootGrace);
-        notNegative("patience", patience);
-        if (backoffMax.compareTo(backoffMin) < 0) {
-            throw new IllegalArgumentException(
-                    "backoff.max must be at least backoff.min (" + backoffMin + "), not " + backoffMax);
-        }
-        if (maxAttempts < 1) {
-            throw new IllegalArgumentException("max-attempts must be 1 or more, not " + maxAttempts);
-        }
         witnesses = List.copyOf(witnesses);
         restartEngine = List.copyOf(restartEngine);
     }
@@ -83,17 +71,5 @@ public record HealConfig(
     /** {@return the configured witnesses, or the default gateway} */
     public List<Witness> effectiveWitnesses() {
         return witnesses.isEmpty() ? List.of(new Witness.Gateway()) : witnesses;
-    }
-
-    private static void notNegative(String key, Duration value) {
-        if (value.isNegative()) {
-            throw new IllegalArgumentException(key + " must be zero or more, not " + value);
-        }
-    }
-
-    private static void positive(String key, Duration value) {
-        if (!value.isPositive()) {
-            throw new IllegalArgumentException(key + " must be more than zero, not " + value);
-        }
     }
 }

@@ -2,9 +2,6 @@ package dev.holdfast.swarm.config;
 
 import dev.holdfast.swarm.cluster.SwarmState;
 import dev.holdfast.swarm.plan.LabelledEnum;
-import java.util.Arrays;
-import java.util.Locale;
-import org.jspecify.annotations.Nullable;
 
 /**
  * The configured {@code policy}: how much evidence a force needs. Every mode needs an unbroken
@@ -18,14 +15,5 @@ public enum HealMode implements LabelledEnum {
     /** As guarded, and a majority of all configured agents must have promised not to force. Needs a channel between them. */
     QUORUM,
     /** Asks no witness. For labs of two nodes: a host that is itself cut off will force. */
-    EAGER;
-
-    /** {@return the mode of that name, in any case, or null if there is none} */
-    public static @Nullable HealMode parse(String text) {
-        String wanted = text.strip().toLowerCase(Locale.ROOT);
-        return Arrays.stream(values())
-                .filter(mode -> mode.label().equals(wanted))
-                .findFirst()
-                .orElse(null);
-    }
+    EAGER
 }

@@ -24,11 +24,6 @@ public record SwarmConfig(
     public static final URI DEFAULT_DOCKER_HOST = URI.create("unix:///var/run/docker.sock");
 
     public SwarmConfig {
-        String scheme = dockerHost.getScheme();
-        if (!"unix".equals(scheme) && !"tcp".equals(scheme)) {
-            throw new IllegalArgumentException(
-                    "docker-host must be unix:///PATH or tcp://HOST:PORT, not " + dockerHost);
-        }
         vips = Set.copyOf(vips);
     }
 
@@ -37,18 +32,9 @@ public record SwarmConfig(
         return new SwarmConfig(enabled, dockerHost, advertiseAddress, heal.withMode(changed), vips);
     }
 
-    /**
-     * The engine's address: the configured one, else {@code DOCKER_HOST}, else the default.
-     *
-     * @param configured null or blank if the configuration says nothing
-     * @param environment the process environment
-     * @throws IllegalArgumentException if the chosen text is not a URI
-     */
-    public static URI dockerHost(@Nullable String configured, Map<String, String> environment) {
-        String fromEnvironment = environment.getOrDefault("DOCKER_HOST", "");
-        if (configured != null && !configured.isBlank()) {
-            return URI.create(configured.strip());
-        }
-        return fromEnvironment.isBlank() ? DEFAULT_DOCKER_HOST : URI.create(fromEnvironment.strip());
+    /** {@return {@code DOCKER_HOST} of an environment, or the default} */
+    public static String dockerHostOf(Map<String, String> environment) {
+        String host = environment.getOrDefault("DOCKER_HOST", "").strip();
+        return host.isEmpty() ? DEFAULT_DOCKER_HOST.toString() : host;
     }
 }

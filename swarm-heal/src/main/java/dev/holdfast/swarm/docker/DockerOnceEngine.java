@@ -9,7 +9,7 @@ import dev.holdfast.swarm.api.ApiReply;
 import dev.holdfast.swarm.cluster.Endpoint;
 import dev.holdfast.swarm.cluster.SwarmService;
 import dev.holdfast.swarm.cluster.TaskContainer;
-import dev.holdfast.swarm.host.DefaultGateway;
+import dev.holdfast.swarm.host.ProcNet;
 import dev.holdfast.swarm.once.OnceEngine;
 import dev.holdfast.swarm.peer.TaskAssignments;
 import java.net.URI;
@@ -180,16 +180,15 @@ public final class DockerOnceEngine implements OnceEngine {
 
     @Override
     public boolean isConnected(List<Endpoint> managers) {
-        return isConnected(managers, DefaultGateway.read("tcp") + DefaultGateway.read("tcp6"));
+        return isConnected(managers, ProcNet.read("tcp", "tcp6"));
     }
 
     /** Only the port counts: a worker may have joined through a virtual address. One retransmission is normal. */
     static boolean isConnected(List<Endpoint> managers, String sockets) {
         // Columns: number, local address, remote address, state (01 is established), queues, timer, retransmissions.
         // Timer 04 runs while nothing can be sent, as behind this host's own firewall.
-        return sockets.lines()
-                .map(line -> line.strip().split("\\s+", -1))
-                .filter(c -> c.length > 6 && c[3].equals("01") && !c[5].startsWith("04") && c[6].matches("0+[01]"))
+        return ProcNet.rows(sockets, 7)
+                .filter(c -> c[3].equals("01") && !c[5].startsWith("04") && c[6].matches("0+[01]"))
                 .anyMatch(c -> managers.stream().anyMatch(manager -> c[2].endsWith(":%04X".formatted(manager.port()))));
     }
 

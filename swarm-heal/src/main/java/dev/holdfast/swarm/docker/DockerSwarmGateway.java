@@ -148,7 +148,7 @@ public final class DockerSwarmGateway implements SwarmGateway {
     }
 
     private ApiReply<String> init(ObjectNode body) {
-        return force.post("/swarm/init", body, node -> "200, node " + node.asText());
+        return force.post("/swarm/init", body, node -> "the engine answered 200, node " + node.asText());
     }
 
     @Override

@@ -1,6 +1,7 @@
 package dev.holdfast.swarm.docker;
 
 import com.github.dockerjava.transport.SSLConfig;
+import dev.holdfast.swarm.cluster.SwarmCa;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.file.Files;
@@ -15,7 +16,6 @@ import java.security.cert.CertificateFactory;
 import java.security.spec.PKCS8EncodedKeySpec;
 import javax.net.ssl.KeyManagerFactory;
 import javax.net.ssl.SSLContext;
-import javax.net.ssl.TrustManagerFactory;
 import org.bouncycastle.asn1.pkcs.PrivateKeyInfo;
 import org.bouncycastle.openssl.PEMKeyPair;
 import org.bouncycastle.openssl.PEMParser;
@@ -28,31 +28,17 @@ record DockerTls(Path folder) implements SSLConfig {
     @Override
     public SSLContext getSSLContext() throws KeyManagementException {
         try {
-            KeyStore own = emptyStore();
+            KeyStore own = KeyStore.getInstance("JKS");
+            own.load(null, null);
             Certificate[] chain = certificates("cert.pem");
             own.setKeyEntry("client", key(chain[0].getPublicKey().getAlgorithm()), NO_PASSWORD, chain);
             KeyManagerFactory keys = KeyManagerFactory.getInstance(KeyManagerFactory.getDefaultAlgorithm());
             keys.init(own, NO_PASSWORD);
 
-            KeyStore authorities = emptyStore();
-            for (Certificate authority : certificates("ca.pem")) {
-                authorities.setCertificateEntry("ca" + authorities.size(), authority);
-            }
-            TrustManagerFactory trust = TrustManagerFactory.getInstance(TrustManagerFactory.getDefaultAlgorithm());
-            trust.init(authorities);
-
-            SSLContext context = SSLContext.getInstance("TLS");
-            context.init(keys.getKeyManagers(), trust.getTrustManagers(), null);
-            return context;
+            return SwarmCa.trusting(Files.readString(folder.resolve("ca.pem")), keys.getKeyManagers());
         } catch (IOException | GeneralSecurityException e) {
             throw new KeyManagementException(folder + " must have ca.pem, cert.pem and key.pem: " + e.getMessage(), e);
         }
-    }
-
-    private static KeyStore emptyStore() throws IOException, GeneralSecurityException {
-        KeyStore store = KeyStore.getInstance("JKS");
-        store.load(null, null);
-        return store;
     }
 
     private Certificate[] certificates(String file) throws IOException, GeneralSecurityException {

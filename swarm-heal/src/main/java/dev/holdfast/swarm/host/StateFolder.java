@@ -1,18 +1,23 @@
 package dev.holdfast.swarm.host;
 
+import static java.nio.file.StandardOpenOption.APPEND;
+import static java.nio.file.StandardOpenOption.CREATE;
+import static java.nio.file.StandardOpenOption.SYNC;
+import static java.nio.file.StandardOpenOption.TRUNCATE_EXISTING;
+import static java.nio.file.StandardOpenOption.WRITE;
+
 import com.fasterxml.jackson.core.JacksonException;
 import com.fasterxml.jackson.databind.DeserializationFeature;
 import com.fasterxml.jackson.databind.json.JsonMapper;
 import java.io.IOException;
 import java.io.InputStream;
-import java.nio.ByteBuffer;
+import java.io.RandomAccessFile;
 import java.nio.channels.FileChannel;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.AccessDeniedException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
-import java.nio.file.StandardOpenOption;
 import java.security.MessageDigest;
 import java.security.NoSuchAlgorithmException;
 import java.util.Arrays;
@@ -47,7 +52,7 @@ public interface StateFolder {
     /** Replaces a file, or makes it. */
     void replace(String name, byte[] content) throws IOException;
 
-    /** Appends a line, on a line of its own even if the last one is torn. */
+    /** Appends a line, on a line of its own even if the last one is torn.  */
     void append(String name, String line) throws IOException;
 
     /** {@return how long a file is, bytes; 0 if there is none} */
@@ -120,7 +125,7 @@ public interface StateFolder {
     }
 
     /** {@return a line of text, and its {@link #checksum} on the next} */
-    static byte[] withChecksum(String line) {
+    private static byte[] withChecksum(String line) {
         return (line + "\n" + checksum(line) + "\n").getBytes(StandardCharsets.UTF_8);
     }
 
@@ -156,9 +161,6 @@ public interface StateFolder {
         /** Several times the size of the largest file, the journal. A huge file must not exhaust memory at startup. */
         private static final int MOST_BYTES = 4 << 20;
 
-        /** Static, because two instances may write to the same file. */
-        private static final Object LOCK = new Object();
-
         @Override
         public String where(String name) {
             return directory.resolve(name).toString();
@@ -187,34 +189,22 @@ public interface StateFolder {
         public void replace(String name, byte[] content) throws IOException {
             Files.createDirectories(directory);
             Path temporary = directory.resolve(name + ".tmp");
-            try (FileChannel channel = FileChannel.open(
-                    temporary,
-                    StandardOpenOption.CREATE,
-                    StandardOpenOption.WRITE,
-                    StandardOpenOption.TRUNCATE_EXISTING)) {
-                write(channel, content);
-            }
+            Files.write(temporary, content, CREATE, WRITE, TRUNCATE_EXISTING, SYNC);
             rename(temporary.getFileName().toString(), name);
         }
 
         @Override
         public void append(String name, String line) throws IOException {
-            // Several threads append to the journal.
-            synchronized (LOCK) {
-                Files.createDirectories(directory);
-                Path file = directory.resolve(name);
-                boolean isNew = !Files.exists(file);
-                try (FileChannel channel = FileChannel.open(
-                        file, StandardOpenOption.CREATE, StandardOpenOption.READ, StandardOpenOption.WRITE)) {
-                    long size = channel.size();
-                    ByteBuffer last = ByteBuffer.allocate(1);
-                    boolean torn = size > 0 && channel.read(last, size - 1) == 1 && last.get(0) != '\n';
-                    channel.position(size);
-                    write(channel, ((torn ? "\n" : "") + line + "\n").getBytes(StandardCharsets.UTF_8));
-                }
-                if (isNew) {
-                    sync();
-                }
+            Files.createDirectories(directory);
+            Path file = directory.resolve(name);
+            long size = size(name);
+            try (RandomAccessFile old = new RandomAccessFile(file.toFile(), "rw")) {
+                old.seek(Math.max(0, size - 1));
+                boolean torn = size > 0 && old.read() != '\n';
+                Files.write(file, ((torn ? "\n" : "") + line + "\n").getBytes(StandardCharsets.UTF_8), APPEND, SYNC);
+            }
+            if (size == 0) {
+                sync();
             }
         }
 
@@ -240,17 +230,9 @@ public interface StateFolder {
         }
 
         private void sync() throws IOException {
-            try (FileChannel channel = FileChannel.open(directory, StandardOpenOption.READ)) {
+            try (FileChannel channel = FileChannel.open(directory)) {
                 channel.force(true);
             }
-        }
-
-        private static void write(FileChannel channel, byte[] content) throws IOException {
-            ByteBuffer buffer = ByteBuffer.wrap(content);
-            while (buffer.hasRemaining()) {
-                channel.write(buffer);
-            }
-            channel.force(true);
         }
     }
 }

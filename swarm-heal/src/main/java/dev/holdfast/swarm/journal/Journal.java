@@ -9,6 +9,7 @@ import dev.holdfast.swarm.cluster.SwarmState;
 import dev.holdfast.swarm.host.HealClock;
 import dev.holdfast.swarm.host.StateFolder;
 import dev.holdfast.swarm.plan.Action;
+import dev.holdfast.swarm.plan.LabelledEnum;
 import dev.holdfast.swarm.plan.Plan;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
@@ -47,15 +48,40 @@ public final class Journal {
 
     private final StateFolder folder;
     private final HealClock clock;
-    private final Map<Action, Long> made = new ConcurrentHashMap<>();
+    private final Map<Action, Count> counts = new ConcurrentHashMap<>();
 
-    /** A call that was begun and whose end is not on record. */
-    public record Begun(String id, String subject, Duration age) {}
+    /**
+     * A call on record.
+     *
+     * @param age of its latest line
+     * @param result null if its end is not on record: the agent died meanwhile
+     * @param pause before the next force
+     */
+    public record Entry(
+            String id,
+            String subject,
+            Duration age,
+            @Nullable ForceResult result,
+            Duration pause) {}
+
+    /** How many calls succeeded and failed. */
+    public record Count(long succeeded, long failed) {
+        public static final Count NONE = new Count(0, 0);
+
+        Count plus(Count other) {
+            return new Count(succeeded + other.succeeded, failed + other.failed);
+        }
+    }
 
     /** Opens or continues the journal in that folder. */
     public Journal(StateFolder folder, HealClock clock) {
         this.folder = folder;
         this.clock = clock;
+    }
+
+    /** {@return the folder of the journal and of all other state} */
+    public StateFolder folder() {
+        return folder;
     }
 
     /**
@@ -91,13 +117,14 @@ public final class Journal {
             LOG.error("Swarm: {} skipped because the journal can't be written: {}", what, e.toString());
             return null;
         }
-        made.merge(act.action(), 1L, Long::sum);
+
         LOG.warn("Swarm: {}: {} [{}]", what, act.explanation(), act.reasonLabel());
         return id;
     }
 
     public void end(String id, Action action, boolean success, String answer) {
         after(id, action, success ? ForceResult.SUCCESS : ForceResult.FAILURE, Duration.ZERO, answer);
+        counts.merge(action, success ? new Count(1, 0) : new Count(0, 1), Count::plus);
         if (success) {
             LOG.warn("Swarm: {}: {}", action.label(), answer);
         } else {
@@ -105,9 +132,9 @@ public final class Journal {
         }
     }
 
-    /** {@return how many calls went through {@link #begin} in this process} */
-    public Map<Action, Long> made() {
-        return made;
+    /** {@return the calls that went through {@link #end} in this process} */
+    public Map<Action, Count> counts() {
+        return Map.copyOf(counts);
     }
 
     /** Logs a plan that differs from the one before it. A call is logged when it is made. */
@@ -163,8 +190,9 @@ public final class Journal {
                 .put("detail", plan.detail()));
     }
 
-    /** Records something else, such as an operator's command. */
+    /** Records and logs something else, such as an operator's command. */
     public void note(String event, String detail) {
+        LOG.warn("Swarm: {}", detail);
         note(line(event, "").put("detail", detail));
     }
 
@@ -178,56 +206,40 @@ public final class Journal {
     }
 
     /**
-     * The forces on record. Their wall-clock times become times on the healer's clock; one that lies in the future
-     * (the wall clock was set back) counts as just made, which waits longer rather than shorter.
+     * {@return the calls of that kind, oldest first; cancelled ones are left out}
      *
-     * @param unknownPause the pause after a call whose end is not on record
      * @throws IOException if a file exists but cannot be read
      */
-    public synchronized ForceAttempts forces(Duration unknownPause) throws IOException {
-        Map<String, ForceAttempts.Call> calls = new LinkedHashMap<>();
-        for (JsonNode line : lines()) {
-            read(line, calls, unknownPause);
-        }
-        return new ForceAttempts(List.copyOf(calls.values()));
-    }
-
-    /** {@return the last call of that kind, if it has no end on record: the agent died meanwhile} */
-    public @Nullable Begun unfinished(Action action) throws IOException {
-        Begun last = null;
-        Begun previous = null;
+    public List<Entry> entries(Action action) throws IOException {
+        Map<String, Entry> entries = new LinkedHashMap<>();
         for (JsonNode line : lines()) {
             String id = line.path("id").asText("");
+            String result = line.path("result").asText("");
+            ForceResult ended = LabelledEnum.parse(ForceResult.class, result);
+            // The first version recorded only forces, and did not name the action.
+            boolean wanted = line.path("action").asText(Action.FORCE.label()).equals(action.label());
             Duration age = age(line);
-            if (begins(line, action) && age != null) {
-                previous = last;
-                last = new Begun(id, line.path("subject").asText(""), age);
-            } else if (last != null && last.id().equals(id)) {
-                last = line.path("result").asText("").equals("cancelled") ? previous : null;
+            if (result.equals("cancelled")) {
+                entries.remove(id);
+            } else if (wanted && !id.isEmpty() && age != null && (ended != null || result.isEmpty())) {
+                Duration pause = Duration.ofMillis(line.path("pauseMillis").asLong());
+                entries.put(id, new Entry(id, line.path("subject").asText(""), age, ended, pause));
             }
         }
-        return last;
+        return List.copyOf(entries.values());
     }
 
-    private static boolean begins(JsonNode line, Action action) {
-        String event = line.path("event").asText("");
-        return action == Action.FORCE
-                ? event.equals("attempt")
-                : event.equals("before") && line.path("action").asText("").equals(action.label());
+    /** {@return the last call of that kind, if it has no end on record} */
+    public @Nullable Entry unfinished(Action action) throws IOException {
+        List<Entry> all = entries(action);
+        return all.isEmpty() || all.getLast().result() != null ? null : all.getLast();
     }
 
-    /**
-     * {@return how many calls of that kind were begun within the time}
-     *
-     * @throws IOException if a file exists but cannot be read
-     */
+    /** {@return how many calls of that kind were made within the time} */
     public int begun(Action action, Duration within) throws IOException {
-        int count = 0;
-        for (JsonNode line : lines()) {
-            Duration age = age(line);
-            count += begins(line, action) && age != null && age.compareTo(within) < 0 ? 1 : 0;
-        }
-        return count;
+        return (int) entries(action).stream()
+                .filter(entry -> entry.age().compareTo(within) < 0)
+                .count();
     }
 
     /**
@@ -238,31 +250,6 @@ public final class Journal {
     public List<String> tail(int count) throws IOException {
         List<String> all = lines().stream().map(JsonNode::toString).toList();
         return List.copyOf(all.subList(Math.max(0, all.size() - count), all.size()));
-    }
-
-    private void read(JsonNode line, Map<String, ForceAttempts.Call> calls, Duration unknownPause) {
-        String id = line.path("id").asText("");
-        String event = line.path("event").asText("");
-        Duration age = age(line);
-        if (id.isEmpty() || age == null) {
-            return;
-        }
-        // Capped at about 30 years: enough for every cooldown, and no overflow.
-        long at = clock.nanos() - Math.clamp(age.toSeconds(), 0, 1_000_000_000L) * 1_000_000_000L;
-        if (event.equals("attempt")) {
-            calls.put(id, new ForceAttempts.Call(at, null, unknownPause.toNanos()));
-        } else if (event.equals("result")) {
-            switch (line.path("result").asText("")) {
-                case "cancelled" -> calls.remove(id);
-                case "success" -> calls.put(id, new ForceAttempts.Call(at, ForceResult.SUCCESS, 0));
-                case "network-dead" -> calls.put(id, new ForceAttempts.Call(at, ForceResult.NETWORK_DEAD, 0));
-                case "failure" -> {
-                    long pause = line.path("pauseMillis").asLong(unknownPause.toMillis());
-                    calls.put(id, new ForceAttempts.Call(at, ForceResult.FAILURE, pause * 1_000_000));
-                }
-                default -> {}
-            }
-        }
     }
 
     private @Nullable Duration age(JsonNode line) {

@@ -40,13 +40,14 @@ public final class Keepers implements Maintenance, PeerRequestHandler, AutoClose
     /**
      * Keepers that do nothing until they are called.
      *
-     * @param folder for what must outlive the process
+     * @param journal the healer's
      */
-    public Keepers(ManagersConfig config, SwarmConfig swarm, KeeperDependencies ports, StateFolder folder) {
+    public Keepers(ManagersConfig config, SwarmConfig swarm, KeeperDependencies ports, Journal journal) {
+        StateFolder folder = journal.folder();
         this.config = config;
         this.swarm = swarm;
         this.ports = ports;
-        this.repairs = new RepairRunner(new Journal(folder, ports.clock()), ports.administration(), ports.clock());
+        this.repairs = new RepairRunner(journal, ports.administration(), ports.clock());
         this.answers = new JoinTokenIssuer(ports, folder, repairs);
         this.bootstrap = new BootstrapKeeper(ports, folder, repairs, this::advertise);
         keepers.put(MaintenanceTask.UNLOCK, new UnlockKeeper(folder, repairs));
@@ -153,7 +154,10 @@ public final class Keepers implements Maintenance, PeerRequestHandler, AutoClose
                 plan.explanation(),
                 plan instanceof Plan.Wait wait ? ports.clock().wall(wait.untilNanos()) : null)));
         return new ManagersStatus(
-                now.mode(), now.mode() == MaintenanceMode.OFF ? 0 : now.target(), tasks, repairs.counts());
+                now.mode(),
+                now.mode() == MaintenanceMode.OFF ? 0 : now.target(),
+                tasks,
+                repairs.journal().counts());
     }
 
     @Override

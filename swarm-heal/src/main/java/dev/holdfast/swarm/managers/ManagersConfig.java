@@ -28,15 +28,6 @@ public record ManagersConfig(
     /** The shortest {@code dead-after}. */
     public static final Duration LEAST_DEAD_AFTER = Duration.ofMinutes(1);
 
-    public ManagersConfig {
-        if (target < 1 || target > 7 || target % 2 == 0) {
-            throw new IllegalArgumentException("target is 1, 3, 5 or 7, not " + target);
-        }
-        if (deadAfter.compareTo(LEAST_DEAD_AFTER) < 0) {
-            throw new IllegalArgumentException("dead-after is at least a minute, not " + deadAfter);
-        }
-    }
-
     /** {@return the defaults of the configuration file} */
     public static ManagersConfig defaults() {
         return new ManagersConfig(3, MaintenanceMode.OFF, Duration.ofMinutes(5), RejoinMode.AUTO, null, false, false);

@@ -1,5 +1,6 @@
 package dev.holdfast.swarm.managers;
 
+import dev.holdfast.swarm.journal.Journal;
 import dev.holdfast.swarm.managers.ManagersConfig.MaintenanceMode;
 import dev.holdfast.swarm.plan.Action;
 import dev.holdfast.swarm.plan.LabelledEnum;
@@ -16,7 +17,7 @@ import org.jspecify.annotations.Nullable;
  * @param tasks one for each that was checked, in the order of {@link MaintenanceTask}
  * @param repairs the calls made since the start
  */
-public record ManagersStatus(MaintenanceMode mode, int wanted, List<Task> tasks, Map<Action, Count> repairs) {
+public record ManagersStatus(MaintenanceMode mode, int wanted, List<Task> tasks, Map<Action, Journal.Count> repairs) {
 
     public ManagersStatus {
         tasks = List.copyOf(tasks);
@@ -37,17 +38,6 @@ public record ManagersStatus(MaintenanceMode mode, int wanted, List<Task> tasks,
             String reason,
             String explanation,
             @Nullable Instant waitingUntil) {}
-
-    /** How many calls succeeded and failed. */
-    public record Count(long succeeded, long failed) {
-
-        /** Never called. */
-        public static final Count NONE = new Count(0, 0);
-
-        Count plus(boolean agreed) {
-            return agreed ? new Count(succeeded + 1, failed) : new Count(succeeded, failed + 1);
-        }
-    }
 
     /** The maintenance tasks, in the order in which they run. */
     public enum MaintenanceTask implements LabelledEnum {

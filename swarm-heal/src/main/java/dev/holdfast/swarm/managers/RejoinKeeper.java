@@ -115,7 +115,6 @@ final class RejoinKeeper implements Keeper {
                 Manager raft = self.manager();
                 Endpoint endpoint = raft == null ? null : raft.endpoint();
                 keep(new OwnNode(
-                        true,
                         seen.cluster().id(),
                         seen.nodeId(),
                         seen.nodeAddress(),
@@ -125,7 +124,7 @@ final class RejoinKeeper implements Keeper {
                         seen.cluster().trustRoot()));
             }
         } else if (!seen.nodeId().isEmpty() && !seen.nodeId().equals(own.nodeId())) {
-            keep(new OwnNode(true, "", seen.nodeId(), seen.nodeAddress(), Endpoint.SWARM_PORT, false, 0, null));
+            keep(new OwnNode("", seen.nodeId(), seen.nodeAddress(), Endpoint.SWARM_PORT, false, 0, null));
         }
     }
 

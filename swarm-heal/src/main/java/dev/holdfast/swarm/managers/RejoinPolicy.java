@@ -106,9 +106,9 @@ final class RejoinPolicy {
             case DOCKER_DOWN, STARTING, LOCKED ->
                 new Plan.Nothing(Reason.ENGINE_NOT_READY, seen.state().name());
             case INACTIVE ->
-                in.own().everInSwarm()
-                        ? new Plan.Nothing(Reason.ON_PURPOSE, "in no swarm")
-                        : new Plan.Nothing(Reason.NEVER_A_MANAGER, "");
+                in.own().nodeId().isEmpty()
+                        ? new Plan.Nothing(Reason.NEVER_A_MANAGER, "")
+                        : new Plan.Nothing(Reason.ON_PURPOSE, "in no swarm");
             // An engine in error forgets the node's id for a while, or for good; its agent knows it.
             case BROKEN ->
                 seen.nodeId().isEmpty() && standing(in) == null
@@ -240,9 +240,8 @@ final class RejoinPolicy {
 
     /**
      * What this agent remembers of its own node, in {@code own-node.json}: the engine of a manager that dropped out forgets
-     * its role, and a host that was in a Swarm before is not fresh.
+     * its role.
      *
-     * @param everInSwarm whether the engine was ever seen in a Swarm
      * @param clusterId the cluster it was last seen in with a leader, empty if none
      * @param nodeId its id there, empty if none
      * @param address the address the Swarm knew it by, empty if none
@@ -253,7 +252,6 @@ final class RejoinPolicy {
      *     wrote
      */
     record OwnNode(
-            boolean everInSwarm,
             String clusterId,
             String nodeId,
             String address,
@@ -265,7 +263,7 @@ final class RejoinPolicy {
         static final String FILE = "own-node.json";
 
         /** A fresh host. */
-        static final OwnNode FRESH = new OwnNode(false, "", "", "", Endpoint.SWARM_PORT, false, 0, null);
+        static final OwnNode FRESH = new OwnNode("", "", "", Endpoint.SWARM_PORT, false, 0, null);
 
         /** Rejects a file with missing fields. */
         OwnNode {
@@ -281,7 +279,7 @@ final class RejoinPolicy {
         }
 
         OwnNode asWorker() {
-            return new OwnNode(everInSwarm, clusterId, nodeId, address, port, false, epoch, trustRoot);
+            return new OwnNode(clusterId, nodeId, address, port, false, epoch, trustRoot);
         }
     }
 }

@@ -8,13 +8,11 @@ import dev.holdfast.swarm.plan.Action;
 import dev.holdfast.swarm.plan.Plan;
 import dev.holdfast.swarm.plan.Reason;
 import java.time.Duration;
-import java.util.EnumMap;
-import java.util.Map;
 import java.util.function.BooleanSupplier;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
-/** Makes the calls that change the Swarm, each with a line in the journal and in the log before and after it, and counts them. */
+/** Makes the calls that change the Swarm, each with a line in the journal and in the log before and after it. */
 final class RepairRunner {
 
     /** After a call that did not help. */
@@ -26,7 +24,7 @@ final class RepairRunner {
     private final Journal journal;
     private final SwarmAdministration administration;
     private final HealClock clock;
-    private final EnumMap<Action, ManagersStatus.Count> counts = new EnumMap<>(Action.class);
+
     private int failedJoins;
     private volatile BooleanSupplier observing = () -> false;
 
@@ -34,9 +32,6 @@ final class RepairRunner {
         this.journal = journal;
         this.administration = administration;
         this.clock = clock;
-        for (Action action : Action.values()) {
-            counts.put(action, ManagersStatus.Count.NONE);
-        }
     }
 
     void follow(BooleanSupplier policyIsObserve) {
@@ -69,7 +64,6 @@ final class RepairRunner {
         if (act.action() == Action.JOIN) {
             failedJoins = agreed ? 0 : failedJoins + 1;
         }
-        counts.compute(act.action(), (_, count) -> (count == null ? ManagersStatus.Count.NONE : count).plus(agreed));
         if (agreed) {
             return null;
         }
@@ -91,10 +85,6 @@ final class RepairRunner {
 
     long nanos() {
         return clock.nanos();
-    }
-
-    synchronized Map<Action, ManagersStatus.Count> counts() {
-        return Map.copyOf(counts);
     }
 
     Journal journal() {

@@ -2,11 +2,9 @@ package dev.holdfast.swarm.plan;
 
 import dev.holdfast.swarm.cluster.ConnectionFault;
 import dev.holdfast.swarm.config.HealMode;
-import java.util.Arrays;
 import java.util.Collections;
 import java.util.EnumSet;
 import java.util.Set;
-import org.jspecify.annotations.Nullable;
 
 /**
  * Why something is done, or is not: one name, shared by status, log, journal, metrics and tests. Each also has a text
@@ -206,14 +204,6 @@ public enum Reason implements LabelledEnum {
 
     Reason(String text) {
         this.text = text;
-    }
-
-    /** {@return the reason of that label, or null if there is none} */
-    public static @Nullable Reason of(String label) {
-        return Arrays.stream(values())
-                .filter(reason -> reason.label().equals(label))
-                .findFirst()
-                .orElse(null);
     }
 
     /** {@return the reason as text} */

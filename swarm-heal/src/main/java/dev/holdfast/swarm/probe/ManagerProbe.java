@@ -2,18 +2,14 @@ package dev.holdfast.swarm.probe;
 
 import dev.holdfast.swarm.cluster.Endpoint;
 import dev.holdfast.swarm.cluster.SwarmCa;
-import dev.holdfast.swarm.host.DefaultGateway;
+import dev.holdfast.swarm.host.ProcNet;
 import java.io.IOException;
 import java.net.BindException;
 import java.net.ConnectException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.Socket;
-import java.nio.file.Files;
-import java.nio.file.Path;
 import java.time.Duration;
-import java.util.List;
-import java.util.Locale;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Predicate;
 
@@ -74,9 +70,6 @@ public interface ManagerProbe {
         /** Other traffic causes ICMP errors too, but hardly during this many refused connections in a row. */
         private static final int REJECTIONS = 4;
 
-        /** The state of a socket that listens, as the kernel lists it. */
-        private static final String LISTENS = "0A";
-
         /** A probe that cannot distinguish a firewall from a dead host. */
         public TcpManagerProbe() {
             this(_ -> false);
@@ -96,15 +89,14 @@ public interface ManagerProbe {
                     task -> Thread.ofVirtual().start(task));
             try {
                 for (int i = 0; i < REJECTIONS; i++) {
-                    String before = unreachablesReceived();
+                    String before = ProcNet.unreachablesReceived();
                     try {
                         connect(manager, TIMEOUT);
                         return Outcome.ANSWERS;
                     } catch (ConnectException e) {
-                        // A stopped engine refuses with a reset, a firewall with ICMP. Only the kernel's counters tell
-                        // them
-                        // apart.
-                        if (unreachablesReceived().equals(before)) {
+                        // A stopped engine refuses with a reset, a firewall with ICMP.
+                        // Only the kernel's counters tell them apart.
+                        if (ProcNet.unreachablesReceived().equals(before)) {
                             return Outcome.SILENT;
                         }
                     }
@@ -119,15 +111,6 @@ public interface ManagerProbe {
             }
         }
 
-        /** {@return the counters of received ICMP "destination unreachable" messages, of both families} */
-        private static String unreachablesReceived() {
-            List<String> words =
-                    List.of((DefaultGateway.read("snmp") + DefaultGateway.read("snmp6")).split("\\s+", -1));
-            // IPv4 has a line of names and a line of values; IPv6 has pairs.
-            int ipv4 = words.indexOf("InDestUnreachs") + words.lastIndexOf("Icmp:") - words.indexOf("Icmp:");
-            return words.get(Math.max(0, ipv4)) + " " + words.get(words.indexOf("Icmp6InDestUnreachs") + 1);
-        }
-
         @Override
         public boolean isManagerOf(SwarmCa swarm, Endpoint manager, String ownNodeId) {
             return swarm.isProvenBy(manager, ownNodeId, PROOF);
@@ -135,22 +118,7 @@ public interface ManagerProbe {
 
         @Override
         public boolean listensHere(Endpoint own) {
-            String port = String.format(Locale.ROOT, ":%04X", own.port());
-            try {
-                for (String table : List.of("/proc/net/tcp", "/proc/net/tcp6")) {
-                    Path sockets = Path.of(table);
-                    // Columns: number, local address, remote address, state.
-                    if (Files.exists(sockets)
-                            && Files.readAllLines(sockets).stream()
-                                    .map(line -> line.strip().split("\\s+", -1))
-                                    .anyMatch(c -> c.length > 3 && c[1].endsWith(port) && c[3].equals(LISTENS))) {
-                        return true;
-                    }
-                }
-                return false;
-            } catch (IOException e) {
-                return answers(own);
-            }
+            return ProcNet.isListening(own.port());
         }
 
         static boolean accepts(Endpoint endpoint, Duration timeout) {

@@ -4,6 +4,7 @@ import dev.holdfast.swarm.cluster.Manager;
 import dev.holdfast.swarm.cluster.RaftMembership;
 import dev.holdfast.swarm.peer.PeerReply;
 import dev.holdfast.swarm.peer.PeerRequest;
+import dev.holdfast.swarm.plan.LabelledEnum;
 import dev.holdfast.swarm.plan.Plan;
 import dev.holdfast.swarm.plan.Reason;
 import java.util.ArrayList;
@@ -61,7 +62,8 @@ record Ballot(PeerRequest.Promise request, RaftMembership members) {
                 return;
             }
             why.add(agent + ": " + reply.objection());
-            Reason reason = reply instanceof PeerReply.NotPromised no ? Reason.of(no.reason()) : null;
+            Reason reason =
+                    reply instanceof PeerReply.NotPromised no ? LabelledEnum.parse(Reason.class, no.reason()) : null;
             if (reason != null) {
                 reasons.add(reason);
             }

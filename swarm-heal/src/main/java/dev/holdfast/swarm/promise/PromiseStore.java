@@ -1,7 +1,6 @@
 package dev.holdfast.swarm.promise;
 
 import com.fasterxml.jackson.annotation.JsonUnwrapped;
-import com.fasterxml.jackson.core.JacksonException;
 import dev.holdfast.swarm.cluster.SwarmState;
 import dev.holdfast.swarm.host.HealClock;
 import dev.holdfast.swarm.host.StateFolder;
@@ -10,7 +9,6 @@ import dev.holdfast.swarm.peer.PeerRequest;
 import dev.holdfast.swarm.plan.Reason;
 import dev.holdfast.swarm.promise.PromiseState.LocalSwarmView;
 import java.io.IOException;
-import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.UUID;
 import org.jspecify.annotations.Nullable;
@@ -61,8 +59,11 @@ public final class PromiseStore {
         this.clock = clock;
         this.givenNanos = clock.nanos();
         try {
-            byte[] content = folder.read(FILE);
-            state = content == null ? PromiseState.fresh(UUID.randomUUID().toString()) : decode(content);
+            Line line = folder.load(FILE, Line.class);
+            if (line != null && line.version() != VERSION) {
+                throw new IOException("it is of version " + line.version() + ", not " + VERSION);
+            }
+            state = line == null ? PromiseState.fresh(UUID.randomUUID().toString()) : line.state();
         } catch (IOException e) {
             unreadable = e.getMessage() == null ? e.toString() : e.getMessage();
             LOG.error("Swarm: cannot read the promises, so nothing will be promised: {}", unreadable);
@@ -213,7 +214,7 @@ public final class PromiseStore {
             return true;
         }
         try {
-            folder.replace(FILE, encode(changed));
+            folder.save(FILE, new Line(VERSION, changed));
             state = changed;
             highestOf = before != null && before.highest() < changed.highest() ? from : highestOf;
             return true;
@@ -223,30 +224,6 @@ public final class PromiseStore {
         }
     }
 
-    /** The first line of the file. The second is its SHA-256. */
-    private record Line(int version, @JsonUnwrapped PromiseState state) {}
-
-    static byte[] encode(PromiseState state) {
-        String line = StateFolder.JSON.valueToTree(new Line(VERSION, state)).toString();
-        return StateFolder.withChecksum(line);
-    }
-
-    /** Reads what {@link #encode} made; fails with what is wrong. */
-    static PromiseState decode(byte[] content) throws IOException {
-        String[] lines = new String(content, StandardCharsets.UTF_8).split("\n", -1);
-        if (lines.length != 3
-                || !lines[2].isEmpty()
-                || !StateFolder.checksum(lines[0]).equals(lines[1])) {
-            throw new IOException("the checksum is wrong");
-        }
-        try {
-            Line line = StateFolder.JSON.readValue(lines[0], Line.class);
-            if (line.version() != VERSION) {
-                throw new IOException("it is of version " + line.version() + ", not " + VERSION);
-            }
-            return line.state();
-        } catch (JacksonException e) {
-            throw new IOException("invalid promise file: " + e.getOriginalMessage(), e);
-        }
-    }
+    /** What is on disk. */
+    record Line(int version, @JsonUnwrapped PromiseState state) {}
 }

@@ -235,7 +235,7 @@ class DockerSwarmGatewayTest {
         answer("/swarm/init", 200, "\"m1\"");
         ApiReply<String> reply =
                 gateway.forceNewCluster(new ForceRequest(InetAddress.ofLiteral("10.0.0.1"), 4377, 4790));
-        assertThat(reply).isEqualTo(new ApiReply.Ok<>("200, node m1"));
+        assertThat(reply).isEqualTo(new ApiReply.Ok<>("the engine answered 200, node m1"));
         assertThat(requests)
                 .containsExactly(
                         "POST /swarm/init {\"ListenAddr\":\"0.0.0.0:4377\",\"AdvertiseAddr\":\"10.0.0.1:4377\","

@@ -18,6 +18,7 @@ import dev.holdfast.swarm.config.SwarmConfig;
 import dev.holdfast.swarm.host.HealClock;
 import dev.holdfast.swarm.host.LocalAddresses;
 import dev.holdfast.swarm.host.StateFolder;
+import dev.holdfast.swarm.journal.Journal;
 import dev.holdfast.swarm.managers.KeeperDependencies;
 import dev.holdfast.swarm.managers.Keepers;
 import dev.holdfast.swarm.managers.ManagersConfig;
@@ -126,7 +127,7 @@ class KeepersRealEngineTest {
                         everybody,
                         addresses,
                         clock),
-                StateFolder.in(stateDir));
+                new Journal(StateFolder.in(stateDir), HealClock.system()));
         HealDependencies ports = new HealDependencies(
                 gateway,
                 new FakeServices(),
@@ -149,7 +150,7 @@ class KeepersRealEngineTest {
         SwarmHealer healer = new SwarmHealer(
                 config,
                 ports,
-                StateFolder.in(stateDir),
+                new Journal(StateFolder.in(stateDir), HealClock.system()),
                 listener,
                 keepers,
                 Executors.newVirtualThreadPerTaskExecutor());
@@ -199,11 +200,11 @@ class KeepersRealEngineTest {
             try (Agent agent = agent(cluster.engine(1), 1, without, NoPeers.NONE)) {
                 awaitTask(agent, task -> task.reason().equals("no-key"));
                 assertThat(agent.keepers().status().repairs().get(Action.UNLOCK))
-                        .isEqualTo(ManagersStatus.Count.NONE);
+                        .isEqualTo(Journal.Count.NONE);
                 agent.keepers().reconfigure(wrong, CONFIG);
                 awaitTask(agent, task -> task.reason().equals("backoff"));
                 assertThat(agent.keepers().status().repairs().get(Action.UNLOCK))
-                        .isEqualTo(new ManagersStatus.Count(0, 1));
+                        .isEqualTo(new Journal.Count(0, 1));
                 assertThat(cluster.poll(1).state()).isEqualTo(SwarmState.LOCKED);
                 agent.keepers().reconfigure(right, CONFIG);
                 awaitPoll(cluster, 1, SwarmSnapshot::selfIsLeader);
@@ -215,7 +216,7 @@ class KeepersRealEngineTest {
                 await().atMost(Duration.ofSeconds(90))
                         .untilAsserted(() -> assertThat(
                                         agent.keepers().status().repairs().get(Action.UNLOCK))
-                                .isEqualTo(new ManagersStatus.Count(1, 1)));
+                                .isEqualTo(new Journal.Count(1, 1)));
             }
             assertThat(cluster.engine(1).docker("network", "ls", "-q", "--no-trunc"))
                     .contains(secret);
@@ -271,8 +272,8 @@ class KeepersRealEngineTest {
                                     .noneMatch(member -> member.id().equals(dead));
                         });
                 assertThat(agent.keepers().status().repairs())
-                        .containsEntry(Action.DEMOTE, new ManagersStatus.Count(1, 0))
-                        .containsEntry(Action.PROMOTE, new ManagersStatus.Count(1, 0));
+                        .containsEntry(Action.DEMOTE, new Journal.Count(1, 0))
+                        .containsEntry(Action.PROMOTE, new Journal.Count(1, 0));
             }
             awaitPoll(cluster, 4, seen -> seen.state() == SwarmState.HAS_LEADER);
         }
@@ -392,10 +393,10 @@ class KeepersRealEngineTest {
     }
 
     private void awaitReturn(Cluster cluster, Pair agents, String former) {
-        awaitReturn(cluster, agents, former, new ManagersStatus.Count(1, 0)::equals);
+        awaitReturn(cluster, agents, former, new Journal.Count(1, 0)::equals);
     }
 
-    private void awaitReturn(Cluster cluster, Pair agents, String former, Predicate<ManagersStatus.Count> joins) {
+    private void awaitReturn(Cluster cluster, Pair agents, String former, Predicate<Journal.Count> joins) {
         await().atMost(Duration.ofMinutes(3))
                 .pollInterval(Duration.ofSeconds(1))
                 .untilAsserted(() -> assertThat(managers(cluster.poll(1)))
@@ -408,7 +409,7 @@ class KeepersRealEngineTest {
         // The others see it before the call that did it has been answered.
         await().atMost(Duration.ofSeconds(30))
                 .untilAsserted(() -> assertThat(agents.two().keepers().status().repairs())
-                        .containsEntry(Action.LEAVE, new ManagersStatus.Count(1, 0))
+                        .containsEntry(Action.LEAVE, new Journal.Count(1, 0))
                         .hasEntrySatisfying(
                                 Action.JOIN, count -> assertThat(count).matches(joins)));
         assertThat(cluster.poll(2).nodeId()).isNotEqualTo(former);
@@ -429,7 +430,7 @@ class KeepersRealEngineTest {
             try (Pair agents = pair(cluster, new StateVersion(1, 0), StateVersion.NONE)) {
                 Agent two = agents.two();
                 awaitTask(two, task -> task.reason().equals("inventory-unknown"));
-                assertThat(two.keepers().status().repairs()).containsEntry(Action.LEAVE, ManagersStatus.Count.NONE);
+                assertThat(two.keepers().status().repairs()).containsEntry(Action.LEAVE, Journal.Count.NONE);
                 two.keepers()
                         .reconfigure(
                                 new ManagersConfig(

@@ -23,6 +23,7 @@ import dev.holdfast.swarm.config.HealMode;
 import dev.holdfast.swarm.config.SwarmConfig;
 import dev.holdfast.swarm.host.HealClock;
 import dev.holdfast.swarm.host.StateFolder;
+import dev.holdfast.swarm.journal.Journal;
 import dev.holdfast.swarm.peer.NoPeers;
 import dev.holdfast.swarm.probe.WitnessProbe;
 import dev.holdfast.swarm.services.FakeServices;
@@ -174,7 +175,7 @@ class RealEngineTest {
             try (SwarmHealer healer = new SwarmHealer(
                     config,
                     ports,
-                    StateFolder.in(directory.resolve("state")),
+                    new Journal(StateFolder.in(directory.resolve("state")), HealClock.system()),
                     new HealListener() {},
                     _ -> {},
                     Executors.newVirtualThreadPerTaskExecutor())) {

@@ -40,6 +40,11 @@ class JournalTest {
         return new Journal(StateFolder.in(directory), clock);
     }
 
+    private List<ForceAttempts.Call> forces() throws IOException {
+        return ForceAttempts.of(journal().entries(Action.FORCE), clock.nanos(), UNKNOWN)
+                .calls();
+    }
+
     private void attempt(String id) throws IOException {
         journal().before(id, PLAN, Swarms.managers(2, 0));
     }
@@ -76,7 +81,7 @@ class JournalTest {
         clock.advance(Duration.ofSeconds(5));
 
         long now = clock.nanos();
-        assertThat(journal().forces(UNKNOWN).calls())
+        assertThat(forces())
                 .containsExactly(
                         new ForceAttempts.Call(now - 15_000_000_000L, ForceResult.FAILURE, 3_000_000_000L),
                         new ForceAttempts.Call(now - 5_000_000_000L, ForceResult.SUCCESS, 0),
@@ -94,13 +99,9 @@ class JournalTest {
             Files.write(file, Arrays.copyOf(both, length));
             // A line that lacks only its end is complete.
             int whole = (length >= first.length - 1 ? 1 : 0) + (length >= both.length - 1 ? 1 : 0);
-            assertThat(journal().forces(UNKNOWN).calls())
-                    .as("cut at byte %d", length)
-                    .hasSize(whole);
+            assertThat(forces()).as("cut at byte %d", length).hasSize(whole);
             attempt("c");
-            assertThat(journal().forces(UNKNOWN).calls())
-                    .as("appended at byte %d", length)
-                    .hasSize(whole + 1);
+            assertThat(forces()).as("appended at byte %d", length).hasSize(whole + 1);
         }
     }
 
@@ -133,15 +134,14 @@ class JournalTest {
                 {"event":"attempt","id":"ancient","at":"-999999999-01-01T00:00:00Z"}
                 \u0000\u0000\u0000
                 """);
-        assertThat(journal().forces(UNKNOWN).calls()).hasSize(1);
+        assertThat(forces()).hasSize(1);
     }
 
     @Test
     void aWallClockSetBackWaitsLongerAndNotShorter() throws IOException {
         attempt("a");
         clock.setWall(clock.now().minus(Duration.ofDays(1)));
-        assertThat(journal().forces(UNKNOWN).calls())
-                .containsExactly(new ForceAttempts.Call(clock.nanos(), null, UNKNOWN.toNanos()));
+        assertThat(forces()).containsExactly(new ForceAttempts.Call(clock.nanos(), null, UNKNOWN.toNanos()));
     }
 
     @Test
@@ -151,7 +151,7 @@ class JournalTest {
         journal().before("b", force, List.of());
         journal().cancelled("b", "");
         assertThat(journal().unfinished(Action.FORCE))
-                .extracting(Journal.Begun::id)
+                .extracting(Journal.Entry::id)
                 .isEqualTo("a");
         journal().end("a", Action.FORCE, true, "");
         assertThat(journal().unfinished(Action.FORCE)).isNull();
@@ -167,6 +167,6 @@ class JournalTest {
         attempt("b");
         assertThat(directory.resolve(Journal.FILE + ".1")).exists();
         assertThat(Files.size(directory.resolve(Journal.FILE))).isLessThan(1 << 20);
-        assertThat(journal().forces(UNKNOWN).calls()).hasSize(2);
+        assertThat(forces()).hasSize(2);
     }
 }

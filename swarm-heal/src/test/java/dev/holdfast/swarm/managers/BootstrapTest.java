@@ -90,7 +90,7 @@ class BootstrapTest {
                             endpoint -> true,
                             () -> Set.of(InetAddress.ofLiteral("10.0.0." + number)),
                             clock),
-                    StateFolder.in(stateDir));
+                    new Journal(StateFolder.in(stateDir), clock));
         }
 
         String name() {
@@ -235,7 +235,7 @@ class BootstrapTest {
                 .asString()
                 .startsWith("join M [10.0.0.2:2377")
                 .endsWith(" 10.0.0.1:2377");
-        assertThat(hosts.get(1).keepers.status().repairs()).containsEntry(Action.INIT, new ManagersStatus.Count(1, 0));
+        assertThat(hosts.get(1).keepers.status().repairs()).containsEntry(Action.INIT, new Journal.Count(1, 0));
         assertThat(Files.readString(directory.resolve("host2").resolve(Journal.FILE)))
                 .contains("\"init\"", "\"before\"", "\"after\"");
         assertThat(Files.readString(directory.resolve("host1").resolve(Journal.FILE)))

@@ -12,6 +12,7 @@ import dev.holdfast.swarm.api.ApiReply;
 import dev.holdfast.swarm.cluster.SwarmNode;
 import dev.holdfast.swarm.cluster.SwarmSnapshot;
 import dev.holdfast.swarm.host.StateFolder;
+import dev.holdfast.swarm.journal.Journal;
 import dev.holdfast.swarm.managers.ManagersConfig.MaintenanceMode;
 import dev.holdfast.swarm.managers.ManagersConfig.RejoinMode;
 import dev.holdfast.swarm.managers.ManagersStatus.MaintenanceTask;
@@ -36,7 +37,7 @@ class KeepersTest {
                 new ManagersConfig(3, mode, Duration.ofMinutes(1), RejoinMode.AUTO, null, false, false),
                 Looks.SWARM,
                 Looks.ports(administration, NoPeers.NONE, clock),
-                StateFolder.in(stateDir));
+                new Journal(StateFolder.in(stateDir), clock));
     }
 
     private Keepers rebalancing() {
@@ -45,7 +46,7 @@ class KeepersTest {
                 new ManagersConfig(3, MaintenanceMode.OFF, Duration.ofMinutes(1), RejoinMode.AUTO, null, false, true),
                 Looks.SWARM,
                 Looks.ports(administration, NoPeers.NONE, clock),
-                StateFolder.in(stateDir));
+                new Journal(StateFolder.in(stateDir), clock));
     }
 
     @Test
@@ -146,7 +147,7 @@ class KeepersTest {
         assertThat(task(keepers).reason()).isEqualTo("backoff");
         lookFor(keepers, Duration.ofSeconds(30), true, manager(1), worker(4), worker(5), worker(6));
         assertThat(administration.calls).containsExactly("n4 manager", "n5 manager");
-        assertThat(keepers.status().repairs().get(Action.PROMOTE)).isEqualTo(new ManagersStatus.Count(0, 2));
+        assertThat(keepers.status().repairs().get(Action.PROMOTE)).isEqualTo(new Journal.Count(0, 2));
     }
 
     @Test

@@ -14,6 +14,7 @@ import dev.holdfast.swarm.cluster.SwarmSnapshot;
 import dev.holdfast.swarm.cluster.SwarmState;
 import dev.holdfast.swarm.host.LocalAddresses;
 import dev.holdfast.swarm.host.StateFolder;
+import dev.holdfast.swarm.journal.Journal;
 import dev.holdfast.swarm.managers.ManagersConfig.MaintenanceMode;
 import dev.holdfast.swarm.managers.ManagersConfig.RejoinMode;
 import dev.holdfast.swarm.managers.ManagersStatus.MaintenanceTask;
@@ -114,7 +115,7 @@ class LyingAgentTest {
                         },
                         (LocalAddresses) () -> Set.of(InetAddress.ofLiteral("10.0.0.1")),
                         clock),
-                StateFolder.in(directory));
+                new Journal(StateFolder.in(directory), clock));
     }
 
     private void hear(String agent, String leader, long epoch) {

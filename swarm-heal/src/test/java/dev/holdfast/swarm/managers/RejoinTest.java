@@ -117,7 +117,7 @@ class RejoinTest {
                 ManagersConfig.defaults(),
                 Looks.SWARM,
                 Looks.ports(leaders, toFallen, clock),
-                StateFolder.in(directory.resolve("leader")));
+                new Journal(StateFolder.in(directory.resolve("leader")), clock));
         keepers = restarted();
         round(Looks.poll(clock.nanos(), BEFORE), BEFORE);
     }
@@ -127,7 +127,7 @@ class RejoinTest {
                 ManagersConfig.defaults(),
                 Looks.SWARM,
                 Looks.ports(fallen, toLeader, clock),
-                StateFolder.in(directory.resolve("fallen")));
+                new Journal(StateFolder.in(directory.resolve("fallen")), clock));
     }
 
     /** The leader lists the nodes, and the fallen one sees what it sees. */

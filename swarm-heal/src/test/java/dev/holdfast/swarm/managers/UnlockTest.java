@@ -43,7 +43,10 @@ class UnlockTest {
 
     private Keepers keepers(String key) {
         return new Keepers(
-                config(key), Looks.SWARM, Looks.ports(administration, NoPeers.NONE, clock), StateFolder.in(stateDir));
+                config(key),
+                Looks.SWARM,
+                Looks.ports(administration, NoPeers.NONE, clock),
+                new Journal(StateFolder.in(stateDir), clock));
     }
 
     private static ManagersConfig config(String key) {
@@ -101,7 +104,7 @@ class UnlockTest {
             assertThat(files)
                     .allSatisfy(file -> assertThat(Files.readString(file)).doesNotContain(KEY));
         }
-        assertThat(keepers.status().repairs().get(Action.UNLOCK)).isEqualTo(new ManagersStatus.Count(1, 0));
+        assertThat(keepers.status().repairs().get(Action.UNLOCK)).isEqualTo(new Journal.Count(1, 0));
     }
 
     @Test

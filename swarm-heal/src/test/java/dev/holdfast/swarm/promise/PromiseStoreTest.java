@@ -9,6 +9,7 @@ import dev.holdfast.swarm.host.StateFolder;
 import dev.holdfast.swarm.peer.PeerReply;
 import dev.holdfast.swarm.peer.PeerRequest;
 import dev.holdfast.swarm.peer.StateVersion;
+import dev.holdfast.swarm.plan.LabelledEnum;
 import dev.holdfast.swarm.plan.Reason;
 import dev.holdfast.swarm.promise.PromiseState.LocalSwarmView;
 import java.io.IOException;
@@ -54,13 +55,6 @@ class PromiseStoreTest {
                 new TreeMap<>(Map.of("c", 3L, "d", 1L)));
     }
 
-    @Test
-    void whatWasWrittenIsReadBack() throws IOException {
-        assertThat(PromiseStore.decode(PromiseStore.encode(full()))).isEqualTo(full());
-        PromiseState fresh = PromiseState.fresh("x");
-        assertThat(PromiseStore.decode(PromiseStore.encode(fresh))).isEqualTo(fresh);
-    }
-
     /** A promise on a disk must not be lost by an upgrade. */
     @Test
     void aBookOfTheFirstVersionIsReadAndWrittenAsItWas() throws IOException {
@@ -70,20 +64,44 @@ class PromiseStoreTest {
             {"epoch":9,"identity":"b","holder":"Zürich","node":"m","cluster":""}],"forces":{"c":3,"d":1}}
             99d7fb3a72eaa5fa930c09aecc21703786538da91b704e4ae2b8a105b0cddea5
             """;
-        assertThat(PromiseStore.decode(file.getBytes(StandardCharsets.UTF_8))).isEqualTo(full());
-        assertThat(PromiseStore.encode(full())).asString(StandardCharsets.UTF_8).isEqualTo(file);
+        Files.writeString(directory.resolve(PromiseStore.FILE), file);
+        assertThat(read()).isEqualTo(full());
+        assertThat(encode(full())).asString(StandardCharsets.UTF_8).isEqualTo(file);
     }
 
     @Test
-    void whatIsCutOffOrChangedAnywhereIsNoBook() {
-        byte[] whole = PromiseStore.encode(full());
+    void aFileThatIsCutOffOrChangedNeverGivesOtherPromises() throws IOException {
+        byte[] whole = encode(full());
         for (int i = 0; i < whole.length; i++) {
-            byte[] cut = Arrays.copyOf(whole, i);
-            assertThatIOException().as("cut at %d", i).isThrownBy(() -> PromiseStore.decode(cut));
+            Files.write(directory.resolve(PromiseStore.FILE), Arrays.copyOf(whole, i));
+            if (i == whole.length - "\n\n".length() - StateFolder.checksum("").length()) {
+                assertThat(read()).as("only the checksum is missing").isEqualTo(full());
+            } else {
+                assertThatIOException().as("cut at %d", i).isThrownBy(this::read);
+            }
             byte[] changed = whole.clone();
             changed[i] ^= 1;
-            assertThatIOException().as("changed at %d", i).isThrownBy(() -> PromiseStore.decode(changed));
+            Files.write(directory.resolve(PromiseStore.FILE), changed);
+            assertThatIOException().as("changed at %d", i).isThrownBy(this::read);
         }
+    }
+
+    @Test
+    void aFileOfALaterVersionIsUnreadable() throws IOException {
+        StateFolder.in(directory).save(PromiseStore.FILE, new PromiseStore.Line(2, full()));
+        assertThat(desk().propose(OWN, 3).refusal()).isEqualTo(Reason.PROMISES_UNREADABLE);
+    }
+
+    private PromiseState read() throws IOException {
+        return StateFolder.in(directory)
+                .load(PromiseStore.FILE, PromiseStore.Line.class)
+                .state();
+    }
+
+    private static byte[] encode(PromiseState state) throws IOException {
+        MemoryStore store = new MemoryStore();
+        store.save(PromiseStore.FILE, new PromiseStore.Line(1, state));
+        return store.read(PromiseStore.FILE);
     }
 
     @Test
@@ -131,7 +149,7 @@ class PromiseStoreTest {
         PromiseStore desk = desk();
         byte[] before = Files.readAllBytes(file);
         String label = Reason.PROMISES_UNREADABLE.label();
-        String why = "the checksum is wrong";
+        String why = file + " is damaged: the checksum is wrong";
         assertThat(desk.answer("b", ask("b", 2), ALONE, 3)).isEqualTo(new PeerReply.NotPromised(label, why, 0));
         assertThat(desk.release("a", new PeerRequest.Release("a", 0, 1))).isEqualTo(new PeerReply.Refused(label, why));
         assertThat(desk.propose(OWN, 3).refusal()).isEqualTo(Reason.PROMISES_UNREADABLE);
@@ -162,7 +180,7 @@ class PromiseStoreTest {
     private static final class FullDisk extends MemoryStore {
         @Override
         public byte[] read(String name) {
-            return PromiseStore.encode(PromiseState.fresh("me"));
+            return null;
         }
 
         @Override
@@ -223,7 +241,7 @@ class PromiseStoreTest {
     }
 
     private static @Nullable Reason reason(PeerReply reply) {
-        return reply instanceof PeerReply.NotPromised no ? Reason.of(no.reason()) : null;
+        return reply instanceof PeerReply.NotPromised no ? LabelledEnum.parse(Reason.class, no.reason()) : null;
     }
 
     @Test

@@ -1,0 +1,44 @@
+package dev.holdfast.swarm.host;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.stream.Stream;
+
+/** Reads the kernel's text tables in {@code /proc/net}. See proc_net(5). */
+public final class ProcNet {
+    private ProcNet() {}
+
+    /** {@return the tables, one after the other; a missing one is empty} */
+    public static String read(String... tables) {
+        StringBuilder text = new StringBuilder();
+        for (String table : tables) {
+            try {
+                text.append(Files.readString(Path.of("/proc/net", table)));
+            } catch (IOException _) {
+                // For example, IPv6 is turned off.
+            }
+        }
+        return text.toString();
+    }
+
+    /** {@return the columns of each line that has at least that many} */
+    public static Stream<String[]> rows(String table, int columns) {
+        return table.lines().map(line -> line.strip().split("\\s+", -1)).filter(row -> row.length >= columns);
+    }
+
+    /** {@return whether a program of this host listens on a TCP port} */
+    public static boolean isListening(int port) {
+        // Columns: number, local address, remote address, state (0A is listening).
+        return rows(read("tcp", "tcp6"), 4).anyMatch(c -> c[1].endsWith(":%04X".formatted(port)) && c[3].equals("0A"));
+    }
+
+    /** {@return the counters of received ICMP "destination unreachable" messages, of both families} */
+    public static String unreachablesReceived() {
+        List<String> words = List.of(read("snmp", "snmp6").split("\\s+", -1));
+        // IPv4 has a line of names and a line of values; IPv6 has pairs.
+        int ipv4 = words.indexOf("InDestUnreachs") + words.lastIndexOf("Icmp:") - words.indexOf("Icmp:");
+        return words.get(Math.max(0, ipv4)) + " " + words.get(words.indexOf("Icmp6InDestUnreachs") + 1);
+    }
+}
