@@ -212,11 +212,6 @@ public final class Agent {
                 config.vrrp().instances().size());
         notifier.replaceHooks(NotifyHooks.bySubject(config));
         events.writeTo(config.vrrp().fifo());
-        events.serve(runDir.listen(RunDir.eventSocket(runDir.path())));
-        control = ControlServer.open(
-                runDir,
-                ControlCommands.handlers(
-                        views, () -> config, engine, swarm, swarmPolls, peers, probes, this::handedOver));
         stateFile = new StateFile(
                 runDir.path(),
                 () -> StateFile.lines(
@@ -237,6 +232,12 @@ public final class Agent {
                     .start(() -> engine.rehearse(VrrpEngine.REHEARSALS_TO_COMPILE));
         }
         trackers.apply(config.vrrp());
+        // The first Unix socket loads the security providers, and the first advert need not wait for that.
+        events.serve(runDir.listen(RunDir.eventSocket(runDir.path())));
+        control = ControlServer.open(
+                runDir,
+                ControlCommands.handlers(
+                        views, () -> config, engine, swarm, swarmPolls, peers, probes, this::handedOver));
         http = new HttpApi(config.http().listen(), pages.get(), streams);
         // Last: the Docker client is the largest part to load, and the addresses must not wait for it.
         applySwarmAndPeers(config);

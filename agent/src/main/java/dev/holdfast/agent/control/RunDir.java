@@ -1,5 +1,6 @@
 package dev.holdfast.agent.control;
 
+import java.nio.charset.StandardCharsets;
 import java.io.Closeable;
 import java.io.IOException;
 import java.net.StandardProtocolFamily;
@@ -17,7 +18,10 @@ public final class RunDir implements Closeable {
     /** The default run-dir. */
     public static final Path DEFAULT = Path.of("/run/holdfast");
 
-    private final Path folder;
+    /** In bytes; see unix(7). */
+private static final int LONGEST_SOCKET_PATH = 106;
+
+private final Path folder;
     private final FolderLock lock;
 
     private RunDir(Path folder, FolderLock lock) {
@@ -28,9 +32,11 @@ public final class RunDir implements Closeable {
     /**
      * Creates the directory if needed and locks it.
      *
-     * @throws IOException with a message for the operator: it can't be written, or another agent has it
+     * @throws IOException with a message for the operator: it is too long, it can't be written, or another agent has it
      */
     public static RunDir take(Path folder) throws IOException {
+if (socket(folder).toString().getBytes(StandardCharsets.UTF_8).length > LONGEST_SOCKET_PATH) {
+throw new IOException("the run-dir " + folder + " is too long: the path of a socket in it may have " + LONGEST_SOCKET_PATH + " bytes"); }
         return new RunDir(folder, FolderLock.take(folder, "run-dir", "lock"));
     }
 

@@ -158,8 +158,16 @@ class ControlTest {
                 .hasMessageStartingWith("the run-dir " + file.resolve("run") + " can't be used");
     }
 
-    @Test
-    void aFifoInPlaceOfItsLockIsNotWaitedFor() throws Exception {
+    /** The sockets open after the first advert. An agent that failed only then would take the address at each restart. */
+@Test
+void aRunDirThatIsTooLongForASocketIsRefusedAtOnce() throws IOException {
+Path longest = folder.resolve("x".repeat(106 - RunDir.socket(folder).toString().length() - 1));
+try (RunDir taken = RunDir.take(longest); var _ = taken.listen(RunDir.socket(longest))) {
+SocketChannel.open(UnixDomainSocketAddress.of(RunDir.socket(longest))).close(); }
+assertThatThrownBy(() -> RunDir.take(Path.of(longest + "x"))).hasMessageContaining("is too long");
+}
+
+@Test void aFifoInPlaceOfItsLockIsNotWaitedFor() throws Exception {
         Path other = Files.createDirectory(folder.resolve("other"));
         assertThat(new ProcessBuilder("mkfifo", other.resolve("lock").toString())
                         .start()

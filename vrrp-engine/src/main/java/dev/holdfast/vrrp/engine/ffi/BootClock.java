@@ -1,15 +1,10 @@
 package dev.holdfast.vrrp.engine.ffi;
 
-import static java.lang.foreign.ValueLayout.ADDRESS;
-import static java.lang.foreign.ValueLayout.JAVA_INT;
 import static java.lang.foreign.ValueLayout.JAVA_LONG;
 
 import java.lang.foreign.Arena;
-import java.lang.foreign.FunctionDescriptor;
-import java.lang.foreign.Linker;
 import java.lang.foreign.MemoryLayout;
 import java.lang.foreign.MemorySegment;
-import java.lang.invoke.MethodHandle;
 
 /**
  * CLOCK_BOOTTIME: the clock of {@link System#nanoTime}, but it goes on while the host is suspended, clock_gettime(2). A
@@ -20,13 +15,6 @@ public final class BootClock {
     public static final int ID = 7;
 
     private static final int REALTIME = 0;
-
-    // The call stays in user space and is over at once, so the thread need not tell the JVM that it leaves.
-    private static final MethodHandle CLOCK_GETTIME = Linker.nativeLinker()
-            .downcallHandle(
-                    Linker.nativeLinker().defaultLookup().findOrThrow("clock_gettime"),
-                    FunctionDescriptor.of(JAVA_INT, JAVA_INT, ADDRESS),
-                    Linker.Option.critical(false));
 
     private static final ThreadLocal<MemorySegment> TIMESPEC =
             ThreadLocal.withInitial(() -> Arena.ofAuto().allocate(MemoryLayout.sequenceLayout(2, JAVA_LONG)));
@@ -45,15 +33,8 @@ public final class BootClock {
 
     private static long read(int clock) {
         MemorySegment timespec = TIMESPEC.get();
-        try {
-            int result = (int) CLOCK_GETTIME.invokeExact(clock, timespec);
-            if (result != 0) {
-                throw new IllegalStateException("this kernel has no clock " + clock);
-            }
-        } catch (RuntimeException | Error e) {
-            throw e;
-        } catch (Throwable t) {
-            throw new IllegalStateException(t);
+        if (!Libc.clockGettime(clock, timespec)) {
+            throw new IllegalStateException("this kernel has no clock " + clock);
         }
         return timespec.getAtIndex(JAVA_LONG, 0) * 1_000_000_000L + timespec.getAtIndex(JAVA_LONG, 1);
     }

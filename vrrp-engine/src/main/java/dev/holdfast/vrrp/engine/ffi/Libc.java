@@ -63,6 +63,7 @@ public final class Libc {
     // Nobody asks why these fail, so they share the shape without errno.
     private static final MethodHandle MADVISE = linkForPackets("madvise");
     private static final MethodHandle SIGNAL = linkForPackets("signal");
+    private static final MethodHandle CLOCK_GETTIME = linkForPackets("clock_gettime");
 
     private final MemorySegment callState;
     private final MemorySegment intOption;
@@ -253,6 +254,15 @@ public final class Libc {
         try {
             return orErrno((int) (long) SCHED_SETSCHEDULER.invokeExact(
                     callState, (long) thread, (long) policy, parameters.address(), MemorySegment.NULL, 0L));
+        } catch (Throwable t) {
+            throw unexpected(t);
+        }
+    }
+
+    /** clock_gettime(2); whether the kernel has that clock. */
+    static boolean clockGettime(int clock, MemorySegment timespec) {
+        try {
+            return (int) (long) CLOCK_GETTIME.invokeExact((long) clock, address(timespec), 0L, 0L) == 0;
         } catch (Throwable t) {
             throw unexpected(t);
         }
