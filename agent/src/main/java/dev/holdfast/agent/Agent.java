@@ -29,6 +29,7 @@ import dev.holdfast.config.report.ConfigException;
 import dev.holdfast.config.report.ConfigFault;
 import dev.holdfast.config.report.ConfigWarning;
 import dev.holdfast.swarm.HealStatus;
+import dev.holdfast.swarm.SwarmHealer;
 import dev.holdfast.swarm.cluster.Manager;
 import dev.holdfast.swarm.host.StateFolder;
 import dev.holdfast.swarm.peer.AgentReport;
@@ -98,7 +99,7 @@ public final class Agent {
     private final VrrpEngineApi engine;
     private final SwarmSupervisor swarm;
     private final PeerChannelWiring peers;
-    private final LatestSwarmSnapshot swarmPolls = new LatestSwarmSnapshot();
+    private final LatestSwarmSnapshot swarmPolls = new LatestSwarmSnapshot(this::isLeaderSeenElsewhere);
     private final StatusViews views;
     private final FirewallProbes probes;
     private final HttpGoodbyes goodbyes = new HttpGoodbyes(this::managers, System::nanoTime);
@@ -420,6 +421,10 @@ public final class Agent {
     public void hurry() {
         LOG.info("Not waiting for a successor any longer");
         CompletableFuture<Void> _ = engine.stop();
+    }
+
+    private boolean isLeaderSeenElsewhere() {
+        return swarm.healer().filter(SwarmHealer::isLeaderSeenElsewhere).isPresent();
     }
 
     private List<Manager> managers() {

@@ -14,6 +14,9 @@ import dev.holdfast.swarm.peer.StateVersion;
 import dev.holdfast.swarm.services.ServiceCheck;
 import java.io.IOException;
 import java.net.InetAddress;
+import java.time.DateTimeException;
+import java.time.Duration;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
@@ -176,7 +179,7 @@ final class HttpStatusProbe implements PublicStatusProbe {
                 status.path("node").asText(""),
                 swarm.path("master").asBoolean(),
                 state(swarm.path("state").asText("")),
-                0,
+                stateMillis(swarm),
                 swarm.path("nodeId").asText(""),
                 address,
                 swarm.path("clusterId").asText(""),
@@ -189,6 +192,20 @@ final class HttpStatusProbe implements PublicStatusProbe {
                 swarm.path("runningServices") instanceof ArrayNode ids
                         ? ids.valueStream().map(JsonNode::asText).collect(Collectors.toSet())
                         : null);
+    }
+
+    /** Both times are from the other host's clock. */
+    private static long stateMillis(JsonNode swarm) {
+        try {
+            return Math.max(
+                    0,
+                    Duration.between(
+                                    Instant.parse(swarm.path("since").asText()),
+                                    Instant.parse(swarm.path("observedAt").asText()))
+                            .toMillis());
+        } catch (DateTimeException | ArithmeticException e) {
+            return 0;
+        }
     }
 
     private static @Nullable SwarmState state(String name) {

@@ -17,6 +17,7 @@ import dev.holdfast.swarm.docker.DockerOnceEngine;
 import dev.holdfast.swarm.docker.DockerServiceGateway;
 import dev.holdfast.swarm.docker.DockerSwarmAdministration;
 import dev.holdfast.swarm.docker.DockerSwarmGateway;
+import dev.holdfast.swarm.docker.RaftHeartbeats;
 import dev.holdfast.swarm.host.HealClock;
 import dev.holdfast.swarm.host.HostUptime;
 import dev.holdfast.swarm.host.LocalAddresses;
@@ -47,6 +48,7 @@ import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.Collection;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -112,15 +114,17 @@ final class SwarmSupervisor implements AutoCloseable {
         if (wanted.enabled()) {
             AtomicReference<SwarmHealer> made = new AtomicReference<>();
             Journal journal = new Journal(StateFolder.in(stateDir), HealClock.system());
+            Supplier<String> nodeId = () -> Optional.ofNullable(made.get())
+                    .map(one -> one.status().nodeId())
+                    .orElse("");
+            RaftHeartbeats heartbeats = new RaftHeartbeats(SwarmSupervisor::silences, System::nanoTime);
             OnceKeeper guardian = new OnceKeeper(
-                    new DockerOnceEngine(wanted.dockerHost()),
-                    () -> Optional.ofNullable(made.get())
-                            .map(one -> one.status().nodeId())
-                            .orElse(""),
+                    new DockerOnceEngine(wanted.dockerHost(), nodeId, heartbeats),
+                    nodeId,
                     peers.get(),
                     journal.folder());
             once = guardian;
-            DockerSwarmGateway engine = new DockerSwarmGateway(wanted.dockerHost());
+            DockerSwarmGateway engine = new DockerSwarmGateway(wanted.dockerHost(), heartbeats);
             Keepers beside = new Keepers(
                     managers,
                     wanted,
@@ -231,6 +235,15 @@ final class SwarmSupervisor implements AutoCloseable {
         if (once != null) {
             once.close();
             once = null;
+        }
+    }
+
+    private static Collection<Duration> silences(int port) {
+        try {
+            return TcpConnections.silencesTo(port).values();
+        } catch (SystemCallException e) {
+            LOG.debug("Swarm: {}", e.getMessage());
+            return List.of();
         }
     }
 

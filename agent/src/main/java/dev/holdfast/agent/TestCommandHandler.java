@@ -201,7 +201,10 @@ final class TestCommandHandler {
                             led && services.path("faults").isEmpty(),
                             name(agent) + (fresh ? "" : ", " + age(agent)),
                             (led ? "" : "no leader; ") + services.path("text").asText())
-                    .put("checked", services.path("notChecked").isEmpty());
+                    .put(
+                            "checked",
+                            services.path("notChecked").isEmpty()
+                                    || !services.path("faults").isEmpty());
         } else {
             add(checks, true, status.path("node").asText(), "not checked: its agent reports nothing about services")
                     .put("checked", false);
@@ -214,7 +217,8 @@ final class TestCommandHandler {
                     Instant.now().plusSeconds(agent.path("clockSkewSeconds").asLong());
             long seconds = Duration.between(Instant.parse(agent.at(CHECKED_AT).asText()), there)
                     .toSeconds();
-            return "checked " + (seconds < 120 ? Math.max(0, seconds) + " s" : seconds / 60 + " min") + " ago";
+            return "names and ports checked " + (seconds < 120 ? Math.max(0, seconds) + " s" : seconds / 60 + " min")
+                    + " ago";
         } catch (DateTimeException | ArithmeticException e) {
             return "at its last check";
         }

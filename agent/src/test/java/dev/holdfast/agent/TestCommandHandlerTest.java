@@ -31,6 +31,7 @@ class TestCommandHandlerTest {
                 {"agents":[{},
                  {"status":{"node":"b","swarm":{}}},
                  {"status":{"node":"c","swarm":{"services":{"faults":[],"notChecked":["names"]}}}},
+                 {"status":{"node":"e","swarm":{"services":{"faults":["web 2/3"],"notChecked":["names"]}}}},
                  {"status":{"node":"d","swarm":{"services":{"faults":[]}}}}]}""");
         ObjectNode answer = TestCommandHandler.run(() -> all, Optional.empty(), NO_ENGINE, null, null);
         assertThat(answer.path("checks")
@@ -61,7 +62,7 @@ class TestCommandHandlerTest {
         assertThat(answer.path("checks")
                         .valueStream()
                         .map(check -> check.path("from").asText() + ": " + check.path("good")))
-                .contains("b: false", "c, checked 6 min ago: true");
+                .contains("b: false", "c, names and ports checked 6 min ago: true");
     }
 
     @Test

@@ -148,7 +148,7 @@ public final class Dockerd implements AutoCloseable {
                         .strip());
                 Files.copy(busybox, root.resolve("bin/busybox"), StandardCopyOption.COPY_ATTRIBUTES);
                 // What agents run in containers to look names up.
-                for (String name : List.of("sh", "nslookup", "ping")) {
+                for (String name : List.of("sh", "nslookup", "ping", "nc")) {
                     Files.createSymbolicLink(root.resolve("bin").resolve(name), Path.of("busybox"));
                 }
             }

@@ -43,6 +43,10 @@ class OnceTest {
         }
 
         Scene(Lab lab, int managers, int workers) {
+            this(lab, managers, workers, false);
+        }
+
+        Scene(Lab lab, int managers, int workers, boolean onLeader) {
             lab.gateway();
             engines = Stream.of("a", "b", "c", "d", "e")
                     .limit(managers + workers)
@@ -58,8 +62,19 @@ class OnceTest {
             } catch (IOException e) {
                 throw new UncheckedIOException(e);
             }
-            createService(leader);
+            createService(leader, onLeader);
             Await.until("the task to write", SOON, () -> !stretches().isEmpty());
+            if (onLeader) {
+                // Swarm keeps a task that still fits when only the placement changes.
+                leader.docker(
+                        "service",
+                        "update",
+                        "--detach",
+                        "--no-resolve-image",
+                        "--constraint-rm",
+                        "node.id==" + leader.get("/info").at("/Swarm/NodeID").asText(),
+                        "writer");
+            }
             home = engines.stream()
                     .filter(engine -> !engine.docker("ps", "-q").isEmpty())
                     .findFirst()
@@ -83,7 +98,7 @@ class OnceTest {
                             + "holdfast.peers { agents = [%s], secret { file = \"%s\" } }\n".formatted(agents, secret));
         }
 
-        private void createService(Dockerd leader) {
+        private void createService(Dockerd leader, boolean onLeader) {
             String leaderId = leader.get("/info").path("Swarm").path("NodeID").asText();
             leader.docker(
                     "service",
@@ -96,7 +111,7 @@ class OnceTest {
                     "--label",
                     "holdfast.once=true",
                     "--constraint",
-                    "node.id!=" + leaderId,
+                    (onLeader ? "node.id==" : "node.id!=") + leaderId,
                     "--env",
                     "TASK={{.Task.ID}}",
                     "--mount",
@@ -330,6 +345,42 @@ class OnceTest {
         assertThat(scene.stretches()).hasSize(2);
         scene.home.resume();
         scene.awaitOldGone();
+    }
+
+    /** Its disk is on the network too. Raft waits for the disk and never steps down, so the engine goes on answering as the leader. */
+    @Test
+    @Tag("soak")
+    void aLeaderThatIsCutOffWhileItsDiskHangsWritesNoLineMore(Lab lab) {
+        Scene scene = new Scene(lab, 3, 0, true);
+        Host host = scene.home.host();
+        LabProcess disk = host.start(
+                "disk",
+                "strace",
+                "-f",
+                "-o",
+                "/dev/null",
+                "-e",
+                "trace=fdatasync",
+                "-e",
+                "inject=fdatasync:delay_enter=300s",
+                "-p",
+                Long.toString(scene.home.pid()));
+        Await.until(
+                "the disk to hang",
+                SOON,
+                () -> disk.lines().stream().anyMatch(line -> line.text().contains("attached")));
+        host.link().cut();
+        host.start("change", "docker", "-H", scene.home.url(), "node", "update", "--label-add", "a=b", host.name());
+        scene.awaitReplacement();
+        long first = scene.stretches().get(1).first();
+        Await.until(
+                "the new task to write for a second",
+                SOON,
+                () -> scene.stretches().getLast().last() > first + 100);
+        assertThat(scene.stretches()).hasSize(2);
+        assertThat(scene.home.get("/nodes").toString())
+                .as("the old leader's answer")
+                .contains("\"Leader\":true");
     }
 
     /** Whoever wakes first may write a line: it is a matter of milliseconds. */

@@ -30,12 +30,25 @@ class TcpConnectionsTest {
         InetSocketAddress elsewhere = new InetSocketAddress(ipv6 ? Router.VIP6 : Router.VIP, 2377);
         // Shortens the retransmissions from seconds to milliseconds.
         a.exec("ip", "route", "add", raft.getHostString(), "dev", a.interfaceName(), "rto_min", "10ms");
-        try (ServerSocket _ = b.call(() -> new ServerSocket(2377));
+        try (ServerSocket server = b.call(() -> new ServerSocket(2377));
                 ServerSocket _ = b.call(() -> new ServerSocket(80));
                 SocketChannel stalled = a.call(() -> connect(raft));
                 SocketChannel idle = a.call(() -> connect(raft));
                 SocketChannel other = a.call(() -> connect(web))) {
             assertThat(a.call(() -> TcpConnections.stalledTo(raft))).isFalse();
+            assertThat(a.call(() -> TcpConnections.silencesTo(2377)))
+                    .as("nothing was received yet")
+                    .isEmpty();
+            server.accept().getOutputStream().write(1);
+            Await.until(
+                    "the silence to grow",
+                    Duration.ofSeconds(10),
+                    () -> a.call(() -> TcpConnections.silencesTo(2377))
+                                    .getOrDefault(raft.getAddress(), Duration.ZERO)
+                                    .toMillis()
+                            > 100);
+            assertThat(a.call(() -> TcpConnections.silencesTo(2377)).get(raft.getAddress()))
+                    .isLessThan(Duration.ofSeconds(20));
             b.link().cut();
             stalled.write(ByteBuffer.allocate(1));
             other.write(ByteBuffer.allocate(1));

@@ -28,6 +28,9 @@ final class BrokenNodeWatcher {
     /** An engine that is about to lead looks like a worker for most of a minute. */
     private static final Duration SETTLED = Duration.ofMinutes(2);
 
+    /** A node that starts allocates a new file for raft's log. */
+    private static final long RAFT_FILE_BYTES = 64_000_000;
+
     private final HealDependencies ports;
     private final EngineWatcher engine;
     private final RestoredBackupDetector backup;
@@ -94,7 +97,11 @@ final class BrokenNodeWatcher {
                 last != null
                         && last.result() == ForceResult.FAILURE
                         && last.atNanos() - engine.leaderlessSince() >= 0
-                        && seen.observedNanos() - engine.stateSince() >= SETTLED.toNanos(),
+                        && (seen.state() == SwarmState.INACTIVE
+                                // Otherwise somebody made it leave.
+                                ? ports.gateway().lastIndex() > 0
+                                : seen.observedNanos() - engine.stateSince() >= SETTLED.toNanos()),
+                seen.state() == SwarmState.NO_LEADER && ports.gateway().freeBytes() < RAFT_FILE_BYTES,
                 engine.dataFolder());
     }
 

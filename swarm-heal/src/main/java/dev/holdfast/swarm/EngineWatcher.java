@@ -37,6 +37,9 @@ final class EngineWatcher {
     /** After this time a slow router no longer explains a missing address. */
     private static final Duration LATEST_ADDRESS = Duration.ofMinutes(30);
 
+    /** Two agents may notice one event this far apart. */
+    private static final Duration SAME_LOSS = SwarmSnapshot.MAX_AGE.multipliedBy(2);
+
     private final HealDependencies ports;
     private final HealClock clock;
     private final StateFolder store;
@@ -55,6 +58,7 @@ final class EngineWatcher {
     private boolean knownIsSaved = true;
     private boolean leaderSeen;
     private long leaderlessSince;
+    private long waitingSince;
     private @Nullable Long pendingSince;
     private boolean wasStopped;
 
@@ -66,6 +70,7 @@ final class EngineWatcher {
         this.versions = versions;
         this.startedNanos = clock.nanos();
         this.leaderlessSince = startedNanos;
+        this.waitingSince = startedNanos;
         this.uptimeAtStart = ports.uptime().sinceBoot();
         this.listener = listener;
     }
@@ -110,6 +115,7 @@ final class EngineWatcher {
         if (seen.state() == SwarmState.HAS_LEADER) {
             leaderSeen = true;
             leaderlessSince = seen.observedNanos();
+            waitingSince = leaderlessSince;
             remember(seen);
         }
         if (changed) {
@@ -180,9 +186,10 @@ final class EngineWatcher {
         stateSinceWall = clock.now();
     }
 
-    /** Restarts that timer, but not the time that the status shows. */
-    void restartHold() {
+    /** Restarts the hold and the patience, but not the time that the status shows. Until now, the others could not come back. */
+    void reconnected() {
         stateSince = clock.nanos();
+        waitingSince = stateSince;
     }
 
     /** The engine is not watched any more. */
@@ -218,6 +225,19 @@ final class EngineWatcher {
     /** {@return when a leader was last seen, or the start of this run} Whatever came between: elections, an engine that hung. */
     long leaderlessSince() {
         return leaderlessSince;
+    }
+
+    /** {@return the same, or when this host was last cut off, if that is later} */
+    long waitingSince() {
+        return waitingSince;
+    }
+
+    /** {@return whether the copy of a stopped engine only seems newer, because its agent polled later or this one has restarted} */
+    boolean mayHaveCopyOf(AgentReport stopped) {
+        Duration alone = Duration.ofNanos(clock.nanos() - leaderlessSince).minusMillis(stopped.stateMillis());
+        return leaderSeen
+                ? alone.compareTo(SAME_LOSS) <= 0
+                : ports.gateway().lastIndex() >= stopped.lineage().index();
     }
 
     /** {@return where the engine keeps its data, also while it is down} */

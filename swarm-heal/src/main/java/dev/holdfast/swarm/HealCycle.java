@@ -218,7 +218,7 @@ final class HealCycle {
                 peers.present());
         if (wasCutOff) {
             // Another host may be forcing right now, with its port closed.
-            engine.restartHold();
+            engine.reconnected();
         }
         peers.consult(heal, asking, open.join());
     }
@@ -227,11 +227,11 @@ final class HealCycle {
     private void gather(Authority mine, boolean asking) {
         probe(mine, asking);
         SwarmSnapshot seen = engine.snapshot();
-        long lost = engine.leaderlessSince();
+        long since = engine.waitingSince();
         long hold = mine.config().heal().hold().toNanos();
         outage = seen == null
-                ? Outage.unknown(lost, 0)
-                : services.outage(seen, peers.services(), expectedBack(lost), lost, hold);
+                ? Outage.unknown(since, 0)
+                : services.outage(seen, peers.services(), expectedBack(engine.leaderlessSince()), since, hold);
     }
 
     /** {@return the managers whose agents announced a temporary absence: the reason by node id} */

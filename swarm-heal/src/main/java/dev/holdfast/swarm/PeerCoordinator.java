@@ -20,6 +20,7 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
+import java.util.function.Predicate;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -36,6 +37,8 @@ final class PeerCoordinator {
     private static final Duration HEEDED = Duration.ofSeconds(60);
 
     private static final Duration HEAL_WITHIN = Duration.ofSeconds(2);
+
+    private static final String START_DOCKER = "start Docker there; holdfast heal now gives its changes up";
 
     private final HealDependencies ports;
     private final EngineWatcher engine;
@@ -84,6 +87,17 @@ final class PeerCoordinator {
                 .noneMatch(report -> report.lineage().compareTo(versions.stateVersion()) >= 0);
     }
 
+    /** {@return whether another agent sees a leader of this cluster} Asks over HTTP too, for two seconds at most; from any thread. */
+    boolean isLeaderSeenElsewhere() {
+        SwarmHealer.Poll poll = engine.latest();
+        Predicate<AgentReport> sees = report ->
+                report.state() == SwarmState.HAS_LEADER && report.clusterId().equals(versions.clusterId());
+        return heardWithin(PRESENT).stream().anyMatch(sees)
+                || (poll != null
+                        && ports.statuses().ask(poll.snapshot().managers()).stream()
+                                .anyMatch(sees));
+    }
+
     /** Drops the reports of the other agents. */
     void forget() {
         latest = new PeerEvidence(ports.peers().configured(), null, "", versions.stateVersion(), List.of(), Set.of());
@@ -124,7 +138,11 @@ final class PeerCoordinator {
                 .filter(engine::isSameCluster)
                 .toList();
         boolean leaderless = reports.stream().noneMatch(report -> report.state() == SwarmState.HAS_LEADER);
-        PeerEvidence.Better better = config.mode() == HealMode.EAGER ? null : better(config, asking && leaderless);
+        PeerEvidence.Better better = config.mode() == HealMode.EAGER
+                ? null
+                : Optional.ofNullable(better(config, asking && leaderless))
+                        .or(() -> stoppedWithNewerCopy(reports))
+                        .orElse(null);
         latest = new PeerEvidence(
                 ports.peers().configured(),
                 better,
@@ -155,9 +173,25 @@ final class PeerCoordinator {
                     report.agent(), "it was last heard " + age / 1_000_000_000L + " s ago", null);
         }
         if (report.state() != SwarmState.NO_LEADER) {
-            return new PeerEvidence.Better(report.agent(), "its engine is " + report.state(), null);
+            return new PeerEvidence.Better(
+                    report.agent(),
+                    report.state() == SwarmState.DOCKER_DOWN ? START_DOCKER : "its engine is " + report.state(),
+                    null);
         }
         return asking ? ask(report.agent()) : new PeerEvidence.Better(report.agent(), "not asked", null);
+    }
+
+    /** Finds a manager that went on without this one, and whose engine has stopped since. A force here would lose its changes. */
+    private Optional<PeerEvidence.Better> stoppedWithNewerCopy(List<AgentReport> reports) {
+        StateVersion own = versions.stateVersion();
+        return reports.stream()
+                .filter(report -> report.state() == SwarmState.DOCKER_DOWN)
+                // Without the channel, a manager does not learn the epoch of another one's force.
+                .filter(report -> report.lineage().epoch() >= own.epoch()
+                        && report.lineage().index() > own.index())
+                .filter(report -> !engine.mayHaveCopyOf(report))
+                .findFirst()
+                .map(report -> new PeerEvidence.Better(report.agent(), START_DOCKER, null));
     }
 
     /**

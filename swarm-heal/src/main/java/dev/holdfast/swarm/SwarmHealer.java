@@ -484,6 +484,11 @@ public final class SwarmHealer implements AutoCloseable {
         return engine.latest();
     }
 
+    /** {@return whether another agent sees a leader of this cluster} Blocks for two seconds at most. */
+    public boolean isLeaderSeenElsewhere() {
+        return peers.isLeaderSeenElsewhere();
+    }
+
     /** {@return how new this node's copy of the cluster is, for the others} */
     public StateVersion stateVersion() {
         return versions.stateVersion();
@@ -512,7 +517,7 @@ public final class SwarmHealer implements AutoCloseable {
                 recorder.forces(),
                 recorder.refusals(),
                 seen == null ? "" : seen.nodeId(),
-                cluster == null ? "" : cluster.id(),
+                cluster != null ? cluster.id() : engine.state() == SwarmState.DOCKER_DOWN ? versions.clusterId() : "",
                 managers(),
                 seen == null ? null : seen.leader().orElse(null),
                 settled.configured().heal().mode(),

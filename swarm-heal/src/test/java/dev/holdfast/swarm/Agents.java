@@ -87,7 +87,7 @@ final class Agents {
                 name(rig),
                 rig.healer.status().master(),
                 seen.state(),
-                0,
+                (seen.observedNanos() - poll.stateSinceNanos()) / 1_000_000,
                 seen.nodeId(),
                 seen.nodeAddress(),
                 rig.healer.status().clusterId(),

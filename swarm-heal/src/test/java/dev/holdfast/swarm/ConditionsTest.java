@@ -253,6 +253,7 @@ class ConditionsTest {
                 byHand(Reason.ENGINE_STUCK),
                 byHand(Reason.COPY_DAMAGED),
                 byHand(Reason.COPY_OLD),
+                byHand(Reason.DISK_FULL),
                 force("a cold boot: no leader was ever seen, only the engine knows managers", s -> {
                     s.byLeader = List.of();
                     s.cluster = null;

@@ -294,6 +294,11 @@ final class HealerOnHost implements Agent, SwarmGateway, Peers, HealListener, He
         }
     }
 
+    @Override
+    public long lastIndex() {
+        return host.index();
+    }
+
     private AgentReport report() {
         SwarmHealer.Poll poll = healer.latest();
         SwarmSnapshot seen = poll == null ? null : poll.snapshot();
@@ -301,7 +306,7 @@ final class HealerOnHost implements Agent, SwarmGateway, Peers, HealListener, He
                 "a" + host.id,
                 healer.status().master(),
                 seen == null ? null : seen.state(),
-                0,
+                seen == null ? 0 : (seen.observedNanos() - poll.stateSinceNanos()) / 1_000_000,
                 seen == null ? "" : seen.nodeId(),
                 seen == null ? "" : seen.nodeAddress(),
                 healer.status().clusterId(),

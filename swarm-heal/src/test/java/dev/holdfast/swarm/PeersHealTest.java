@@ -17,6 +17,8 @@ import java.util.List;
 import java.util.Set;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /** Healing with other agents: what they see counts, the newest copy is forced, and with policy quorum most must agree. */
 class PeersHealTest {
@@ -144,6 +146,39 @@ class PeersHealTest {
         assertThat(agents.forces()).isZero();
         agents.runSeconds(20);
         assertThat(agents.rig(1).forced).hasSize(1);
+    }
+
+    /** The others went on without this host, and then their engines were stopped, as in an upgrade. */
+    @ParameterizedTest
+    @CsvSource({"120, 0", "0, 1"})
+    void aNewerCopyCountsWhileItsEngineIsDownUnlessBothLostTheLeaderTogether(int secondsAlone, int forces) {
+        Agents agents = agents(3, HealMode.GUARDED);
+        agents.shows(2, hasLeader(3, 3, 50));
+        agents.runSeconds(11);
+        agents.shows(1, Swarms.noLeader(3));
+        agents.runSeconds(secondsAlone);
+        agents.shows(2, Swarms.down());
+        agents.shows(3, Swarms.down());
+        agents.runSeconds(3600);
+        assertThat(agents.rig(1).forced).hasSize(forces);
+        if (forces == 0) {
+            assertThat(agents.rig(1).healer.status().plan().explanation()).contains("agent2", "start Docker there");
+        }
+    }
+
+    @Test
+    void aHostThatHasJustBootedLeavesItToTheNewerCopy() {
+        Agents agents = agents(3, HealMode.GUARDED);
+        agents.shows(1, Swarms.down());
+        agents.shows(2, hasLeader(3, 3, 50));
+        agents.runSeconds(60);
+        agents.shows(2, Swarms.down());
+        agents.shows(3, Swarms.down());
+        agents.shows(1, Swarms.noLeader(3));
+        agents.rig(1).newHealer(HealMode.GUARDED);
+        agents.rig(1).master();
+        agents.runSeconds(3600);
+        assertThat(agents.forces()).isZero();
     }
 
     @Test

@@ -100,6 +100,8 @@ final class Rig implements HealListener {
     /** What the copy on the engine's disk ends with; 0 if nobody can tell. */
     long lastIndex;
 
+    /** What is free on the engine's disk. */
+    long freeBytes = Long.MAX_VALUE;
     /** How often it was revived. */
     int revived;
 
@@ -150,6 +152,11 @@ final class Rig implements HealListener {
             @Override
             public EngineReplies observe() {
                 return engine.get();
+            }
+
+            @Override
+            public long freeBytes() {
+                return freeBytes;
             }
 
             @Override

@@ -13,6 +13,7 @@ import dev.holdfast.swarm.cluster.Endpoint;
 import dev.holdfast.swarm.cluster.KnownManagers;
 import dev.holdfast.swarm.cluster.Manager;
 import dev.holdfast.swarm.cluster.SwarmState;
+import dev.holdfast.swarm.cluster.TaskContainer;
 import dev.holdfast.swarm.config.HealMode;
 import dev.holdfast.swarm.host.StateFolder;
 import dev.holdfast.swarm.journal.ForceResult;
@@ -386,6 +387,58 @@ class SwarmHealerTest {
         assertThat(rig.forced).hasSize(forces);
         rig.runSeconds(10);
         assertThat(rig.forced).hasSize(1);
+    }
+
+    @Test
+    void thePatienceBeginsAgainWhenThisHostWasCutOff() {
+        Rig rig = new Rig(stateDir);
+        rig.services = new FakeServices() {
+            @Override
+            public ApiReply<List<TaskContainer>> containers() {
+                return new ApiReply.Ok<>(List.of(new TaskContainer("c", "t", "web", "web", "m1", false, false)));
+            }
+        };
+        rig.newHealer(HealMode.GUARDED).reconfigure(Rig.config(HealMode.GUARDED, Duration.ofMinutes(10), List.of()));
+        rig.engine = () -> Swarms.noLeader(2);
+        rig.witness = WitnessProbe.Outcome.SILENT;
+        rig.master();
+        rig.runSeconds(3600);
+        rig.witness = WitnessProbe.Outcome.ANSWERED;
+        rig.runSeconds(590);
+        assertThat(rig.forced).isEmpty();
+        rig.runSeconds(20);
+        assertThat(rig.forced).hasSize(1);
+    }
+
+    /** The engine stops its node and its tasks, and then can't start the node again. */
+    @Test
+    void aFullDiskBlocksAForceUntilThereIsRoom() {
+        Rig rig = new Rig(stateDir);
+        rig.freeBytes = 1 << 20;
+        rig.engine = () -> Swarms.noLeader(2);
+        rig.master();
+        rig.runSeconds(3600);
+        assertThat(rig.forced).isEmpty();
+        assertThat(rig.healer.status().plan().reasonLabel()).isEqualTo("disk-full");
+        rig.freeBytes = 1 << 30;
+        rig.runSeconds(10);
+        assertThat(rig.forced).hasSize(1);
+    }
+
+    @ParameterizedTest
+    @CsvSource({"500, engine-stuck", "0,"})
+    void anEngineThatAForceLeftInNoSwarmIsToBeRestartedIfItsCopyIsOnDisk(long lastIndex, String reason) {
+        Rig rig = new Rig(stateDir);
+        rig.engine = () -> Swarms.noLeader(2);
+        rig.onForce = _ -> {
+            rig.engine = Swarms::inactive;
+            rig.lastIndex = lastIndex;
+            return new ApiReply.Refused<>(500, "no space left on device");
+        };
+        rig.master();
+        rig.runSeconds(110);
+        var diagnosis = rig.healer.status().diagnosis();
+        assertThat(diagnosis == null ? null : diagnosis.reason().label()).isEqualTo(reason);
     }
 
     @Test

@@ -1,11 +1,11 @@
 package dev.holdfast.agent.control;
 
-import java.nio.charset.StandardCharsets;
 import java.io.Closeable;
 import java.io.IOException;
 import java.net.StandardProtocolFamily;
 import java.net.UnixDomainSocketAddress;
 import java.nio.channels.ServerSocketChannel;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.AccessDeniedException;
 import java.nio.file.FileSystemException;
 import java.nio.file.Files;
@@ -19,9 +19,9 @@ public final class RunDir implements Closeable {
     public static final Path DEFAULT = Path.of("/run/holdfast");
 
     /** In bytes; see unix(7). */
-private static final int LONGEST_SOCKET_PATH = 106;
+    private static final int LONGEST_SOCKET_PATH = 106;
 
-private final Path folder;
+    private final Path folder;
     private final FolderLock lock;
 
     private RunDir(Path folder, FolderLock lock) {
@@ -35,8 +35,10 @@ private final Path folder;
      * @throws IOException with a message for the operator: it is too long, it can't be written, or another agent has it
      */
     public static RunDir take(Path folder) throws IOException {
-if (socket(folder).toString().getBytes(StandardCharsets.UTF_8).length > LONGEST_SOCKET_PATH) {
-throw new IOException("the run-dir " + folder + " is too long: the path of a socket in it may have " + LONGEST_SOCKET_PATH + " bytes"); }
+        if (socket(folder).toString().getBytes(StandardCharsets.UTF_8).length > LONGEST_SOCKET_PATH) {
+            throw new IOException("the run-dir " + folder + " is too long: the path of a socket in it may have "
+                    + LONGEST_SOCKET_PATH + " bytes");
+        }
         return new RunDir(folder, FolderLock.take(folder, "run-dir", "lock"));
     }
 

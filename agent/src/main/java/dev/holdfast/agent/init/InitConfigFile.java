@@ -171,6 +171,8 @@ public record InitConfigFile(
 
                     # The address leaves a node whose Docker is down, or that is drained or not ready.
                     track.swarm = on
+                    # Better: name a published port. After a boot, a node then takes the address only when its service answers.
+                    #track.swarm { ports = ["tcp:80"] }
                 """ : later + """
 
                     # A node that comes back takes the address again within seconds. If its services need longer to start:

@@ -1,5 +1,6 @@
 package dev.holdfast.agent.status;
 
+import dev.holdfast.agent.track.TrackerEffect;
 import dev.holdfast.config.report.ConfigWarning;
 import dev.holdfast.config.report.ConfigWarning.WarningReason;
 import dev.holdfast.swarm.HealStatus;
@@ -71,7 +72,7 @@ public final class HostProblems {
     /** {@return all of them, the worst first} */
     public static List<Problem> of(AgentStatus status) {
         HostProblems found = new HostProblems(status);
-        status.instances().forEach(instance -> found.instance(instance.vrrp()));
+        status.instances().forEach(instance -> found.instance(instance.vrrp(), instance.trackers()));
         found.configuration(status.configuration());
         status.hooks()
                 .failing()
@@ -95,7 +96,7 @@ public final class HostProblems {
         problems.add(new Problem(kind, subject, text, remedy));
     }
 
-    private void instance(InstanceStatus vrrp) {
+    private void instance(InstanceStatus vrrp, List<TrackerEffect> trackers) {
         String name = vrrp.spec().name();
         vrrp.conflicts()
                 .forEach(conflict -> add(
@@ -106,6 +107,12 @@ public final class HostProblems {
                         DOCTOR + "   # on both hosts"));
         if (vrrp.state() == VrrpState.FAULT) {
             String why = vrrp.faults().isEmpty() ? vrrp.reason().text() : String.join("; ", vrrp.faults());
+            String details = trackers.stream()
+                    .filter(TrackerEffect::fault)
+                    .map(effect -> effect.tracker().detail())
+                    .filter(detail -> !detail.isEmpty())
+                    .collect(Collectors.joining("; "));
+            why += details.isEmpty() ? "" : " (" + details + ")";
             add(
                     ProblemKind.INSTANCE_FAULT,
                     name,

@@ -2,10 +2,12 @@ package dev.holdfast.agent.track;
 
 import dev.holdfast.swarm.cluster.SwarmSnapshot;
 import java.util.Optional;
+import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
 /** Shares the healer's latest Swarm snapshot, so that trackers do not poll Docker again. */
 public final class LatestSwarmSnapshot {
+    private final BooleanSupplier leaderElsewhere;
     private @Nullable Poll latest;
     private boolean bootstrap;
 
@@ -13,8 +15,14 @@ public final class LatestSwarmSnapshot {
      * The result of one poll of the local Docker engine.
      *
      * @param beforeFirstSwarm whether bootstrap is on and this host has not been in a Swarm yet
+     * @param leaderElsewhere whether another agent sees a leader; blocks for some seconds
      */
-    record Poll(SwarmSnapshot snapshot, boolean beforeFirstSwarm) {}
+    record Poll(SwarmSnapshot snapshot, boolean beforeFirstSwarm, BooleanSupplier leaderElsewhere) {}
+
+    /** @param leaderElsewhere see {@link Poll} */
+    public LatestSwarmSnapshot(BooleanSupplier leaderElsewhere) {
+        this.leaderElsewhere = leaderElsewhere;
+    }
 
     /** Whether {@code swarm.bootstrap} is on. */
     public synchronized void bootstrap(boolean on) {
@@ -27,7 +35,7 @@ public final class LatestSwarmSnapshot {
      * @param everInSwarm whether this host was ever seen in a Swarm
      */
     public synchronized void polled(SwarmSnapshot snapshot, boolean everInSwarm) {
-        latest = new Poll(snapshot, bootstrap && !everInSwarm && snapshot.isCleanlyInactive());
+        latest = new Poll(snapshot, bootstrap && !everInSwarm && snapshot.isCleanlyInactive(), leaderElsewhere);
         notifyAll();
     }
 

@@ -137,7 +137,8 @@ public final class WhatIf {
                 notes.add(
                         "This host can't list the services, and healing is faster when one stops. Run this on a manager.");
             }
-        } else if (!SwarmForecast.of(managers, loss).keepsQuorum()) {
+        } else if (!SwarmForecast.of(managers, loss).keepsQuorum()
+                || managers.stream().anyMatch(one -> one.leader() && !SwarmForecast.isReached(one, loss))) {
             placements.services().stream()
                     .map(Placements.Service::spec)
                     .filter(SwarmService::once)

@@ -159,15 +159,20 @@ class ControlTest {
     }
 
     /** The sockets open after the first advert. An agent that failed only then would take the address at each restart. */
-@Test
-void aRunDirThatIsTooLongForASocketIsRefusedAtOnce() throws IOException {
-Path longest = folder.resolve("x".repeat(106 - RunDir.socket(folder).toString().length() - 1));
-try (RunDir taken = RunDir.take(longest); var _ = taken.listen(RunDir.socket(longest))) {
-SocketChannel.open(UnixDomainSocketAddress.of(RunDir.socket(longest))).close(); }
-assertThatThrownBy(() -> RunDir.take(Path.of(longest + "x"))).hasMessageContaining("is too long");
-}
+    @Test
+    void aRunDirThatIsTooLongForASocketIsRefusedAtOnce() throws IOException {
+        Path longest =
+                folder.resolve("x".repeat(106 - RunDir.socket(folder).toString().length() - 1));
+        try (RunDir taken = RunDir.take(longest);
+                var _ = taken.listen(RunDir.socket(longest))) {
+            SocketChannel.open(UnixDomainSocketAddress.of(RunDir.socket(longest)))
+                    .close();
+        }
+        assertThatThrownBy(() -> RunDir.take(Path.of(longest + "x"))).hasMessageContaining("is too long");
+    }
 
-@Test void aFifoInPlaceOfItsLockIsNotWaitedFor() throws Exception {
+    @Test
+    void aFifoInPlaceOfItsLockIsNotWaitedFor() throws Exception {
         Path other = Files.createDirectory(folder.resolve("other"));
         assertThat(new ProcessBuilder("mkfifo", other.resolve("lock").toString())
                         .start()

@@ -86,13 +86,14 @@ class SwarmProbeTest {
     })
     void theLeadersWordOnThisNodeCounts(String state, String availability, String on, String all) {
         SwarmSnapshot seen = poll(1, SwarmState.HAS_LEADER, null, me(state, availability, false), other(true));
-        assertThat(verdict(SwarmProbe.health(new LatestSwarmSnapshot.Poll(seen, false), SwarmTracking.ON, _ -> false)))
+        assertThat(verdict(SwarmProbe.health(
+                        new LatestSwarmSnapshot.Poll(seen, false, () -> false), SwarmTracking.ON, _ -> false)))
                 .isEqualTo(on);
         assertThat(verdict(SwarmProbe.health(
-                        new LatestSwarmSnapshot.Poll(seen, false), tracking(ALL, -50, 0), _ -> false)))
+                        new LatestSwarmSnapshot.Poll(seen, false, () -> false), tracking(ALL, -50, 0), _ -> false)))
                 .isEqualTo(all);
         assertThat(verdict(SwarmProbe.health(
-                        new LatestSwarmSnapshot.Poll(seen, false),
+                        new LatestSwarmSnapshot.Poll(seen, false, () -> false),
                         tracking(Set.of(Condition.DOCKER), 0, 0),
                         _ -> false)))
                 .isEqualTo("well");
@@ -116,18 +117,28 @@ class SwarmProbeTest {
     void theStateCounts(SwarmState state, @Nullable ConnectionFault fault, String on, String all) {
         // With a leader that names no node at all: this one was removed.
         SwarmSnapshot seen = poll(1, state, fault);
-        assertThat(verdict(SwarmProbe.health(new LatestSwarmSnapshot.Poll(seen, false), SwarmTracking.ON, _ -> true)))
+        assertThat(verdict(SwarmProbe.health(
+                        new LatestSwarmSnapshot.Poll(seen, false, () -> false), SwarmTracking.ON, _ -> true)))
                 .isEqualTo(on);
-        assertThat(verdict(
-                        SwarmProbe.health(new LatestSwarmSnapshot.Poll(seen, false), tracking(ALL, -50, 0), _ -> true)))
+        assertThat(verdict(SwarmProbe.health(
+                        new LatestSwarmSnapshot.Poll(seen, false, () -> false), tracking(ALL, -50, 0), _ -> true)))
                 .isEqualTo(all);
+    }
+
+    /** A host that returns after a heal has no leader for a minute, and runs no task yet. */
+    @ParameterizedTest
+    @CsvSource({"true, false, ill", "true, true, well", "false, false, well"})
+    void aClosedPortCountsWithoutALeaderIfAnotherAgentSeesOne(boolean elsewhere, boolean open, String wanted) {
+        var poll = new LatestSwarmSnapshot.Poll(poll(1, SwarmState.NO_LEADER, null), false, () -> elsewhere);
+        assertThat(verdict(SwarmProbe.health(poll, tracking(Set.of(Condition.DOCKER), 0, 0, 80), _ -> open)))
+                .isEqualTo(wanted);
     }
 
     @Test
     void beforeItsFirstSwarmAHostIsWellForElseNobodyCouldMakeIt() {
         SwarmSnapshot seen = poll(1, SwarmState.INACTIVE, null);
         assertThat(verdict(SwarmProbe.health(
-                        new LatestSwarmSnapshot.Poll(seen, true), tracking(ALL, -50, 0, 80), _ -> false)))
+                        new LatestSwarmSnapshot.Poll(seen, true, () -> false), tracking(ALL, -50, 0, 80), _ -> false)))
                 .isEqualTo("well");
     }
 
@@ -136,8 +147,8 @@ class SwarmProbeTest {
     void aSilentPortCountsOnlyWhereTheSwarmCanHelpIt(SwarmState state) {
         SwarmSnapshot seen = poll(1, state, null, me("ready", "active", false), other(true));
         SwarmTracking tracking = tracking(Set.of(Condition.DOCKER), 0, 0, 80, 443);
-        String verdict =
-                verdict(SwarmProbe.health(new LatestSwarmSnapshot.Poll(seen, false), tracking, port -> port == 80));
+        String verdict = verdict(SwarmProbe.health(
+                new LatestSwarmSnapshot.Poll(seen, false, () -> false), tracking, port -> port == 80));
         assertThat(verdict)
                 .isEqualTo(
                         switch (state) {
@@ -164,7 +175,7 @@ class SwarmProbeTest {
 
     /** An instance of priority 100 that follows a Swarm. */
     private static final class Followed implements AutoCloseable {
-        private final LatestSwarmSnapshot polls = new LatestSwarmSnapshot();
+        private final LatestSwarmSnapshot polls = new LatestSwarmSnapshot(() -> false);
         private final Trackers trackers = new Trackers((_, _) -> {}, polls);
         private long nanos;
 

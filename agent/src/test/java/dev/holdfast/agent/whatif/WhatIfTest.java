@@ -12,6 +12,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.function.Consumer;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -102,6 +103,10 @@ class WhatIfTest {
         services.add(new Placements.Service(once, List.of(), List.of(), NOTHING, List.of("id-worker")));
 
         assertThat(lose("a b").at("/healing/afterSeconds").asInt()).isEqualTo(30);
+        assertThat(Stream.of("a", "b", "c")
+                        .filter(host -> lose(host).path("notes").toString().contains("db must not run twice")))
+                .as("the hosts whose loss causes an election")
+                .hasSize(1);
     }
 
     @ParameterizedTest

@@ -31,6 +31,11 @@ public interface SwarmGateway extends AutoCloseable {
         return "";
     }
 
+    /** {@return the free space on the engine's disk, in bytes; {@link Long#MAX_VALUE} if unknown} */
+    default long freeBytes() {
+        return Long.MAX_VALUE;
+    }
+
     /** {@return raft's index of the last change that is on the engine's disk; 0 if unknown} Reads the disk. */
     default long lastIndex() {
         return 0;

@@ -5,7 +5,7 @@ import java.util.List;
 /**
  * What has stopped since the Swarm has no leader, and what a force would stop.
  *
- * @param sinceNanos since when there has been no leader, as far as it was watched, on the healer's clock
+ * @param sinceNanos since when this host has waited for a leader without being cut off, on the healer's clock
  * @param known whether this agent knows what ran where before
  * @param missing services of which no task runs any more, by name
  * @param running how many services still have a running task

@@ -56,6 +56,7 @@ public record BrokenNodeDiagnosis(Reason reason, String detail, List<String> ste
      * @param moved null unless this host has another address than the one by which the Swarm knows it
      * @param missing how many changes of the Swarm this agent has seen and its engine's copy has not
      * @param forcedInVain whether the last force failed and no leader was seen since
+     * @param diskFull whether Docker's disk has no room for another file of raft's log
      * @param dataFolder where Docker keeps its data
      */
     public record Known(
@@ -65,10 +66,11 @@ public record BrokenNodeDiagnosis(Reason reason, String detail, List<String> ste
             @Nullable Moved moved,
             long missing,
             boolean forcedInVain,
+            boolean diskFull,
             String dataFolder) {
 
         /** Nothing, as on a fresh host. */
-        public static final Known NOTHING = new Known(null, List.of(), "", null, 0, false, "/var/lib/docker");
+        public static final Known NOTHING = new Known(null, List.of(), "", null, 0, false, false, "/var/lib/docker");
     }
 
     /** {@return the diagnosis; null if no known problem matches} */
@@ -103,8 +105,11 @@ public record BrokenNodeDiagnosis(Reason reason, String detail, List<String> ste
                                         rejoinAsWorker(known, seen.nodeId()))
                                 : null;
             case NO_LEADER, ELECTING, HAS_LEADER ->
-                known.moved() != null ? moved(known.moved(), known) : known.missing() > 0 ? older(known) : null;
-            case INACTIVE, LOCKED, STARTING -> null;
+                known.moved() != null
+                        ? moved(known.moved(), known)
+                        : known.diskFull() ? full(known) : known.missing() > 0 ? older(known) : null;
+            case INACTIVE -> known.forcedInVain() ? restart() : null;
+            case LOCKED, STARTING -> null;
         };
     }
 
@@ -119,6 +124,14 @@ public record BrokenNodeDiagnosis(Reason reason, String detail, List<String> ste
 
     private static BrokenNodeDiagnosis restart() {
         return new BrokenNodeDiagnosis(Reason.ENGINE_STUCK, "", List.of(RESTART));
+    }
+
+    private static BrokenNodeDiagnosis full(Known known) {
+        return new BrokenNodeDiagnosis(
+                Reason.DISK_FULL,
+                "",
+                List.of("du -xsh " + known.dataFolder()
+                        + "/*   # then free at least 64 MB; container logs are the usual cause"));
     }
 
     private static List<String> newCertificate(Known known) {

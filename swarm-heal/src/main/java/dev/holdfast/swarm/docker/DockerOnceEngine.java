@@ -7,6 +7,7 @@ import static dev.holdfast.swarm.docker.DockerApi.text;
 import com.fasterxml.jackson.databind.JsonNode;
 import dev.holdfast.swarm.api.ApiReply;
 import dev.holdfast.swarm.cluster.Endpoint;
+import dev.holdfast.swarm.cluster.SwarmNode;
 import dev.holdfast.swarm.cluster.SwarmService;
 import dev.holdfast.swarm.cluster.TaskContainer;
 import dev.holdfast.swarm.host.ProcNet;
@@ -21,6 +22,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
+import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
@@ -46,8 +48,13 @@ public final class DockerOnceEngine implements OnceEngine {
     /** Its own connections, because questions to a silent leader may hold all the others. */
     private final DockerApi local;
 
+    private final Supplier<String> ownNodeId;
+    private final RaftHeartbeats heartbeats;
+
     /** Connects at the first call; {@code DOCKER_TLS_VERIFY} and {@code DOCKER_CERT_PATH} are honoured. */
-    public DockerOnceEngine(URI dockerHost) {
+    public DockerOnceEngine(URI dockerHost, Supplier<String> ownNodeId, RaftHeartbeats heartbeats) {
+        this.ownNodeId = ownNodeId;
+        this.heartbeats = heartbeats;
         this.api = new DockerApi(dockerHost, PATIENCE);
         this.local = new DockerApi(dockerHost, PATIENCE);
     }
@@ -84,7 +91,7 @@ public final class DockerOnceEngine implements OnceEngine {
         }
         Node known = value(node);
         List<Task> tasks = tasksOf("node", nodeId);
-        if (known == null || tasks == null) {
+        if (known == null || tasks == null || !isBelievable()) {
             return null;
         }
         List<String> replaced = new ArrayList<>();
@@ -118,6 +125,12 @@ public final class DockerOnceEngine implements OnceEngine {
                 followed,
                 services,
                 period);
+    }
+
+    /** Any answer may come from the memory of a leader that the others have replaced. */
+    private boolean isBelievable() {
+        List<SwarmNode> managers = value(api.get("/nodes", DockerSwarmGateway::nodes));
+        return managers != null && !heartbeats.isStuck(ownNodeId.get(), managers);
     }
 
     /** @param changed by the leader's clock, as all times here */

@@ -13,6 +13,7 @@ import dev.holdfast.swarm.cluster.ConnectionFault;
 import dev.holdfast.swarm.cluster.Endpoint;
 import dev.holdfast.swarm.cluster.Manager;
 import dev.holdfast.swarm.cluster.SwarmNode;
+import java.io.File;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.ServerSocket;
@@ -45,6 +46,7 @@ public final class DockerSwarmGateway implements SwarmGateway {
     private final DockerApi force;
     private final EngineLog log = new EngineLog();
     private final RaftLog raftLog = new RaftLog();
+    private final RaftHeartbeats heartbeats;
     private final boolean here;
     private volatile String dataFolder = "";
     private volatile NodeAddresses forcedWith = NodeAddresses.DEFAULTS;
@@ -53,10 +55,16 @@ public final class DockerSwarmGateway implements SwarmGateway {
      * A gateway that connects at the first poll; {@code DOCKER_TLS_VERIFY} and {@code DOCKER_CERT_PATH} are honoured.
      */
     public DockerSwarmGateway(URI dockerHost) {
-        this(dockerHost, DockerApi.READ_TIMEOUT);
+        this(dockerHost, RaftHeartbeats.unchecked());
     }
 
-    DockerSwarmGateway(URI dockerHost, Duration readTimeout) {
+    /** The same, but it does not believe an engine that claims to lead without a quorum. */
+    public DockerSwarmGateway(URI dockerHost, RaftHeartbeats heartbeats) {
+        this(dockerHost, DockerApi.READ_TIMEOUT, heartbeats);
+    }
+
+    DockerSwarmGateway(URI dockerHost, Duration readTimeout, RaftHeartbeats heartbeats) {
+        this.heartbeats = heartbeats;
         this.poll = new DockerApi(dockerHost, readTimeout);
         this.force = new DockerApi(dockerHost, FORCE_TIMEOUT);
         this.here = "unix".equals(dockerHost.getScheme());
@@ -79,7 +87,12 @@ public final class DockerSwarmGateway implements SwarmGateway {
         if (!(info instanceof ApiReply.Ok<EngineInfo>(EngineInfo engine)) || !isWorthAsking(engine)) {
             return new EngineReplies(info, new ApiReply.NotAsked<>());
         }
-        return new EngineReplies(info, poll.get("/nodes", DockerSwarmGateway::nodes));
+        return new EngineReplies(
+                info,
+                poll.get("/nodes", DockerSwarmGateway::nodes)
+                        .then(nodes -> heartbeats.isStuck(engine.nodeId(), nodes)
+                                ? new ApiReply.Failed<>(ConnectionFault.NO_ANSWER, RaftHeartbeats.STUCK)
+                                : new ApiReply.Ok<>(nodes)));
     }
 
     /** Only a manager answers GET /nodes; and one that has just waited 20 s for the control plane would wait once more. */
@@ -90,6 +103,13 @@ public final class DockerSwarmGateway implements SwarmGateway {
     @Override
     public String dataFolder() {
         return dataFolder;
+    }
+
+    @Override
+    public long freeBytes() {
+        // In a container the folder is usually missing, and both numbers are 0.
+        File folder = new File(dataFolder);
+        return here && !dataFolder.isEmpty() && folder.getTotalSpace() > 0 ? folder.getFreeSpace() : Long.MAX_VALUE;
     }
 
     @Override

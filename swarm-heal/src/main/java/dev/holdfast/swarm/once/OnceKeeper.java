@@ -259,6 +259,10 @@ public final class OnceKeeper implements PeerRequestHandler, AutoCloseable {
         List<TaskContainer> guarded = answered ? step.guarded() : List.of();
         freezer.freezeAt(step.until(), containers(guarded));
         for (TaskContainer task : step.end()) {
+            if (!freezer.exists(task.container())) {
+                // An engine that hangs still lists it.
+                continue;
+            }
             LOG.warn(
                     "Swarm: {} runs in another task, or is not wanted any more: the old task is killed",
                     task.service());

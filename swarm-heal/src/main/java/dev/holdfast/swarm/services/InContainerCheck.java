@@ -23,17 +23,25 @@ import org.jspecify.annotations.Nullable;
 /**
  * Resolves service names and pings tasks from inside local containers, because names and overlay networks exist only
  * there. One container is used for each network, with the tools of its image: a shell, {@code nslookup} or
- * {@code getent}, and {@code ping}.
+ * {@code getent}, {@code ping}, and {@code nc}.
  */
 final class InContainerCheck {
 
     /**
      * Arguments with a dot are addresses to ping; others are names to resolve. Nothing runs in the background, because
-     * the container has limits and its PID 1 may not reap children. Ping is skipped if it fails on loopback. The last
-     * line marks complete output.
+     * the container has limits and its PID 1 may not reap children. Ping is skipped if it fails on loopback. TCP is tried on
+     * port 9, where nobody listens: a refusal shows that it gets through. The last line marks complete output.
      */
     static final String SCRIPT = """
             answers() { ping -c 1 -W 2 "$1"; } >/dev/null 2>&1
+            hangs() {
+              read before rest </proc/uptime
+              command -v nc && ! nc -w 2 "$1" 9 && read now rest </proc/uptime && [ $((${now%.*} - ${before%.*})) -ge 2 ]
+            } </dev/null >/dev/null 2>&1
+            try() {
+              answers "$1" || answers "$1" || { echo "silent $1"; return; }
+              ! hangs "$1" || ! hangs "$1" || echo "no-tcp $1"
+            }
             command -v nslookup >/dev/null || command -v getent >/dev/null || exit 1
             resolve() { if command -v nslookup >/dev/null; then nslookup "$1" 127.0.0.11; else getent ahostsv4 "$1"; fi; } 2>&1
             answers 127.0.0.1 && ping=1
@@ -42,7 +50,7 @@ final class InContainerCheck {
               read now rest </proc/uptime
               [ $((${now%.*} - ${begun%.*})) -lt 8 ] || break
               case $word in
-                *.*) [ -z "$ping" ] || { echo "address $word"; answers "$word" || answers "$word" || echo "silent $word"; } ;;
+                *.*) [ -z "$ping" ] || { echo "address $word"; try "$word"; } ;;
                 *) echo "name $word"; ! resolve "tasks.$word" || { echo "service $word"; resolve "$word."; } ;;
               esac
             done
@@ -77,12 +85,14 @@ final class InContainerCheck {
      * @param plainNames the same for the name itself, which clients use: its virtual address, or its tasks
      * @param addresses which ones it tried
      * @param silent which of them did not answer
+     * @param withoutTcp which of them answered a ping, but not TCP
      */
     record Answer(
             Map<String, Set<String>> names,
             Map<String, Set<String>> plainNames,
             Set<String> addresses,
-            Set<String> silent) {
+            Set<String> silent,
+            Set<String> withoutTcp) {
 
         /** {@return whether no name at all was found} */
         boolean isDeaf() {
@@ -249,6 +259,7 @@ final class InContainerCheck {
         Map<String, Set<String>> plainNames = new HashMap<>();
         Set<String> addresses = new HashSet<>();
         Set<String> silent = new HashSet<>();
+        Set<String> withoutTcp = new HashSet<>();
         Set<String> listed = new HashSet<>();
         for (String line : text.lines().toList()) {
             String[] words = line.strip().split(" ", 2);
@@ -260,6 +271,8 @@ final class InContainerCheck {
                 addresses.add(words[1]);
             } else if (words.length == 2 && words[0].equals("silent")) {
                 silent.add(words[1]);
+            } else if (words.length == 2 && words[0].equals("no-tcp")) {
+                withoutTcp.add(words[1]);
             } else {
                 Matcher address = ADDRESS.matcher(line);
                 while (address.find()) {
@@ -267,7 +280,7 @@ final class InContainerCheck {
                 }
             }
         }
-        return new Answer(names, plainNames, addresses, silent);
+        return new Answer(names, plainNames, addresses, silent, withoutTcp);
     }
 
     /** {@return how many tasks fit in a DNS answer over UDP} */
@@ -313,21 +326,31 @@ final class InContainerCheck {
                     service.id(),
                     right && found,
                     "name " + service.name() + from + ": " + verdict));
-            Set<String> silent = wanted.stream()
-                    .flatMap(Set::stream)
-                    .filter(answer.silent()::contains)
-                    .collect(Collectors.toCollection(TreeSet::new));
-            if (silent.isEmpty() && !wanted.stream().allMatch(answer.addresses()::containsAll)) {
-                continue;
+            String fault = unreached(wanted, answer);
+            if (!fault.isEmpty() || wanted.stream().allMatch(answer.addresses()::containsAll)) {
+                checks.add(CheckResult.of(
+                        CheckResult.Kind.ADDRESS,
+                        service.id(),
+                        fault.isEmpty(),
+                        "tasks of " + service.name() + from + ": " + (fault.isEmpty() ? "reached" : fault)));
             }
-            checks.add(CheckResult.of(
-                    CheckResult.Kind.ADDRESS,
-                    service.id(),
-                    silent.isEmpty(),
-                    "tasks of " + service.name() + from
-                            + (silent.isEmpty() ? ": reached" : ": no answer from " + silent)));
         }
         checks.add(CheckResult.of(CheckResult.Kind.CONTAINER, asked.serviceId(), true, "names are found" + from));
         return List.copyOf(checks);
+    }
+
+    /** {@return which of the tasks are not reached; empty if all are} */
+    private static String unreached(List<Set<String>> tasks, Answer answer) {
+        List<String> all = tasks.stream().flatMap(Set::stream).sorted().toList();
+        List<String> silent = all.stream().filter(answer.silent()::contains).toList();
+        List<String> withoutTcp =
+                all.stream().filter(answer.withoutTcp()::contains).toList();
+        if (!silent.isEmpty()) {
+            return "no answer from " + silent;
+        }
+        return withoutTcp.isEmpty()
+                ? ""
+                : "ping gets through to " + withoutTcp
+                        + ", but not TCP; in a virtual machine, try on each host: ethtool -K INTERFACE tx-checksum-ip-generic off";
     }
 }

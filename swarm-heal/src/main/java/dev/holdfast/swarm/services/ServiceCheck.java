@@ -177,7 +177,8 @@ public final class ServiceCheck {
         String why = own.stream()
                 .filter(task -> !task.isRunning() && !task.message().isEmpty())
                 .max(Comparator.comparing(SwarmTask::at))
-                .map(task -> " (last error" + age(task.at(), now) + ": " + task.message() + ")")
+                .map(task -> " (last error" + (task.state().equals("unknown") ? "" : age(task.at(), now)) + ": "
+                        + task.message() + ")")
                 .orElse("");
         return CheckResult.of(
                 CheckResult.Kind.TASKS,

@@ -55,6 +55,7 @@ class BrokenNodeDiagnosisTest {
                                 lost, new LocalAddresses.Source("eth0", Swarms.ip("10.0.0.99"))),
                 0,
                 forced,
+                false,
                 "/data");
     }
 
@@ -135,7 +136,7 @@ class BrokenNodeDiagnosisTest {
     @Test
     void aWorkerIsNeitherForcedNorPromoted() {
         BrokenNodeDiagnosis.Known worker = new BrokenNodeDiagnosis.Known(
-                null, Swarms.managers(3, 0), "b", known(3, "", OLD, false).moved(), 0, false, "/data");
+                null, Swarms.managers(3, 0), "b", known(3, "", OLD, false).moved(), 0, false, false, "/data");
         assertThat(steps(seen(SwarmState.WORKER, "w1", "a worker"), worker))
                 .contains("docker swarm join-token worker", "docker node rm w1")
                 .anyMatch(step -> step.contains("--advertise-addr 10.0.0.99 "));

@@ -39,6 +39,8 @@ class DockerOnceEngineTest {
             """,
             "/swarm",
             "{\"Spec\":{\"Dispatcher\":{\"HeartbeatPeriod\":5000000000}}}",
+            "/nodes",
+            "[]",
             "/nodes/n1",
             "{\"UpdatedAt\":\"2026-01-01T10:00:00.5Z\",\"Status\":{\"State\":\"ready\"}}",
             "/tasks" + OF_NODE,
@@ -85,7 +87,7 @@ class DockerOnceEngineTest {
         });
         server.start();
         engine = new DockerOnceEngine(
-                URI.create("tcp://127.0.0.1:" + server.getAddress().getPort()));
+                URI.create("tcp://127.0.0.1:" + server.getAddress().getPort()), () -> "n1", RaftHeartbeats.unchecked());
     }
 
     @AfterEach
@@ -150,7 +152,8 @@ class DockerOnceEngineTest {
     void anEngineThatHangsAtItsSocketIsNotWaitedForWithoutEnd(@TempDir Path directory) throws IOException {
         Path socket = directory.resolve("docker.sock");
         try (ServerSocketChannel hanging = ServerSocketChannel.open(StandardProtocolFamily.UNIX);
-                DockerOnceEngine asked = new DockerOnceEngine(URI.create("unix://" + socket))) {
+                DockerOnceEngine asked =
+                        new DockerOnceEngine(URI.create("unix://" + socket), () -> "n1", RaftHeartbeats.unchecked())) {
             hanging.bind(UnixDomainSocketAddress.of(socket));
             assertThat(asked.tasks()).isNull();
             assertThat(asked.ask("n1")).isNull();

@@ -58,7 +58,7 @@ class DockerSwarmGatewayTest {
         server = HttpServer.create(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), 0);
         server.start();
         gateway = new DockerSwarmGateway(
-                URI.create("tcp://127.0.0.1:" + server.getAddress().getPort()), Duration.ofSeconds(2));
+                URI.create("tcp://127.0.0.1:" + server.getAddress().getPort()));
     }
 
     @AfterEach
@@ -180,7 +180,9 @@ class DockerSwarmGatewayTest {
     void anEngineThatAcceptsAndSaysNothingDoesNotAnswer() throws IOException {
         try (ServerSocket mute = new ServerSocket(0, 5, InetAddress.getLoopbackAddress());
                 DockerSwarmGateway asked = new DockerSwarmGateway(
-                        URI.create("tcp://127.0.0.1:" + mute.getLocalPort()), Duration.ofMillis(300))) {
+                        URI.create("tcp://127.0.0.1:" + mute.getLocalPort()),
+                        Duration.ofMillis(300),
+                        RaftHeartbeats.unchecked())) {
             assertThat(SwarmClassifier.classify(asked.observe(), 0).fault()).isEqualTo(ConnectionFault.NO_ANSWER);
         }
     }
@@ -188,8 +190,8 @@ class DockerSwarmGatewayTest {
     @Test
     void anEngineThatHangsUpIsNotRunningOrNotUnderstoodButNeverAState() throws Exception {
         try (ServerSocket rude = new ServerSocket(0, 5, InetAddress.getLoopbackAddress());
-                DockerSwarmGateway asked = new DockerSwarmGateway(
-                        URI.create("tcp://127.0.0.1:" + rude.getLocalPort()), Duration.ofSeconds(2))) {
+                DockerSwarmGateway asked =
+                        new DockerSwarmGateway(URI.create("tcp://127.0.0.1:" + rude.getLocalPort()))) {
             Thread.ofVirtual().start(() -> {
                 while (!rude.isClosed()) {
                     try {

@@ -83,6 +83,22 @@ class InContainerCheckTest {
         assertThat(asked).containsExactly(List.of("web", "db", "10.0.1.3", "10.0.1.4", "10.0.1.7"));
     }
 
+    /** As with a network card whose checksum offload is broken for VXLAN. No task is restarted for it. */
+    @Test
+    void aTaskThatAnswersPingsButNoTcpIsNotReached() {
+        assertThat(faults(
+                        found("web", "10.0.1.3", "10.0.1.4"),
+                        "address 10.0.1.3",
+                        "address 10.0.1.4",
+                        "no-tcp 10.0.1.4",
+                        "asked"))
+                .singleElement()
+                .satisfies(fault -> {
+                    assertThat(fault.kind()).isEqualTo(CheckResult.Kind.ADDRESS);
+                    assertThat(fault.text()).contains("[10.0.1.4]", "not TCP", "ethtool");
+                });
+    }
+
     /** The kernel still accepts connections and answers pings for it. */
     @Test
     void aPausedContainerIsAFault() {

@@ -496,4 +496,9 @@ public final class Host {
     public String toString() {
         return "host " + id;
     }
+
+    /** {@return how new its copy is} */
+    public long index() {
+        return index;
+    }
 }

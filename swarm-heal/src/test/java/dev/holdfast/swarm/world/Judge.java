@@ -232,8 +232,19 @@ final class Judge {
         }
         return scenario.asked() == scenario.swarm()
                 && !isDoubtful(host)
+                && !knowsOfNewerCopy(host)
                 && !couldKnowOfQuorum(host, false)
                 && Bits.count(answering & host.known()) + 1 < Bits.count(host.known()) / 2 + 1;
+    }
+
+    /** A force would lose what a manager has whose engine only needs to be started. */
+    private boolean knowsOfNewerCopy(Host host) {
+        for (Host other : world.hosts) {
+            if (couldAsk(host, other) && !other.runs() && other.index() > host.index()) {
+                return true;
+            }
+        }
+        return false;
     }
 
     void unhealed() {

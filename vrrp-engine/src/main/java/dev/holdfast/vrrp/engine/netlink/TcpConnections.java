@@ -12,9 +12,14 @@ import java.net.InetSocketAddress;
 import java.net.UnknownHostException;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
+import java.time.Duration;
 import java.util.ArrayList;
-import java.util.Arrays;
+import java.util.Comparator;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
+import java.util.function.BiConsumer;
+import java.util.function.BinaryOperator;
 import java.util.function.Consumer;
 
 /** Finds and resets TCP connections of any process. Source: sock_diag(7), linux/inet_diag.h. */
@@ -31,6 +36,13 @@ public final class TcpConnections implements AutoCloseable {
     /** Each retransmission doubles the wait. On a LAN the fifth comes after 6 s of silence. */
     private static final int STALLED_AFTER = 5;
 
+    /** The attribute with {@code tcp_info}, linux/tcp.h. The attributes follow {@code inet_diag_msg}. */
+    private static final int INET_DIAG_INFO = 2;
+
+    private static final int ATTRIBUTES = 72;
+    private static final int TCPI_LAST_DATA_RECV = 52;
+    private static final int TCPI_BYTES_RECEIVED = 128;
+
     private final Arena arena = Arena.ofConfined();
     private final Libc libc = new Libc(arena);
     private final MemorySegment buffer = arena.allocate(32 * 1024, 8);
@@ -38,7 +50,18 @@ public final class TcpConnections implements AutoCloseable {
             libc.socket(Linux.AF_NETLINK, Linux.SOCK_RAW | Linux.SOCK_CLOEXEC | Linux.SOCK_NONBLOCK, NETLINK_SOCK_DIAG);
 
     /** A connection, by its address family and its {@code inet_diag_sockid}. */
-    private record Found(int family, ByteBuffer id) {}
+    private record Found(int family, ByteBuffer id) {
+        /** The JDK turns an IPv4-mapped address into an IPv4 one. */
+        InetAddress remote() {
+            byte[] address = new byte[family == Linux.AF_INET ? 4 : 16];
+            id.get(20, address);
+            try {
+                return InetAddress.getByAddress(address);
+            } catch (UnknownHostException e) {
+                throw new AssertionError("both lengths are valid", e);
+            }
+        }
+    }
 
     private TcpConnections() {}
 
@@ -79,6 +102,31 @@ public final class TcpConnections implements AutoCloseable {
         }
     }
 
+    /** For each host that has sent data on a connection to its port: how long ago it last did. Fails as {@link #stalledTo} does. */
+    public static Map<InetAddress, Duration> silencesTo(int port) {
+        Map<InetAddress, Duration> silences = new HashMap<>();
+        try (TcpConnections sockets = new TcpConnections()) {
+            sockets.list(0, port, (found, socket) -> {
+                ByteBuffer info = tcpInfo(socket);
+                if (info.limit() >= TCPI_BYTES_RECEIVED + Long.BYTES && info.getLong(TCPI_BYTES_RECEIVED) > 0) {
+                    Duration age = Duration.ofMillis(Integer.toUnsignedLong(info.getInt(TCPI_LAST_DATA_RECV)));
+                    silences.merge(found.remote(), age, BinaryOperator.minBy(Comparator.naturalOrder()));
+                }
+            });
+        }
+        return silences;
+    }
+
+    /** Empty if the kernel sent none. */
+    private static ByteBuffer tcpInfo(ByteBuffer socket) {
+        for (int at = ATTRIBUTES; at + 4 <= socket.limit(); at += NetlinkCodec.align(socket.getShort(at))) {
+            if (socket.getShort(at + 2) == INET_DIAG_INFO) {
+                return socket.slice(at + 4, socket.getShort(at) - 4).order(ByteOrder.nativeOrder());
+            }
+        }
+        return ByteBuffer.allocate(0);
+    }
+
     private int reset(List<Found> connections) {
         int count = 0;
         for (Found found : connections) {
@@ -98,36 +146,31 @@ public final class TcpConnections implements AutoCloseable {
 
     /** A port of 0 matches all. */
     private List<Found> find(int localPort, InetSocketAddress remote, int retransmissions) {
-        // The kernel filters by port, but not by address.
+        List<Found> all = new ArrayList<>();
+        list(localPort, remote.getPort(), (found, socket) -> {
+            // inet_diag_msg: family, state, timer (1: retransmit), retransmissions, id.
+            int retransmitted = socket.get(2) == 1 ? Byte.toUnsignedInt(socket.get(3)) : 0;
+            if (retransmitted >= retransmissions && found.remote().equals(remote.getAddress())) {
+                all.add(found);
+            }
+        });
+        return all;
+    }
+
+    /** The kernel filters by port, but not by address. */
+    private void list(int localPort, int remotePort, BiConsumer<Found, ByteBuffer> each) {
         byte[] filter = ByteBuffer.allocate(ID_BYTES)
                 .putShort((short) localPort)
-                .putShort((short) remote.getPort())
+                .putShort((short) remotePort)
                 .array();
-        List<Found> found = new ArrayList<>();
         // A socket that listens on all addresses has IPv4 peers in IPv6's list.
         for (int family : List.of(Linux.AF_INET, Linux.AF_INET6)) {
             int result = exchange(SOCK_DIAG_BY_FAMILY, NetlinkCodec.NLM_F_DUMP, family, filter, socket -> {
-                // inet_diag_msg: family, state, timer (1: retransmit), retransmissions, id with the remote address at
-                // 20.
-                int retransmitted = socket.get(2) == 1 ? Byte.toUnsignedInt(socket.get(3)) : 0;
                 byte[] id = new byte[ID_BYTES];
                 socket.get(4, id);
-                if (retransmitted >= retransmissions
-                        && remoteAddress(family, id).equals(remote.getAddress())) {
-                    found.add(new Found(family, ByteBuffer.wrap(id)));
-                }
+                each.accept(new Found(family, ByteBuffer.wrap(id)), socket.order(ByteOrder.nativeOrder()));
             });
             SystemCallException.check("the kernel does not list connections", result);
-        }
-        return found;
-    }
-
-    /** The JDK turns an IPv4-mapped address into an IPv4 one. */
-    private static InetAddress remoteAddress(int family, byte[] id) {
-        try {
-            return InetAddress.getByAddress(Arrays.copyOfRange(id, 20, family == Linux.AF_INET ? 24 : 36));
-        } catch (UnknownHostException e) {
-            throw new AssertionError("both lengths are valid", e);
         }
     }
 
@@ -140,7 +183,8 @@ public final class TcpConnections implements AutoCloseable {
         NetlinkCodec.header(bytes, type, NetlinkCodec.NLM_F_REQUEST | flags, 1);
         bytes.put((byte) family)
                 .put(IPPROTO_TCP)
-                .putShort((short) 0)
+                .put((byte) (1 << (INET_DIAG_INFO - 1)))
+                .put((byte) 0)
                 .putInt(ESTABLISHED_OR_CLOSE_WAIT)
                 .put(id);
         NetlinkCodec.finish(bytes, 0);

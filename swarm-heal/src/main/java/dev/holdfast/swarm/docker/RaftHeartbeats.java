@@ -1,0 +1,80 @@
+package dev.holdfast.swarm.docker;
+
+import dev.holdfast.swarm.cluster.Endpoint;
+import dev.holdfast.swarm.cluster.Manager;
+import dev.holdfast.swarm.cluster.SwarmNode;
+import java.time.Duration;
+import java.util.Collection;
+import java.util.List;
+import java.util.Objects;
+import java.util.function.IntFunction;
+import java.util.function.LongSupplier;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Checks an engine that says that it leads. While its disk hangs, raft can't step down, and the engine answers from memory long after the others
+ * have elected a new leader. A real leader hears the other managers each second, and the kernel knows when each connection last got data.
+ */
+public final class RaftHeartbeats {
+    /** A working leader steps down after 10 to 20 s without a quorum. */
+    private static final Duration LOST = Duration.ofSeconds(15);
+
+    private static final Duration FRESH = Duration.ofSeconds(3);
+
+    /** Longer than {@link #FRESH}, so that the handshake of a new connection is not enough. */
+    private static final Duration BACK = Duration.ofSeconds(5);
+
+    static final String STUCK = "the engine says that it leads, but it does not hear a quorum; its disk may hang";
+
+    private final IntFunction<Collection<Duration>> silences;
+    private final LongSupplier nanos;
+
+    /** False as long as no connection was found: the engine may be in another network namespace. */
+    private boolean visible;
+
+    private @Nullable Long heardNanos;
+    private @Nullable Long freshSince;
+    private boolean stuck;
+
+    /** @param silences for each host to whose port this host is connected: how long ago it last sent data */
+    public RaftHeartbeats(IntFunction<Collection<Duration>> silences, LongSupplier nanos) {
+        this.silences = silences;
+        this.nanos = nanos;
+    }
+
+    /** {@return a check that believes the engine} */
+    static RaftHeartbeats unchecked() {
+        return new RaftHeartbeats(_ -> List.of(), System::nanoTime);
+    }
+
+    /** {@return whether this node is listed as the leader, although it does not hear a quorum} */
+    synchronized boolean isStuck(String nodeId, List<SwarmNode> nodes) {
+        List<Manager> managers =
+                nodes.stream().map(SwarmNode::manager).filter(Objects::nonNull).toList();
+        long now = nanos.getAsLong();
+        int needed = managers.size() / 2;
+        if (needed == 0
+                || managers.stream().noneMatch(one -> one.leader() && one.id().equals(nodeId))) {
+            heardNanos = now;
+            stuck = false;
+            return false;
+        }
+        List<Duration> ages = managers.stream()
+                .map(one -> one.endpoint() == null
+                        ? Endpoint.SWARM_PORT
+                        : one.endpoint().port())
+                .distinct()
+                .flatMap(port -> silences.apply(port).stream())
+                .sorted()
+                .toList();
+        visible |= !ages.isEmpty();
+        Duration age = ages.size() < needed ? LOST : ages.get(needed - 1);
+        long heard = now - age.toNanos();
+        heardNanos = heardNanos == null || heard - heardNanos > 0 ? heard : heardNanos;
+        freshSince = age.compareTo(FRESH) < 0 ? Objects.requireNonNullElse(freshSince, now) : null;
+        stuck = stuck
+                ? freshSince == null || now - freshSince < BACK.toNanos()
+                : visible && now - heardNanos >= LOST.toNanos();
+        return stuck;
+    }
+}
