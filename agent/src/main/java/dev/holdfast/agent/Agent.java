@@ -99,7 +99,7 @@ public final class Agent {
     private final VrrpEngineApi engine;
     private final SwarmSupervisor swarm;
     private final PeerChannelWiring peers;
-    private final LatestSwarmSnapshot swarmPolls = new LatestSwarmSnapshot(this::isLeaderSeenElsewhere);
+    private final LatestSwarmSnapshot swarmPolls = new LatestSwarmSnapshot(this::canLeaveHealingToOthers);
     private final StatusViews views;
     private final FirewallProbes probes;
     private final HttpGoodbyes goodbyes = new HttpGoodbyes(this::managers, System::nanoTime);
@@ -423,8 +423,8 @@ public final class Agent {
         CompletableFuture<Void> _ = engine.stop();
     }
 
-    private boolean isLeaderSeenElsewhere() {
-        return swarm.healer().filter(SwarmHealer::isLeaderSeenElsewhere).isPresent();
+    private boolean canLeaveHealingToOthers() {
+        return swarm.healer().filter(SwarmHealer::canLeaveHealingToOthers).isPresent();
     }
 
     private List<Manager> managers() {

@@ -114,13 +114,14 @@ final class SwarmSupervisor implements AutoCloseable {
         if (wanted.enabled()) {
             AtomicReference<SwarmHealer> made = new AtomicReference<>();
             Journal journal = new Journal(StateFolder.in(stateDir), HealClock.system());
-            Supplier<String> nodeId = () -> Optional.ofNullable(made.get())
-                    .map(one -> one.status().nodeId())
-                    .orElse("");
+            Supplier<Optional<SwarmHealer>> later = () -> Optional.ofNullable(made.get());
             RaftHeartbeats heartbeats = new RaftHeartbeats(SwarmSupervisor::silences, System::nanoTime);
             OnceKeeper guardian = new OnceKeeper(
-                    new DockerOnceEngine(wanted.dockerHost(), nodeId, heartbeats),
-                    nodeId,
+                    new DockerOnceEngine(
+                            wanted.dockerHost(),
+                            () -> later.get().map(SwarmHealer::lastNodeId).orElse(""),
+                            heartbeats),
+                    () -> later.get().map(one -> one.status().nodeId()).orElse(""),
                     peers.get(),
                     journal.folder());
             once = guardian;
@@ -131,9 +132,7 @@ final class SwarmSupervisor implements AutoCloseable {
                     new KeeperDependencies(
                             new DockerSwarmAdministration(wanted.dockerHost(), engine, journal.folder()),
                             peers.get(),
-                            () -> Optional.ofNullable(made.get())
-                                    .map(SwarmHealer::stateVersion)
-                                    .orElse(StateVersion.NONE),
+                            () -> later.get().map(SwarmHealer::stateVersion).orElse(StateVersion.NONE),
                             new TcpManagerProbe(),
                             LocalAddresses.ofThisHost(),
                             HealClock.system()),

@@ -87,22 +87,25 @@ final class BrokenNodeWatcher {
         Manager self =
                 managers.stream().filter(m -> m.id().equals(id)).findFirst().orElse(null);
         List<Manager> others = managers.stream().filter(m -> !m.id().equals(id)).toList();
-        ForceAttempts.Call last = attempts.last();
         return new BrokenNodeDiagnosis.Known(
                 self,
                 others,
                 leading(seen),
                 moved(seen, self, vips),
                 backup.missing(seen),
-                last != null
-                        && last.result() == ForceResult.FAILURE
-                        && last.atNanos() - engine.leaderlessSince() >= 0
-                        && (seen.state() == SwarmState.INACTIVE
-                                // Otherwise somebody made it leave.
-                                ? ports.gateway().lastIndex() > 0
-                                : seen.observedNanos() - engine.stateSince() >= SETTLED.toNanos()),
-                seen.state() == SwarmState.NO_LEADER && ports.gateway().freeBytes() < RAFT_FILE_BYTES,
+                wasForcedInVain(seen, attempts.last()),
+                ports.gateway().freeBytes() < RAFT_FILE_BYTES,
                 engine.dataFolder());
+    }
+
+    private boolean wasForcedInVain(SwarmSnapshot seen, ForceAttempts.@Nullable Call last) {
+        if (last == null || last.result() != ForceResult.FAILURE || last.atNanos() - engine.leaderlessSince() < 0) {
+            return false;
+        }
+        // A node in no Swarm whose copy is gone has left on purpose.
+        return seen.state() == SwarmState.INACTIVE
+                ? ports.gateway().lastIndex() > 0
+                : seen.observedNanos() - engine.stateSince() >= SETTLED.toNanos();
     }
 
     private BrokenNodeDiagnosis.@Nullable Moved moved(

@@ -19,7 +19,7 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Records decisions and actions in the journal, the log and the counters, and notifies the listener.  Healer thread only.
+ * Records decisions and actions in the journal, the log and the counters, and notifies the listener. Healer thread only.
  */
 final class HealRecorder {
 

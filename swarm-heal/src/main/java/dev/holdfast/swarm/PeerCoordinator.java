@@ -87,15 +87,21 @@ final class PeerCoordinator {
                 .noneMatch(report -> report.lineage().compareTo(versions.stateVersion()) >= 0);
     }
 
-    /** {@return whether another agent sees a leader of this cluster} Asks over HTTP too, for two seconds at most; from any thread. */
-    boolean isLeaderSeenElsewhere() {
+    /**
+     * {@return whether the Swarm does not need this host as MASTER} Another agent sees a leader, or is MASTER and can heal. Asks over HTTP too, for two
+     * seconds at most; from any thread.
+     *
+     * @param master whether this host is MASTER; two of them must not give way to each other
+     */
+    boolean canLeaveHealingToOthers(boolean master) {
         SwarmHealer.Poll poll = engine.latest();
-        Predicate<AgentReport> sees = report ->
-                report.state() == SwarmState.HAS_LEADER && report.clusterId().equals(versions.clusterId());
-        return heardWithin(PRESENT).stream().anyMatch(sees)
+        Predicate<AgentReport> copes = report -> report.clusterId().equals(versions.clusterId())
+                && (report.state() == SwarmState.HAS_LEADER
+                        || (!master && report.mayHeal() && report.runsWithoutLeader()));
+        return heardWithin(PRESENT).stream().anyMatch(copes)
                 || (poll != null
                         && ports.statuses().ask(poll.snapshot().managers()).stream()
-                                .anyMatch(sees));
+                                .anyMatch(copes));
     }
 
     /** Drops the reports of the other agents. */

@@ -484,9 +484,14 @@ public final class SwarmHealer implements AutoCloseable {
         return engine.latest();
     }
 
-    /** {@return whether another agent sees a leader of this cluster} Blocks for two seconds at most. */
-    public boolean isLeaderSeenElsewhere() {
-        return peers.isLeaderSeenElsewhere();
+    /** {@return whether another agent sees a leader, or is MASTER and can heal} Blocks for two seconds at most. */
+    public boolean canLeaveHealingToOthers() {
+        return peers.canLeaveHealingToOthers(term != null);
+    }
+
+    /** {@return this node's id, also while the engine does not say it; empty if it is in no Swarm} */
+    public String lastNodeId() {
+        return versions.nodeId();
     }
 
     /** {@return how new this node's copy of the cluster is, for the others} */

@@ -15,6 +15,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Set;
+import java.util.function.BooleanSupplier;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -164,6 +165,25 @@ class PeersHealTest {
         if (forces == 0) {
             assertThat(agents.rig(1).healer.status().plan().explanation()).contains("agent2", "start Docker there");
         }
+    }
+
+    @Test
+    void aHostNeedNotBeMasterWhileAnotherIsOrSeesALeader() {
+        Agents agents = agents(5, HealMode.GUARDED);
+        BooleanSupplier first = agents.rig(1).healer::canLeaveHealingToOthers;
+        BooleanSupplier second = agents.rig(2).healer::canLeaveHealingToOthers;
+        agents.shows(1, Swarms.noLeader(5));
+        agents.runSeconds(12);
+        assertThat(first.getAsBoolean()).as("the others see a leader").isTrue();
+        agents.allShow(Swarms.noLeader(5));
+        agents.runSeconds(12);
+        assertThat(first.getAsBoolean()).as("the only MASTER").isFalse();
+        assertThat(second.getAsBoolean()).as("a BACKUP").isTrue();
+        agents.rig(2).master();
+        agents.runSeconds(2);
+        assertThat(first.getAsBoolean() || second.getAsBoolean())
+                .as("two MASTERs")
+                .isFalse();
     }
 
     @Test

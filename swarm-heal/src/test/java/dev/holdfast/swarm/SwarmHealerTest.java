@@ -415,6 +415,8 @@ class SwarmHealerTest {
     void aFullDiskBlocksAForceUntilThereIsRoom() {
         Rig rig = new Rig(stateDir);
         rig.freeBytes = 1 << 20;
+        rig.runSeconds(10);
+        assertThat(rig.healer.status().diagnosis()).as("also with a leader").isNotNull();
         rig.engine = () -> Swarms.noLeader(2);
         rig.master();
         rig.runSeconds(3600);

@@ -194,6 +194,8 @@ public final class ClusterProblems {
         }
         boolean advertises = all.at("/agents/0/status/instances")
                 .valueStream()
+                // A host without a link still knows the last MASTER.
+                .filter(instance -> !instance.path("state").asText().equals("FAULT"))
                 .anyMatch(instance -> instance.at("/master/address").equals(agent.path("address")));
         return advertises
                 ? "it is MASTER, but it runs keepalived, or a firewall blocks its port 9651"

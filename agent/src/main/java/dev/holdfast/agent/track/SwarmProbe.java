@@ -24,7 +24,8 @@ import org.jspecify.annotations.Nullable;
  *
  * <p><b>It never blocks healing.</b> Only a MASTER heals, so the effects of a lost quorum must not put all hosts into
  * FAULT. Examples are a node that the last leader marked as down, and a port whose service can't be moved. So while the
- * engine reports no leader, only Docker itself can cause a fault, and earlier failures no longer count. But if another agent sees a leader, nothing needs healing, and the ports count. Bootstrap also
+ * engine reports no leader, only Docker itself can cause a fault, and earlier failures no longer count. But the ports count if another agent sees a leader, or is MASTER
+ * and can heal. Bootstrap also
  * needs a MASTER, so a host that waits for its first Swarm is healthy.
  *
  * <p><b>An unknown state changes nothing.</b> Examples are an election, a starting manager, and a socket that this
@@ -106,7 +107,7 @@ final class SwarmProbe implements Probe {
                         ? bad("the Swarm has no leader")
                         : ports(tracking, answers, "no leader")
                                 .filter(result -> !result.success()
-                                        && poll.leaderElsewhere().getAsBoolean())
+                                        && poll.othersCanHeal().getAsBoolean())
                                 .or(() -> good("no leader: only Docker itself counts"));
             case WORKER ->
                 tracking.require().contains(Condition.MANAGER)

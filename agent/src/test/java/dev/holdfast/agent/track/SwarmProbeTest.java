@@ -128,7 +128,7 @@ class SwarmProbeTest {
     /** A host that returns after a heal has no leader for a minute, and runs no task yet. */
     @ParameterizedTest
     @CsvSource({"true, false, ill", "true, true, well", "false, false, well"})
-    void aClosedPortCountsWithoutALeaderIfAnotherAgentSeesOne(boolean elsewhere, boolean open, String wanted) {
+    void aClosedPortCountsWithoutALeaderIfOthersCanHeal(boolean elsewhere, boolean open, String wanted) {
         var poll = new LatestSwarmSnapshot.Poll(poll(1, SwarmState.NO_LEADER, null), false, () -> elsewhere);
         assertThat(verdict(SwarmProbe.health(poll, tracking(Set.of(Condition.DOCKER), 0, 0, 80), _ -> open)))
                 .isEqualTo(wanted);

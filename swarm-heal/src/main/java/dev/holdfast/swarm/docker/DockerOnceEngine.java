@@ -129,8 +129,8 @@ public final class DockerOnceEngine implements OnceEngine {
 
     /** Any answer may come from the memory of a leader that the others have replaced. */
     private boolean isBelievable() {
-        List<SwarmNode> managers = value(api.get("/nodes", DockerSwarmGateway::nodes));
-        return managers != null && !heartbeats.isStuck(ownNodeId.get(), managers);
+        List<SwarmNode> nodes = value(api.get("/nodes", DockerSwarmGateway::nodes));
+        return nodes != null && !heartbeats.isStuck(ownNodeId.get(), nodes);
     }
 
     /** @param changed by the leader's clock, as all times here */

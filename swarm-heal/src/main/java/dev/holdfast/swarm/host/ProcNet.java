@@ -28,10 +28,10 @@ public final class ProcNet {
         return table.lines().map(line -> line.strip().split("\\s+", -1)).filter(row -> row.length >= columns);
     }
 
-    /** {@return whether a program of this host listens on a TCP port} */
-    public static boolean isListening(int port) {
+    /** {@return whether a socket of the tables {@code tcp} and {@code tcp6} listens on that port} */
+    public static boolean isListening(String sockets, int port) {
         // Columns: number, local address, remote address, state (0A is listening).
-        return rows(read("tcp", "tcp6"), 4).anyMatch(c -> c[1].endsWith(":%04X".formatted(port)) && c[3].equals("0A"));
+        return rows(sockets, 4).anyMatch(c -> c[1].endsWith(":%04X".formatted(port)) && c[3].equals("0A"));
     }
 
     /** {@return the counters of received ICMP "destination unreachable" messages, of both families} */

@@ -52,7 +52,7 @@ public interface StateFolder {
     /** Replaces a file, or makes it. */
     void replace(String name, byte[] content) throws IOException;
 
-    /** Appends a line, on a line of its own even if the last one is torn.  */
+    /** Appends a line, on a line of its own even if the last one is torn. */
     void append(String name, String line) throws IOException;
 
     /** {@return how long a file is, bytes; 0 if there is none} */

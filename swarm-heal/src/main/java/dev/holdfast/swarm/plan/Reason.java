@@ -54,7 +54,7 @@ public enum Reason implements LabelledEnum {
     COPY_DAMAGED("this node's copy of the swarm is damaged, or comes from an old backup"),
     /** A manager that was restored from a backup, while the others are away. */
     COPY_OLD("this node's copy of the swarm is older than what this agent has seen: it comes from a backup"),
-    DISK_FULL("Docker's disk is full; a force would stop the services here and could not start them again"),
+    DISK_FULL("Docker's disk is full; until there is room, this host can't heal the swarm"),
     STALE_EVIDENCE("the data is too old"),
     AUTOLOCK("the swarm is autolocked; a force would fail and take the node out"),
     PEER_CHANNEL_MISSING("there is no channel between the agents"),

@@ -118,7 +118,8 @@ public interface ManagerProbe {
 
         @Override
         public boolean listensHere(Endpoint own) {
-            return ProcNet.isListening(own.port());
+            String sockets = ProcNet.read("tcp", "tcp6");
+            return sockets.isEmpty() ? answers(own) : ProcNet.isListening(sockets, own.port());
         }
 
         static boolean accepts(Endpoint endpoint, Duration timeout) {

@@ -100,6 +100,7 @@ public final class ServiceWatcher {
     private Map<String, String> told = Map.of();
     private Set<String> missing = Set.of();
     private List<String> notChecked = List.of();
+    private List<String> unreached = List.of();
     private boolean trying;
     private long eventNanos;
     private long nextNanos;
@@ -298,6 +299,7 @@ public final class ServiceWatcher {
         List<CheckResult> checks = ServiceCheck.run(gateway, seen, list, probe, executor);
         tracker.enter(Set.of(CheckResult.Kind.values()), checks, list.services(), clock.nanos());
         reportNotChecked(checks);
+        reportUnreached();
         checkedAt = clock.now();
         checkedNanos = clock.nanos();
         Duration since = Duration.ofNanos(clock.nanos() - eventNanos);
@@ -342,6 +344,19 @@ public final class ServiceWatcher {
                 .distinct()
                 .toList();
         notChecked.stream().filter(text -> !before.contains(text)).forEach(text -> LOG.info("Swarm: {}", text));
+    }
+
+    /** Logs a check of names or ports when it fails for the second time in a row. */
+    private void reportUnreached() {
+        List<String> before = unreached;
+        unreached = tracker.faults().stream()
+                .filter(fault ->
+                        !SWARMS_OWN.contains(fault.check().kind()) && fault.seenNanos() - fault.sinceNanos() > 0)
+                .map(fault -> fault.check().text())
+                .toList();
+        unreached.stream()
+                .filter(text -> !before.contains(text))
+                .forEach(text -> LOG.warn("Swarm: not reached: {}", text));
     }
 
     /** Logs services that keep lacking tasks, and their recovery. */
