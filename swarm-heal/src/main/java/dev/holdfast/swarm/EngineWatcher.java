@@ -57,6 +57,7 @@ final class EngineWatcher {
     private KnownManagers known = KnownManagers.NONE;
     private boolean knownIsSaved = true;
     private boolean leaderSeen;
+    private boolean ledLast;
     private long leaderlessSince;
     private long waitingSince;
     private @Nullable Long pendingSince;
@@ -114,6 +115,7 @@ final class EngineWatcher {
         watchBoot(observation, seen);
         if (seen.state() == SwarmState.HAS_LEADER) {
             leaderSeen = true;
+            ledLast = seen.selfIsLeader();
             leaderlessSince = seen.observedNanos();
             waitingSince = leaderlessSince;
             remember(seen);
@@ -235,9 +237,10 @@ final class EngineWatcher {
     /** {@return whether the copy of a stopped engine only seems newer, because its agent polled later or this one has restarted} */
     boolean mayHaveCopyOf(AgentReport stopped) {
         Duration alone = Duration.ofNanos(clock.nanos() - leaderlessSince).minusMillis(stopped.stateMillis());
-        return leaderSeen
-                ? alone.compareTo(SAME_LOSS) <= 0
-                : ports.gateway().lastIndex() >= stopped.lineage().index();
+        // A node's version is the index of the entry before the one that changed it. A leader's log may end with
+        // entries that nobody else has.
+        return (leaderSeen && alone.compareTo(SAME_LOSS) <= 0)
+                || (!ledLast && ports.gateway().lastIndex() > stopped.lineage().index());
     }
 
     /** {@return where the engine keeps its data, also while it is down} */

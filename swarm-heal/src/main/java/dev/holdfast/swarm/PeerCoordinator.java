@@ -92,12 +92,13 @@ final class PeerCoordinator {
      * seconds at most; from any thread.
      *
      * @param master whether this host is MASTER; two of them must not give way to each other
+     * @param observes whether this host would not heal either; then any MASTER is as good
      */
-    boolean canLeaveHealingToOthers(boolean master) {
+    boolean canLeaveHealingToOthers(boolean master, boolean observes) {
         SwarmHealer.Poll poll = engine.latest();
         Predicate<AgentReport> copes = report -> report.clusterId().equals(versions.clusterId())
                 && (report.state() == SwarmState.HAS_LEADER
-                        || (!master && report.mayHeal() && report.runsWithoutLeader()));
+                        || (!master && (observes ? report.master() : report.mayHeal()) && report.runsWithoutLeader()));
         return heardWithin(PRESENT).stream().anyMatch(copes)
                 || (poll != null
                         && ports.statuses().ask(poll.snapshot().managers()).stream()

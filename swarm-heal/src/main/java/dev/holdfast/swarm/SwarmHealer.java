@@ -486,7 +486,7 @@ public final class SwarmHealer implements AutoCloseable {
 
     /** {@return whether another agent sees a leader, or is MASTER and can heal} Blocks for two seconds at most. */
     public boolean canLeaveHealingToOthers() {
-        return peers.canLeaveHealingToOthers(term != null);
+        return peers.canLeaveHealingToOthers(term != null, settings.mode() == HealMode.OBSERVE);
     }
 
     /** {@return this node's id, also while the engine does not say it; empty if it is in no Swarm} */

@@ -94,7 +94,7 @@ final class Agents {
                 seen.leader().map(Manager::id).orElse(""),
                 rig.healer.stateVersion(),
                 true,
-                null,
+                rig.healer.status().mode() == HealMode.OBSERVE,
                 null);
     }
 

@@ -296,7 +296,7 @@ final class HealerOnHost implements Agent, SwarmGateway, Peers, HealListener, He
 
     @Override
     public long lastIndex() {
-        return host.index();
+        return host.index() + 1;
     }
 
     private AgentReport report() {

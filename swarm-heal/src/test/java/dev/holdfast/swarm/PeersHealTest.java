@@ -179,6 +179,11 @@ class PeersHealTest {
         agents.runSeconds(12);
         assertThat(first.getAsBoolean()).as("the only MASTER").isFalse();
         assertThat(second.getAsBoolean()).as("a BACKUP").isTrue();
+        agents.rig(1).healer.setPolicy(HealMode.OBSERVE);
+        agents.runSeconds(2);
+        assertThat(second.getAsBoolean()).as("the MASTER would not heal").isFalse();
+        agents.rig(2).healer.setPolicy(HealMode.OBSERVE);
+        assertThat(second.getAsBoolean()).as("neither would").isTrue();
         agents.rig(2).master();
         agents.runSeconds(2);
         assertThat(first.getAsBoolean() || second.getAsBoolean())
@@ -186,8 +191,10 @@ class PeersHealTest {
                 .isFalse();
     }
 
-    @Test
-    void aHostThatHasJustBootedLeavesItToTheNewerCopy() {
+    /** The change that gave a node the version 50 is entry 51 of the log. */
+    @ParameterizedTest
+    @CsvSource({"0, 0", "50, 0", "51, 1"})
+    void aHostThatHasJustBootedLeavesItToTheNewerCopy(long lastIndex, int forces) {
         Agents agents = agents(3, HealMode.GUARDED);
         agents.shows(1, Swarms.down());
         agents.shows(2, hasLeader(3, 3, 50));
@@ -197,8 +204,9 @@ class PeersHealTest {
         agents.shows(1, Swarms.noLeader(3));
         agents.rig(1).newHealer(HealMode.GUARDED);
         agents.rig(1).master();
+        agents.rig(1).lastIndex = lastIndex;
         agents.runSeconds(3600);
-        assertThat(agents.forces()).isZero();
+        assertThat(agents.forces()).isEqualTo(forces);
     }
 
     @Test

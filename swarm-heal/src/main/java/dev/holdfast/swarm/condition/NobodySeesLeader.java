@@ -20,6 +20,7 @@ final class NobodySeesLeader implements Condition {
         String leaders = now.peers().reports().stream()
                 .filter(other -> other.state() == SwarmState.HAS_LEADER)
                 .map(AgentReport::agent)
+                .distinct()
                 .collect(Collectors.joining(", "));
         return leaders.isEmpty() ? null : new Plan.Refuse(Reason.PEER_SEES_LEADER, leaders);
     }

@@ -199,8 +199,7 @@ class KeepersRealEngineTest {
                     3, MaintenanceMode.OFF, Duration.ofMinutes(5), RejoinMode.AUTO, new Secret(key), false, false);
             try (Agent agent = agent(cluster.engine(1), 1, without, NoPeers.NONE)) {
                 awaitTask(agent, task -> task.reason().equals("no-key"));
-                assertThat(agent.keepers().status().repairs().get(Action.UNLOCK))
-                        .isEqualTo(Journal.Count.NONE);
+                assertThat(agent.keepers().status().repairs()).isEmpty();
                 agent.keepers().reconfigure(wrong, CONFIG);
                 awaitTask(agent, task -> task.reason().equals("backoff"));
                 assertThat(agent.keepers().status().repairs().get(Action.UNLOCK))
@@ -430,7 +429,7 @@ class KeepersRealEngineTest {
             try (Pair agents = pair(cluster, new StateVersion(1, 0), StateVersion.NONE)) {
                 Agent two = agents.two();
                 awaitTask(two, task -> task.reason().equals("inventory-unknown"));
-                assertThat(two.keepers().status().repairs()).containsEntry(Action.LEAVE, Journal.Count.NONE);
+                assertThat(two.keepers().status().repairs()).doesNotContainKey(Action.LEAVE);
                 two.keepers()
                         .reconfigure(
                                 new ManagersConfig(

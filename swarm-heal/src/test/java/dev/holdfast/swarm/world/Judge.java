@@ -240,8 +240,15 @@ final class Judge {
     /** A force would lose what a manager has whose engine only needs to be started. */
     private boolean knowsOfNewerCopy(Host host) {
         for (Host other : world.hosts) {
-            if (couldAsk(host, other) && !other.runs() && other.index() > host.index()) {
-                return true;
+            // Another MASTER may go first, and be the one that lacks it.
+            for (Host master : world.hosts) {
+                if (master.master
+                        && master.listens()
+                        && couldAsk(host, other)
+                        && !other.runs()
+                        && other.index() > master.index()) {
+                    return true;
+                }
             }
         }
         return false;
