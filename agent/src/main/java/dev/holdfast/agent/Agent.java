@@ -62,26 +62,26 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** A running agent: configuration, engine, trackers, hooks, HTTP, control socket and healing, tied together. */
+/** A running agent. Connects the configuration, VRRP engine, trackers, hooks, HTTP, control socket and healing. */
 public final class Agent {
     private static final Logger LOG = LoggerFactory.getLogger(Agent.class);
 
     /** The timeout for a request to the VRRP engine. */
-    private static final Duration ENGINE_LIMIT = Duration.ofSeconds(5);
+    private static final Duration ENGINE_TIMEOUT = Duration.ofSeconds(5);
 
-    /** The same at the start, when a small host is busy booting and no code has run yet. */
-    private static final Duration START_LIMIT = Duration.ofMinutes(1);
+    /** The timeout for such a request during the start. A small host may be busy booting, and the JVM is still cold. */
+    private static final Duration START_TIMEOUT = Duration.ofMinutes(1);
 
-    /** How long the hand-overs of a planned stop may take together; version 2 takes 3 s at most. */
-    private static final Duration LEAVE_LIMIT = Duration.ofSeconds(10);
+    /** How long the hand-overs of a planned stop may take together; VRRP version 2 takes 3 s at most. */
+    private static final Duration HANDOVER_TIMEOUT = Duration.ofSeconds(10);
 
     /** The agent counts as unhealthy if the engine does not report its status in this time. */
-    private static final Duration STATUS_LIMIT = Duration.ofSeconds(1);
+    private static final Duration STATUS_TIMEOUT = Duration.ofSeconds(1);
 
     /** How long all hooks together may run when the agent stops. */
-    private static final Duration LAST_HOOKS_LIMIT = Duration.ofSeconds(5);
+    private static final Duration STOP_HOOKS_TIMEOUT = Duration.ofSeconds(5);
 
-    private static final int REHEARSALS_TO_REMEMBER = 3;
+    private static final int REHEARSALS_TO_PAGE_IN = 3;
 
     /** Enough rehearsals for the JIT compiler to finish in the background. */
     private static final int REHEARSALS_UNTIL_COMPILED = 4 * VrrpEngine.REHEARSALS_TO_COMPILE;
@@ -103,7 +103,7 @@ public final class Agent {
     private final StatusViews views;
     private final FirewallProbes probes;
     private final HttpGoodbyes goodbyes = new HttpGoodbyes(this::managers, System::nanoTime);
-    private final StatusPageFeed cluster;
+    private final StatusPageFeed statusFeed;
     private final ServerSentEvents streams;
     private final Lazy<HttpPages> pages;
     private final AtomicLong reloads = new AtomicLong();
@@ -113,7 +113,7 @@ public final class Agent {
             new AgentStatus.Configuration("", List.of(), Optional.empty());
     private volatile boolean applied;
     private volatile @Nullable StateFile stateFile;
-    private volatile Runnable whenChanged = () -> {};
+    private volatile Runnable changeListener = () -> {};
     private @Nullable FolderLock stateLock;
     private @Nullable ControlServer control;
     private volatile @Nullable HttpApi http;
@@ -130,11 +130,11 @@ public final class Agent {
         this.stateDir = stateDir;
         this.probes = new FirewallProbes(() -> this.config, swarmPolls::latest);
         this.views = new StatusViews(this::status, () -> this.config, swarmPolls, stateDir);
-        this.cluster = new StatusPageFeed(views);
-        this.streams = new ServerSentEvents(cluster);
+        this.statusFeed = new StatusPageFeed(views);
+        this.streams = new ServerSentEvents(statusFeed);
         this.pages =
-                new Lazy<>(() -> new HttpPages(views, cluster, probes, goodbyes, () -> this.config, () -> applied));
-        this.trackers = new Trackers(this::tracked, swarmPolls);
+                new Lazy<>(() -> new HttpPages(views, statusFeed, probes, goodbyes, () -> this.config, () -> applied));
+        this.trackers = new Trackers(this::onPriorityChanged, swarmPolls);
         this.transitions = new TransitionLog(timeline, mastership, trackers, this::publish);
         this.priorityChanges = new PriorityLog(transitions::state, events::publish);
         this.engine = engines.apply(transitions);
@@ -168,7 +168,7 @@ public final class Agent {
      * Starts an agent.
      *
      * @param runDir where control socket and state go; created if missing
-     * @param stateDir for what healing must remember
+     * @param stateDir where healing stores its state
      * @throws ConfigException if the configuration can't be used
      * @throws RunFailure if the run-dir can't be used, another agent has it or the state-dir, or the engine can't
      *     run here
@@ -181,22 +181,22 @@ public final class Agent {
             ConfigSupplier source, Path runDir, Path stateDir, Function<EngineListener, VrrpEngineApi> engines)
             throws ConfigException, RunFailure {
         LoadedConfig loaded = source.load();
-        log(loaded.warnings());
-        RunDir taken;
+        logWarnings(loaded.warnings());
+        RunDir lockedRunDir;
         try {
-            taken = RunDir.take(runDir);
+            lockedRunDir = RunDir.take(runDir);
         } catch (IOException e) {
             throw new RunFailure(String.valueOf(e.getMessage()));
         }
         @Nullable Agent agent = null;
         try {
-            agent = new Agent(source, loaded.config(), taken, stateDir, engines);
+            agent = new Agent(source, loaded.config(), lockedRunDir, stateDir, engines);
             agent.open();
             agent.checkHost(loaded);
             return agent;
         } catch (EngineException | IllegalArgumentException | IOException e) {
             if (agent == null) {
-                giveBack(taken);
+                releaseLock(lockedRunDir);
             } else {
                 agent.stop();
             }
@@ -217,13 +217,13 @@ public final class Agent {
                 runDir.path(),
                 () -> StateFile.lines(
                         config.vrrp(), transitions::state, transitions::priority, transitions::groupState));
-        schedule(config.vrrp().realTime());
+        applyRealTime(config.vrrp().realTime());
         var _ = engine.limitAnnouncements(config.vrrp().announcementsPerSecond());
         boolean rehearsesFirst = config.vrrp().isBusy();
         if (rehearsesFirst) {
             engine.rehearse(REHEARSALS_UNTIL_COMPILED);
         }
-        await(engine.apply(config.vrrp().engineSpec()), START_LIMIT);
+        await(engine.apply(config.vrrp().engineSpec()), START_TIMEOUT);
         applied = true;
         if (!rehearsesFirst) {
             // Runs in parallel with the rest of the start, which takes longer.
@@ -238,7 +238,7 @@ public final class Agent {
         control = ControlServer.open(
                 runDir,
                 ControlCommands.handlers(
-                        views, () -> config, engine, swarm, swarmPolls, peers, probes, this::handedOver));
+                        views, () -> config, engine, swarm, swarmPolls, peers, probes, this::onHandedOver));
         http = new HttpApi(config.http().listen(), pages.get(), streams);
         // Last: the Docker client is the largest part to load, and the addresses must not wait for it.
         applySwarmAndPeers(config);
@@ -253,16 +253,15 @@ public final class Agent {
     }
 
     /** A refusal is only a warning: VRRP works without real-time scheduling unless all CPUs are busy. */
-    private void schedule(boolean realTime) {
+    private void applyRealTime(boolean realTime) {
         // An event loop is an ordinary thread at first.
         if (realTime || applied) {
-            // Before the first advert: on a busy host, a garbage collection without it stopped the event loop for 150
-            // ms.
+            // Before the first advert: on a busy host, a garbage collection without real-time scheduling stopped the event loop for 150 ms.
             await(
                     engine.realTime(realTime)
                             .thenAccept(refused -> refused.ifPresent(reason ->
                                     LOG.warn("{} (to turn this off, set holdfast.vrrp.real-time = false)", reason))),
-                    START_LIMIT);
+                    START_TIMEOUT);
         }
     }
 
@@ -271,11 +270,11 @@ public final class Agent {
         String file = loaded.positions().file();
         configuration = new AgentStatus.Configuration(file, loaded.warnings(), Optional.empty());
         Thread.ofPlatform().daemon().name("host-checks").start(() -> {
-            List<ConfigWarning> ofHost = ConfigHostChecks.lasting(loaded, Host.ofThisHost());
-            ofHost.forEach(warning -> LOG.warn("{}", warning.message()));
+            List<ConfigWarning> hostWarnings = ConfigHostChecks.permanentWarnings(loaded, Host.ofThisHost());
+            hostWarnings.forEach(warning -> LOG.warn("{}", warning.message()));
             configuration = new AgentStatus.Configuration(
                     file,
-                    Stream.concat(loaded.warnings().stream(), ofHost.stream()).toList(),
+                    Stream.concat(loaded.warnings().stream(), hostWarnings.stream()).toList(),
                     configuration.refused());
         });
     }
@@ -297,7 +296,7 @@ public final class Agent {
 
     /** Loads the code for a take-over into memory. Blocks for some milliseconds. */
     void rehearse() {
-        engine.rehearse(REHEARSALS_TO_REMEMBER);
+        engine.rehearse(REHEARSALS_TO_PAGE_IN);
     }
 
     /** Reads the configuration again and applies it. If it is invalid, logs all faults and changes nothing. */
@@ -306,8 +305,8 @@ public final class Agent {
         try {
             loaded = source.load();
         } catch (ConfigException e) {
-            refused(e.faults().getFirst().message());
-            log(e.warnings());
+            recordRefusedReload(e.faults().getFirst().message());
+            logWarnings(e.warnings());
             for (ConfigFault fault : e.faults()) {
                 LOG.error(AsyncLogAppender.ALWAYS, "{}", fault.message());
             }
@@ -317,7 +316,7 @@ public final class Agent {
             return;
         }
         HoldfastConfig next = loaded.config();
-        log(loaded.warnings());
+        logWarnings(loaded.warnings());
         try {
             lockState(next);
         } catch (IOException e) {
@@ -327,7 +326,7 @@ public final class Agent {
         // Removed instances still run their stop hooks, new ones already have theirs.
         notifier.addHooks(NotifyHooks.bySubject(next));
         try {
-            await(engine.apply(next.vrrp().engineSpec()), ENGINE_LIMIT);
+            await(engine.apply(next.vrrp().engineSpec()), ENGINE_TIMEOUT);
         } catch (IllegalArgumentException | EngineException e) {
             notifier.replaceHooks(NotifyHooks.bySubject(config));
             refuseReload(e);
@@ -336,7 +335,7 @@ public final class Agent {
         HoldfastConfig before = config;
         config = next;
         if (before.vrrp().realTime() != next.vrrp().realTime()) {
-            schedule(next.vrrp().realTime());
+            applyRealTime(next.vrrp().realTime());
         }
         var _ = engine.limitAnnouncements(next.vrrp().announcementsPerSecond());
         trackers.apply(next.vrrp());
@@ -354,19 +353,19 @@ public final class Agent {
                 "Configuration reloaded, instances: {}", next.vrrp().instances().size());
     }
 
-    private static void log(List<ConfigWarning> warnings) {
+    private static void logWarnings(List<ConfigWarning> warnings) {
         for (ConfigWarning warning : warnings) {
             LOG.warn(AsyncLogAppender.ALWAYS, "{}", warning.message());
         }
     }
 
-    private void refused(String why) {
+    private void recordRefusedReload(String why) {
         reloadsRefused.incrementAndGet();
         configuration = new AgentStatus.Configuration(configuration.file(), configuration.warnings(), Optional.of(why));
     }
 
     private void refuseReload(Exception reason) {
-        refused(String.valueOf(reason.getMessage()));
+        recordRefusedReload(String.valueOf(reason.getMessage()));
         LOG.error("The new configuration can't be applied: {}: everything stays as it was", reason.getMessage());
     }
 
@@ -382,15 +381,15 @@ public final class Agent {
         swarm.close();
         peers.close();
         try {
-            await(engine.leave(LEAVE_LIMIT), LEAVE_LIMIT.plus(ENGINE_LIMIT));
+            await(engine.leave(HANDOVER_TIMEOUT), HANDOVER_TIMEOUT.plus(ENGINE_TIMEOUT));
         } catch (EngineException e) {
             LOG.error("The engine did not stop cleanly: {}", e.getMessage());
         }
         applied = false;
         views.close();
-        sayGoodbye(HttpGoodbyes.SHUTDOWN, managers);
+        sendGoodbye(HttpGoodbyes.SHUTDOWN, managers);
         try {
-            notifier.close(LAST_HOOKS_LIMIT);
+            notifier.close(STOP_HOOKS_TIMEOUT);
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
         }
@@ -400,7 +399,7 @@ public final class Agent {
         } catch (IOException e) {
             LOG.warn("The event socket can't be removed: {}", RunDir.reason(e));
         }
-        cluster.close();
+        statusFeed.close();
         if (http != null) {
             http.close();
         }
@@ -410,15 +409,15 @@ public final class Agent {
         if (stateFile != null) {
             stateFile.close();
         }
-        giveBack(runDir);
+        releaseLock(runDir);
         if (stateLock != null) {
-            giveBack(stateLock);
+            releaseLock(stateLock);
         }
         LOG.info("Gone");
     }
 
     /** Makes a running {@link #stop} release the addresses at once, even if no host takes over. */
-    public void hurry() {
+    public void skipHandOver() {
         LOG.info("Not waiting for a successor any longer");
         CompletableFuture<Void> _ = engine.stop();
     }
@@ -431,15 +430,15 @@ public final class Agent {
         return swarm.status().map(HealStatus::managers).orElse(List.of());
     }
 
-    private void handedOver() {
+    private void onHandedOver() {
         peers.announceHandOver();
-        sayGoodbye(HttpGoodbyes.HANDOVER, managers());
+        sendGoodbye(HttpGoodbyes.HANDOVER, managers());
     }
 
-    /** The channel has its own goodbye. */
-    private void sayGoodbye(String kind, List<Manager> managers) {
+    /** Sends the goodbye over HTTP. Does nothing if the channel is on, because the channel sends its own. */
+    private void sendGoodbye(String kind, List<Manager> managers) {
         if (!config.peers().isOn() && managers.size() > 1) {
-            HttpGoodbyes.say(kind, managers, config.http().listen().getPort());
+            HttpGoodbyes.send(kind, managers, config.http().listen().getPort());
         }
     }
 
@@ -457,12 +456,12 @@ public final class Agent {
                     config.node(),
                     HoldfastVersion.current(),
                     configuration,
-                    instances.get(STATUS_LIMIT.toMillis(), TimeUnit.MILLISECONDS).stream()
+                    instances.get(STATUS_TIMEOUT.toMillis(), TimeUnit.MILLISECONDS).stream()
                             .map(vrrp -> new AgentStatus.Instance(
                                     vrrp, trackers.contributions(vrrp.spec().name())))
                             .toList(),
-                    all.get(STATUS_LIMIT.toMillis(), TimeUnit.MILLISECONDS),
-                    engine.rejectedByInterface().get(STATUS_LIMIT.toMillis(), TimeUnit.MILLISECONDS),
+                    all.get(STATUS_TIMEOUT.toMillis(), TimeUnit.MILLISECONDS),
+                    engine.rejectedByInterface().get(STATUS_TIMEOUT.toMillis(), TimeUnit.MILLISECONDS),
                     trackers.all(),
                     notifier.totals(),
                     swarm.status(),
@@ -493,24 +492,24 @@ public final class Agent {
     }
 
     /** Sets the listener for possible role changes. It may run on the event loop, so it must not block. */
-    void whenChanged(Runnable listener) {
-        whenChanged = listener;
+    void setChangeListener(Runnable listener) {
+        changeListener = listener;
     }
 
     private Peers otherAgents() {
         return peers.peers();
     }
 
-    /** On the event loop. */
+    /** Runs on the event loop. */
     private void publish(NotifyEvent transition) {
         notifier.transition(transition);
         events.publish(transition);
         stateMayHaveChanged();
     }
 
-    private void tracked(String instance, EffectivePriority now) {
+    private void onPriorityChanged(String instance, EffectivePriority now) {
         CompletableFuture<Void> _ = engine.track(instance, now);
-        priorityChanges.reckoned(config.vrrp(), instance, now.priority());
+        priorityChanges.update(config.vrrp(), instance, now.priority());
         stateMayHaveChanged();
     }
 
@@ -519,11 +518,11 @@ public final class Agent {
         if (file != null) {
             file.changed();
         }
-        whenChanged.run();
-        cluster.changed();
+        changeListener.run();
+        statusFeed.changed();
     }
 
-    private static void giveBack(Closeable folder) {
+    private static void releaseLock(Closeable folder) {
         try {
             folder.close();
         } catch (IOException e) {

@@ -25,14 +25,14 @@ import java.util.stream.Stream;
 /** Finds addresses where other agents may run. A wrong address does no harm, because each agent identifies itself. */
 final class AgentDiscovery {
     /** The maximum number of advert senders to ask. One host can advertise from any number of addresses. */
-    private static final int MOST_HEARD = 4;
+    private static final int MAX_ADVERT_SENDERS = 4;
 
     private final Supplier<Set<InetAddress>> local;
     private final Supplier<Optional<SwarmSnapshot>> swarm;
     private final Supplier<List<InetAddress>> configured;
 
     /**
-     * Gathers from several places.
+     * Takes the sources of addresses.
      *
      * @param local this host's addresses
      * @param swarm the latest snapshot of the Swarm
@@ -48,35 +48,34 @@ final class AgentDiscovery {
     }
 
     /**
-     * The configured agents, unicast peers, whoever was heard as MASTER, and the Swarm's nodes, each address once;
-     * neither this host's nor virtual ones.
+     * The addresses of the configured agents, unicast peers, known MASTERs and Swarm nodes, without duplicates, local or virtual addresses.
      *
-     * @param more further addresses; they come first, because an agent with several addresses is listed under the first
+     * @param extraAddresses further addresses; they come first, because an agent with several addresses is listed under the first
      *     one
      */
-    List<InetAddress> addresses(AgentStatus status, List<InetAddress> more) {
-        Set<InetAddress> addresses = new LinkedHashSet<>(more);
+    List<InetAddress> addresses(AgentStatus status, List<InetAddress> extraAddresses) {
+        Set<InetAddress> addresses = new LinkedHashSet<>(extraAddresses);
         addresses.addAll(configured.get());
-        status.instances().forEach(instance -> addresses.addAll(peers(instance)));
+        status.instances().forEach(instance -> addresses.addAll(unicastPeers(instance)));
         status.instances().stream()
                 .flatMap(instance -> instance.vrrp().masterAddress().stream())
                 .map(IpAddress::toInetAddress)
                 .distinct()
-                .limit(MOST_HEARD)
+                .limit(MAX_ADVERT_SENDERS)
                 .forEach(addresses::add);
-        swarm.get().ifPresent(seen -> addresses.addAll(nodes(seen)));
-        addresses.removeAll(virtual(status));
+        swarm.get().ifPresent(snapshot -> addresses.addAll(nodeAddresses(snapshot)));
+        addresses.removeAll(virtualAddresses(status));
         addresses.removeAll(local.get());
-        addresses.removeIf(AgentDiscovery::isForThisHostAlone);
+        addresses.removeIf(AgentDiscovery::isUnusableForPeers);
         return List.copyOf(addresses);
     }
 
-    /** The other nodes that the Swarm's leader hears now, with their host names. */
+    /** The other Swarm nodes that are ready, with their host names. */
     Map<InetAddress, String> swarmNodes() {
         Map<InetAddress, String> nodes = new HashMap<>();
         swarm.get()
-                .ifPresent(seen -> seen.nodes().stream()
-                        .filter(node -> node.isReady() && !node.id().equals(seen.nodeId()))
+                .ifPresent(snapshot -> snapshot.nodes().stream()
+                        .filter(node -> node.isReady() && !node.id().equals(snapshot.nodeId()))
                         .forEach(node -> address(node).ifPresent(address -> nodes.put(address, node.hostname()))));
         return nodes;
     }
@@ -84,31 +83,31 @@ final class AgentDiscovery {
     /** This host's addresses and the virtual addresses. */
     Set<InetAddress> local(AgentStatus status) {
         Set<InetAddress> all = new HashSet<>(local.get());
-        all.addAll(virtual(status));
+        all.addAll(virtualAddresses(status));
         return all;
     }
 
-    /** The addresses at which others may ask this agent: all that stay on this host. */
+    /** The addresses at which other agents can reach this one. Virtual addresses are left out, because they move. */
     List<InetAddress> own(AgentStatus status) {
-        Set<InetAddress> virtual = virtual(status);
+        Set<InetAddress> virtual = virtualAddresses(status);
         return local.get().stream()
-                .filter(address -> !virtual.contains(address) && !isForThisHostAlone(address))
+                .filter(address -> !virtual.contains(address) && !isUnusableForPeers(address))
                 .sorted(Comparator.comparing(InetAddress::getHostAddress))
                 .toList();
     }
 
-    /** Hosts whose adverts are refused, for example for a wrong password. They belong in the view too. */
+    /** Hosts whose adverts are refused, for example for a wrong password. The cluster status must list them too. */
     static List<InetAddress> refusedSenders(AgentStatus status) {
         return status.instances().stream()
                 .flatMap(instance -> instance.vrrp().refused().stream())
                 .filter(sender -> sender.reason() != RejectReason.FOREIGN_ROUTER)
                 .map(sender -> sender.host().toInetAddress())
                 .distinct()
-                .limit(MOST_HEARD)
+                .limit(MAX_ADVERT_SENDERS)
                 .toList();
     }
 
-    private static Set<InetAddress> virtual(AgentStatus status) {
+    private static Set<InetAddress> virtualAddresses(AgentStatus status) {
         return status.instances().stream()
                 .map(instance -> instance.vrrp().spec())
                 .flatMap(spec -> Stream.concat(spec.addresses().stream(), spec.excludedAddresses().stream()))
@@ -117,15 +116,15 @@ final class AgentDiscovery {
                 .collect(Collectors.toSet());
     }
 
-    /** Without a scope nobody can be reached at a link-local address. */
-    private static boolean isForThisHostAlone(InetAddress address) {
+    /** Includes link-local addresses, because they are not reachable without a scope. */
+    private static boolean isUnusableForPeers(InetAddress address) {
         return address.isLinkLocalAddress()
                 || address.isLoopbackAddress()
                 || address.isAnyLocalAddress()
                 || address.isMulticastAddress();
     }
 
-    private static List<InetAddress> peers(AgentStatus.Instance instance) {
+    private static List<InetAddress> unicastPeers(AgentStatus.Instance instance) {
         return instance.vrrp().spec().transport() instanceof Transport.Unicast unicast
                 ? unicast.peers().stream()
                         .map(peer -> peer.address().toInetAddress())
@@ -133,8 +132,8 @@ final class AgentDiscovery {
                 : List.of();
     }
 
-    private static List<InetAddress> nodes(SwarmSnapshot seen) {
-        return seen.nodes().stream().flatMap(node -> address(node).stream()).toList();
+    private static List<InetAddress> nodeAddresses(SwarmSnapshot snapshot) {
+        return snapshot.nodes().stream().flatMap(node -> address(node).stream()).toList();
     }
 
     private static Optional<InetAddress> address(SwarmNode node) {

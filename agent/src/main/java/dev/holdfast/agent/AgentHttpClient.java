@@ -35,43 +35,43 @@ import org.jspecify.annotations.Nullable;
 final class AgentHttpClient {
     static final String NO_AGENT = "the answer is not from a Holdfast agent";
 
-    /** For one answer; enough for an agent with 255 instances. */
+    /** The maximum cost of one answer; enough for an agent with 255 instances. */
     private static final int MAX_COST = 1 << 20;
 
     /** A byte costs 1. A JSON token costs this much more, because it becomes an object. */
     private static final int TOKEN_COST = 16;
 
-    private static final int MAX_HEAD = 2048;
-    private static final int MAX_NAME = 253;
+    private static final int MAX_HEAD_BYTES = 2048;
+    private static final int MAX_NAME_LENGTH = 253;
     private static final Pattern HEAD = Pattern.compile("HTTP/1\\.\\d (\\d{3}).*?\r\n\r\n", Pattern.DOTALL);
     private static final StreamReadConstraints LIMITS = StreamReadConstraints.builder()
             .maxNestingDepth(32)
-            .maxNameLength(MAX_NAME)
+            .maxNameLength(MAX_NAME_LENGTH)
             .build();
 
-    private final Duration limit;
+    private final Duration timeout;
     private final long deadline;
-    private final int reserved;
-    private final AtomicInteger shared;
+    private final int reservedPerAgent;
+    private final AtomicInteger sharedBudget;
 
     /** The status line with the headers, the body, and when they arrived. */
     record Answer(String head, ObjectNode body, Instant at) {}
 
     /**
-     * @param limit for all requests together, from now on
+     * @param timeout for all requests together, from now on
      * @param budget for all answers together
      * @param agents how many will be asked
      */
-    AgentHttpClient(Duration limit, int budget, int agents) {
-        this.limit = limit;
-        this.deadline = System.nanoTime() + limit.toNanos();
-        this.reserved = budget / 3 / Math.max(1, agents);
-        this.shared = new AtomicInteger(budget - budget / 3);
+    AgentHttpClient(Duration timeout, int budget, int agents) {
+        this.timeout = timeout;
+        this.deadline = System.nanoTime() + timeout.toNanos();
+        this.reservedPerAgent = budget / 3 / Math.max(1, agents);
+        this.sharedBudget = new AtomicInteger(budget - budget / 3);
     }
 
-    /** {@return a host's name as it is safe inside a shell command; a valid name stays as it is} */
-    static String hostName(String told) {
-        return told.substring(0, Math.min(told.length(), MAX_NAME)).strip().replaceAll("[^A-Za-z0-9._-]", "_");
+    /** {@return the host name, made safe for a shell command; a valid name does not change} */
+    static String hostName(String name) {
+        return name.substring(0, Math.min(name.length(), MAX_NAME_LENGTH)).strip().replaceAll("[^A-Za-z0-9._-]", "_");
     }
 
     /** Asks by HTTP/1.0, so that the answer has no chunks and ends with the connection. */
@@ -79,7 +79,7 @@ final class AgentHttpClient {
         return get(null, agent, port, path, header);
     }
 
-    /** The same from a certain address of this host. */
+    /** The same, from the source address {@code local}; with null, the kernel chooses. */
     Answer get(@Nullable InetAddress local, InetAddress agent, int port, String path, String header)
             throws IOException {
         String host = agent instanceof Inet6Address ? "[" + agent.getHostAddress() + "]" : agent.getHostAddress();
@@ -92,7 +92,7 @@ final class AgentHttpClient {
             socket.getOutputStream().write(request.getBytes(StandardCharsets.UTF_8));
             return parse(read(socket), Instant.now());
         } catch (SocketTimeoutException e) {
-            throw new IOException("no answer within " + limit.toMillis() + " ms", e);
+            throw new IOException("no answer within " + timeout.toMillis() + " ms", e);
         } catch (JsonProcessingException e) {
             throw new IOException(NO_AGENT, e);
         }
@@ -108,38 +108,38 @@ final class AgentHttpClient {
 
     private byte[] read(Socket socket) throws IOException {
         ByteArrayOutputStream all = new ByteArrayOutputStream();
-        byte[] part = new byte[4096];
+        byte[] buffer = new byte[4096];
         int cost = 0;
         int borrowed = 0;
         try {
             while (true) {
                 socket.setSoTimeout(millisLeft());
-                int length = socket.getInputStream().read(part);
+                int length = socket.getInputStream().read(buffer);
                 if (length < 0) {
                     return all.toByteArray();
                 }
                 for (int i = 0; i < length; i++) {
-                    cost += ",:[{".indexOf(part[i]) < 0 ? 1 : 1 + TOKEN_COST;
+                    cost += ",:[{".indexOf(buffer[i]) < 0 ? 1 : 1 + TOKEN_COST;
                 }
                 if (cost > MAX_COST) {
                     throw new IOException("its answer takes more than " + (MAX_COST >> 10) + " KB");
                 }
-                int needed = Math.max(0, cost - reserved - borrowed);
+                int needed = Math.max(0, cost - reservedPerAgent - borrowed);
                 borrowed += needed;
-                if (needed > 0 && shared.addAndGet(-needed) < 0) {
+                if (needed > 0 && sharedBudget.addAndGet(-needed) < 0) {
                     throw new IOException("the answers of all hosts together are too large");
                 }
-                all.write(part, 0, length);
+                all.write(buffer, 0, length);
             }
         } catch (IOException e) {
-            shared.addAndGet(borrowed);
+            sharedBudget.addAndGet(borrowed);
             throw e;
         }
     }
 
     private static Answer parse(byte[] answer, Instant at) throws IOException {
         Matcher head =
-                HEAD.matcher(new String(answer, 0, Math.min(answer.length, MAX_HEAD), StandardCharsets.ISO_8859_1));
+                HEAD.matcher(new String(answer, 0, Math.min(answer.length, MAX_HEAD_BYTES), StandardCharsets.ISO_8859_1));
         if (!head.lookingAt()) {
             throw new IOException(NO_AGENT);
         }
@@ -149,7 +149,7 @@ final class AgentHttpClient {
         // Not shared: a mapper remembers the field names that it has read.
         ObjectMapper json = new ObjectMapper(
                 JsonFactory.builder().streamReadConstraints(LIMITS).build());
-        if (!(plain(json.readTree(answer, head.end(), answer.length - head.end())) instanceof ObjectNode body)
+        if (!(sanitize(json.readTree(answer, head.end(), answer.length - head.end())) instanceof ObjectNode body)
                 || !body.path("node").isTextual()) {
             throw new IOException(NO_AGENT);
         }
@@ -158,17 +158,17 @@ final class AgentHttpClient {
     }
 
     /** Cleans texts and field names, in place. */
-    private static JsonNode plain(JsonNode node) {
+    private static JsonNode sanitize(JsonNode node) {
         if (node instanceof ObjectNode object) {
             List<Map.Entry<String, JsonNode>> fields =
                     object.propertyStream().map(Map.Entry::copyOf).toList();
             object.removeAll();
-            fields.forEach(field -> object.set(PeerCodec.plain(field.getKey()), plain(field.getValue())));
+            fields.forEach(field -> object.set(PeerCodec.sanitize(field.getKey()), sanitize(field.getValue())));
         } else if (node instanceof ArrayNode array) {
             for (int i = 0; i < array.size(); i++) {
-                array.set(i, plain(array.get(i)));
+                array.set(i, sanitize(array.get(i)));
             }
         }
-        return node.isTextual() ? TextNode.valueOf(PeerCodec.plain(node.asText())) : node;
+        return node.isTextual() ? TextNode.valueOf(PeerCodec.sanitize(node.asText())) : node;
     }
 }

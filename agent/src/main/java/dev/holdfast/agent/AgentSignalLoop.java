@@ -25,10 +25,10 @@ final class AgentSignalLoop {
     private static final Logger LOG = LoggerFactory.getLogger(AgentSignalLoop.class);
 
     /** The time limit for a stop, because a kernel call may hang forever. */
-    private static final Duration LEAVE_LIMIT = Duration.ofSeconds(30);
+    private static final Duration STOP_TIMEOUT = Duration.ofSeconds(30);
 
     /** What a signal asks for. */
-    enum Order {
+    enum SignalRequest {
         RELOAD,
         LEAVE
     }
@@ -38,51 +38,51 @@ final class AgentSignalLoop {
     /** Blocks until the agent has stopped; throws only if it could not start. */
     static void run(ConfigSupplier source, Path runDir, Path stateDir) throws ConfigException, RunFailure {
         // First, so that a signal during the start is queued and handled afterwards.
-        BlockingQueue<Order> orders = new LinkedBlockingQueue<>();
-        onSignal("TERM", () -> orders.add(Order.LEAVE));
-        onSignal("INT", () -> orders.add(Order.LEAVE));
-        onSignal("HUP", () -> orders.add(Order.RELOAD));
+        BlockingQueue<SignalRequest> requests = new LinkedBlockingQueue<>();
+        onSignal("TERM", () -> requests.add(SignalRequest.LEAVE));
+        onSignal("INT", () -> requests.add(SignalRequest.LEAVE));
+        onSignal("HUP", () -> requests.add(SignalRequest.RELOAD));
         Agent agent = Agent.start(source, runDir, stateDir);
-        StartCache.complaint(
+        StartCache.warningIfUnused(
                         Path.of(System.getProperty("java.library.path", "")), System.getProperty("java.vm.info", ""))
                 .ifPresent(LOG::warn);
-        StartCache.keepSmall(agent::rehearse);
-        SystemdNotifier manager =
+        StartCache.releasePagesRegularly(agent::rehearse);
+        SystemdNotifier systemd =
                 SystemdNotifier.of(System.getenv(), ProcessHandle.current().pid());
-        try (SystemdWatchdog heartbeat = SystemdWatchdog.start(
-                manager, () -> agent.status().isPresent(), () -> SystemdStatusLine.of(agent.roles()))) {
-            agent.whenChanged(heartbeat::changed);
-            manager.ready();
-            obey(agent, orders, manager, heartbeat);
+        try (SystemdWatchdog watchdog = SystemdWatchdog.start(
+                systemd, () -> agent.status().isPresent(), () -> SystemdStatusLine.of(agent.roles()))) {
+            agent.setChangeListener(watchdog::changed);
+            systemd.ready();
+            handleSignals(agent, requests, systemd, watchdog);
         }
     }
 
-    private static void obey(
-            Agent agent, BlockingQueue<Order> orders, SystemdNotifier manager, SystemdWatchdog heartbeat) {
+    private static void handleSignals(
+            Agent agent, BlockingQueue<SignalRequest> requests, SystemdNotifier systemd, SystemdWatchdog watchdog) {
         try {
-            while (orders.take() == Order.RELOAD) {
-                manager.reloading();
+            while (requests.take() == SignalRequest.RELOAD) {
+                systemd.reloading();
                 agent.reload();
-                manager.ready();
+                systemd.ready();
             }
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
         }
-        heartbeat.leaving();
-        Thread.ofPlatform().daemon().name("leave-limit").start(() -> watchLeaving(agent, orders));
+        watchdog.stopping();
+        Thread.ofPlatform().daemon().name("leave-limit").start(() -> superviseStop(agent, requests));
         agent.stop();
     }
 
     /** A second stop signal skips the hand-over. Halts the process if the stop takes too long. */
-    private static void watchLeaving(Agent agent, BlockingQueue<Order> orders) {
-        long end = System.nanoTime() + LEAVE_LIMIT.toNanos();
+    private static void superviseStop(Agent agent, BlockingQueue<SignalRequest> requests) {
+        long end = System.nanoTime() + STOP_TIMEOUT.toNanos();
         try {
-            for (long left = LEAVE_LIMIT.toNanos(); left > 0; left = end - System.nanoTime()) {
-                if (orders.poll(left, TimeUnit.NANOSECONDS) == Order.LEAVE) {
-                    agent.hurry();
+            for (long left = STOP_TIMEOUT.toNanos(); left > 0; left = end - System.nanoTime()) {
+                if (requests.poll(left, TimeUnit.NANOSECONDS) == SignalRequest.LEAVE) {
+                    agent.skipHandOver();
                 }
             }
-            LOG.error("The agent did not stop within {} s: exiting now", LEAVE_LIMIT.toSeconds());
+            LOG.error("The agent did not stop within {} s: exiting now", STOP_TIMEOUT.toSeconds());
             Runtime.getRuntime().halt(1);
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
@@ -105,14 +105,14 @@ final class AgentSignalLoop {
                     .bindTo(action);
             Object proxy =
                     MethodHandleProxies.asInterfaceInstance(handler, MethodHandles.dropArguments(run, 0, signal));
-            Object wanted = signal.getConstructor(String.class).newInstance(name);
+            Object namedSignal = signal.getConstructor(String.class).newInstance(name);
             Method handle = signal.getMethod("handle", signal, handler);
             Object ignored = handler.getField("SIG_IGN").get(null);
-            if (ignored.equals(handle.invoke(null, wanted, proxy))) {
+            if (ignored.equals(handle.invoke(null, namedSignal, proxy))) {
                 // The JVM keeps ignoring what nohup or a shell's background job ignores, but the agent needs HUP and
                 // INT.
-                Libc.resetSignal((int) signal.getMethod("getNumber").invoke(wanted));
-                Object _ = handle.invoke(null, wanted, proxy);
+                Libc.resetSignal((int) signal.getMethod("getNumber").invoke(namedSignal));
+                Object _ = handle.invoke(null, namedSignal, proxy);
             }
         } catch (ReflectiveOperationException e) {
             throw new IllegalStateException("this Java runtime can't handle SIG" + name, e);

@@ -25,28 +25,28 @@ import java.util.concurrent.Future;
 
 /** {@code holdfast status --all}: asks the other agents for their status by HTTP, all at once, each with a deadline. */
 final class ClusterStatusCollector {
-    /** The {@link AgentHttpClient}'s budget where the result is shown: pages and sockets keep several copies of it. */
-    private static final int BUDGET_TO_SHOW = 2 << 20;
+    /** The {@link AgentHttpClient}'s budget for a result that is displayed. It is small, because pages and sockets keep several copies of it. */
+    private static final int DISPLAY_BUDGET = 2 << 20;
 
-    /** The budget where the result is read once and dropped. */
-    static final int BUDGET_TO_READ = 8 << 20;
+    /** The budget for a result that is read once and then dropped. */
+    static final int HEALING_BUDGET = 8 << 20;
 
     /** With more instances on all other hosts together, their full status would not fit the budget. */
-    private static final int MOST_INSTANCES_IN_FULL = 300;
+    private static final int MAX_INSTANCES_FOR_FULL_STATUS = 300;
 
     /** The same for the number of hosts, each with a full timeline. */
-    private static final int MOST_HOSTS_IN_FULL = 12;
+    private static final int MAX_HOSTS_FOR_FULL_STATUS = 12;
 
-    private final Duration limit;
+    private final Duration timeout;
     private final int budget;
 
-    /** @param limit how long each agent may take */
-    ClusterStatusCollector(Duration limit) {
-        this(limit, BUDGET_TO_SHOW);
+    /** @param timeout how long each agent may take */
+    ClusterStatusCollector(Duration timeout) {
+        this(timeout, DISPLAY_BUDGET);
     }
 
-    ClusterStatusCollector(Duration limit, int budget) {
-        this.limit = limit;
+    ClusterStatusCollector(Duration timeout, int budget) {
+        this.timeout = timeout;
         this.budget = budget;
     }
 
@@ -55,30 +55,30 @@ final class ClusterStatusCollector {
      * an {@code error}, and {@code clockSkewSeconds}, how far its clock is ahead of this one's. An agent that answers
      * at several addresses is listed once.
      *
-     * @param own this agent's
-     * @param port the port of their HTTP
+     * @param own this agent's status
+     * @param port their HTTP port
      */
     ObjectNode gather(ObjectNode own, List<InetAddress> others, int port) throws InterruptedException {
         ObjectNode answer = JsonNodeFactory.instance.objectNode();
         ArrayNode agents = answer.putArray("agents");
         agents.addObject().put("address", "this host").set("status", own);
         Set<String> known = new HashSet<>(Set.of(identity(own)));
-        boolean large = others.size() > MOST_HOSTS_IN_FULL
-                || others.size() * own.path("instances").size() > MOST_INSTANCES_IN_FULL;
+        boolean large = others.size() > MAX_HOSTS_FOR_FULL_STATUS
+                || others.size() * own.path("instances").size() > MAX_INSTANCES_FOR_FULL_STATUS;
         String prefer = "Prefer: return=" + (large ? "minimal" : "representation");
         try (ExecutorService threads = Executors.newVirtualThreadPerTaskExecutor()) {
-            AgentHttpClient client = new AgentHttpClient(limit, budget, others.size());
-            Map<InetAddress, Future<AgentHttpClient.Answer>> asked = new LinkedHashMap<>();
-            others.forEach(address -> asked.put(address, threads.submit(() -> ask(client, address, port, prefer))));
+            AgentHttpClient client = new AgentHttpClient(timeout, budget, others.size());
+            Map<InetAddress, Future<AgentHttpClient.Answer>> pending = new LinkedHashMap<>();
+            others.forEach(address -> pending.put(address, threads.submit(() -> ask(client, address, port, prefer))));
             try {
-                for (Map.Entry<InetAddress, Future<AgentHttpClient.Answer>> entry : asked.entrySet()) {
+                for (Map.Entry<InetAddress, Future<AgentHttpClient.Answer>> entry : pending.entrySet()) {
                     ObjectNode agent =
                             agents.objectNode().put("address", entry.getKey().getHostAddress());
                     try {
-                        AgentHttpClient.Answer told = entry.getValue().get();
-                        if (known.add(identity(told.body()))) {
-                            skew(told).ifPresent(skew -> agent.put("clockSkewSeconds", skew));
-                            agents.add(agent.set("status", told.body()));
+                        AgentHttpClient.Answer reply = entry.getValue().get();
+                        if (known.add(identity(reply.body()))) {
+                            clockSkewSeconds(reply).ifPresent(skew -> agent.put("clockSkewSeconds", skew));
+                            agents.add(agent.set("status", reply.body()));
                         }
                     } catch (ExecutionException e) {
                         agents.add(agent.put("error", describe(Objects.requireNonNullElse(e.getCause(), e))));
@@ -103,7 +103,7 @@ final class ClusterStatusCollector {
         List<JsonNode> problems = status.path("problems")
                 .valueStream()
                 .filter(JsonNode::isObject)
-                .limit(ClusterProblems.MOST_OF_A_HOST)
+                .limit(ClusterProblems.MAX_PROBLEMS_PER_HOST)
                 .toList();
         problems.forEach(problem -> ((ObjectNode) problem).put("remedy", remedy));
         status.putArray("problems").addAll(problems);
@@ -111,7 +111,7 @@ final class ClusterStatusCollector {
     }
 
     /** How many seconds its clock is ahead of ours; empty if the answer has no valid date. */
-    private static Optional<Long> skew(AgentHttpClient.Answer answer) {
+    private static Optional<Long> clockSkewSeconds(AgentHttpClient.Answer answer) {
         String name = "Date: ";
         try {
             return answer.head()
@@ -126,7 +126,7 @@ final class ClusterStatusCollector {
         }
     }
 
-    /** Two hosts may share a name by mistake, but their states do not change in the same nanosecond. */
+    /** A key that identifies an agent. Two hosts may share a name by mistake, but their states do not change in the same nanosecond. */
     private static String identity(JsonNode status) {
         StringBuilder identity = new StringBuilder(status.path("node").asText());
         status.path("instances")
@@ -142,9 +142,9 @@ final class ClusterStatusCollector {
     }
 
     private static String describe(Throwable thrown) {
-        String said = thrown.getMessage();
-        return said == null || said.isBlank()
+        String message = thrown.getMessage();
+        return message == null || message.isBlank()
                 ? thrown.getClass().getSimpleName()
-                : Character.toLowerCase(said.charAt(0)) + said.substring(1);
+                : Character.toLowerCase(message.charAt(0)) + message.substring(1);
     }
 }

@@ -34,7 +34,7 @@ final class ControlCommands {
             LatestSwarmSnapshot swarmPolls,
             PeerChannelWiring peers,
             FirewallProbes probes,
-            Runnable handedOver) {
+            Runnable onHandedOver) {
         Map<String, ControlServer.Handler> commands =
                 new HashMap<>(new HealCommandHandler(swarm::healer, swarm::managers).handlers());
         commands.put("status", _ -> required(views.own()));
@@ -58,7 +58,7 @@ final class ControlCommands {
                         required(views.all()),
                         (local, remote, request) -> askToProbe(config.get(), local, remote, request)));
         commands.put("whatif", request -> whatIf(request.path("lose").asText(), views, config.get(), swarm));
-        commands.put("handover", new HandoverHandler(engine::handOver, handedOver)::handle);
+        commands.put("handover", new HandoverHandler(engine::handOver, onHandedOver)::handle);
         return commands;
     }
 
@@ -84,7 +84,7 @@ final class ControlCommands {
 
     private static ObjectNode askToProbe(HoldfastConfig config, InetAddress local, InetAddress remote, String request)
             throws IOException {
-        return new AgentHttpClient(StatusViews.PEER_LIMIT, 16 << 10, 1)
+        return new AgentHttpClient(StatusViews.PEER_TIMEOUT, 16 << 10, 1)
                 .get(local, remote, config.http().listen().getPort(), "/api/v1/probe", "Holdfast-Probe: " + request)
                 .body();
     }

@@ -25,7 +25,7 @@ final class HandoverHandler {
     /**
      * Creates the handler.
      *
-     * @param engine takes the name of an instance, or none for each that is MASTER
+     * @param engine hands over the named instance, or all MASTER instances if there is no name
      * @param handedOver called when an address has gone to another host
      */
     HandoverHandler(Function<Optional<String>, CompletableFuture<List<HandOverResult>>> engine, Runnable handedOver) {

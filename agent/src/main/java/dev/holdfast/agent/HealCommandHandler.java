@@ -28,13 +28,13 @@ import java.util.function.Supplier;
 /** {@code holdfast heal …}, on the agent's side. */
 final class HealCommandHandler {
     /** The policies that a command may set. Only the configuration can set {@code eager}. */
-    private static final List<HealMode> ORDERED = List.of(HealMode.OBSERVE, HealMode.GUARDED, HealMode.QUORUM);
+    private static final List<HealMode> SETTABLE_POLICIES = List.of(HealMode.OBSERVE, HealMode.GUARDED, HealMode.QUORUM);
 
     private static final int JOURNAL_LINES = 8;
     /** Polling a Docker engine that hangs takes up to 30 s, and two other polls may come first. */
-    private static final Duration LIMIT = Duration.ofSeconds(90);
+    private static final Duration PREVIEW_TIMEOUT = Duration.ofSeconds(90);
     /** Adds time for the force call and its verification, one minute each. */
-    private static final Duration ORDER_LIMIT = Duration.ofMinutes(4);
+    private static final Duration HEAL_NOW_TIMEOUT = Duration.ofMinutes(4);
 
     private final Supplier<Optional<SwarmHealer>> healer;
     private final Supplier<Optional<ManagersStatus>> managers;
@@ -49,16 +49,16 @@ final class HealCommandHandler {
     Map<String, ControlServer.Handler> handlers() {
         return Map.of(
                 "heal", _ -> status(),
-                "heal-policy", this::policy,
-                "heal-preview", _ -> HealJson.preview(await(running().preview(), LIMIT)),
-                "heal-now", _ -> HealJson.outcome(await(running().order(), ORDER_LIMIT)));
+                "heal-policy", this::setPolicy,
+                "heal-preview", _ -> HealJson.preview(await(requireHealer().preview(), PREVIEW_TIMEOUT)),
+                "heal-now", _ -> HealJson.outcome(await(requireHealer().order(), HEAL_NOW_TIMEOUT)));
     }
 
     private JsonNode status() throws ControlException {
         Optional<SwarmHealer> running = healer.get();
         ObjectNode answer = JsonNodeFactory.instance.objectNode();
         answer.set("swarm", HealJson.swarm(running.map(SwarmHealer::status)));
-        managers.get().ifPresent(kept -> answer.set("managers", HealJson.managers(kept)));
+        managers.get().ifPresent(managersStatus -> answer.set("managers", HealJson.managers(managersStatus)));
         ArrayNode journal = answer.putArray("journal");
         if (running.isPresent()) {
             ObjectMapper json = new ObjectMapper();
@@ -76,30 +76,30 @@ final class HealCommandHandler {
         return answer;
     }
 
-    private JsonNode policy(JsonNode request) throws ControlException {
+    private JsonNode setPolicy(JsonNode request) throws ControlException {
         HealMode mode =
                 LabelledEnum.parse(HealMode.class, request.path("policy").asText());
-        if (mode == null || !ORDERED.contains(mode)) {
+        if (mode == null || !SETTABLE_POLICIES.contains(mode)) {
             throw new ControlException("the policy must be one of "
-                    + String.join(", ", ORDERED.stream().map(HealMode::label).toList())
+                    + String.join(", ", SETTABLE_POLICIES.stream().map(HealMode::label).toList())
                     + "; eager can only be set in the configuration");
         }
-        return HealJson.swarm(Optional.of(running().setPolicy(mode)));
+        return HealJson.swarm(Optional.of(requireHealer().setPolicy(mode)));
     }
 
-    private SwarmHealer running() throws ControlException {
+    private SwarmHealer requireHealer() throws ControlException {
         return healer.get()
                 .orElseThrow(() -> new ControlException("the Swarm is not watched (swarm.enabled is false)"));
     }
 
-    private static <T> T await(CompletableFuture<T> answer, Duration limit)
+    private static <T> T await(CompletableFuture<T> answer, Duration timeout)
             throws ControlException, InterruptedException {
         try {
-            return answer.get(limit.toMillis(), TimeUnit.MILLISECONDS);
+            return answer.get(timeout.toMillis(), TimeUnit.MILLISECONDS);
         } catch (TimeoutException e) {
             // A request that has not started yet must not run later.
             answer.cancel(false);
-            throw new ControlException("healing gave no answer within " + limit.toSeconds()
+            throw new ControlException("healing gave no answer within " + timeout.toSeconds()
                     + " s, probably because Docker does not answer; for the result, see: holdfast heal status");
         } catch (CancellationException e) {
             throw new ControlException("the agent stopped watching the Swarm meanwhile");

@@ -21,14 +21,14 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Tells the managers' agents over plain HTTP that this host leaves on purpose, and remembers who said so. It serves
- * agents without the channel. A goodbye counts only from a manager's address, and can only delay a force.
+ * Tells the managers' agents over plain HTTP that this host leaves on purpose (a goodbye), and records the goodbyes of others. Only agents
+ * without the channel send them. A goodbye counts only from a manager's address, and can only delay a force.
  */
 final class HttpGoodbyes {
     static final String SHUTDOWN = "shutdown";
     static final String HANDOVER = "handover";
 
-    private static final Duration LIMIT = Duration.ofSeconds(1);
+    private static final Duration TIMEOUT = Duration.ofSeconds(1);
     private static final int BUDGET = 64 << 10;
     private static final Logger LOG = LoggerFactory.getLogger(HttpGoodbyes.class);
 
@@ -36,7 +36,7 @@ final class HttpGoodbyes {
 
     private final Supplier<List<Manager>> managers;
     private final LongSupplier nanos;
-    private final Map<Goodbye, Long> heard = new ConcurrentHashMap<>();
+    private final Map<Goodbye, Long> receivedAt = new ConcurrentHashMap<>();
 
     /** @param managers as the last leader listed them */
     HttpGoodbyes(Supplier<List<Manager>> managers, LongSupplier nanos) {
@@ -44,9 +44,9 @@ final class HttpGoodbyes {
         this.nanos = nanos;
     }
 
-    /** Tells the other managers, all at once, if this host is one. Blocks for a second at most. */
-    static void say(String kind, List<Manager> managers, int port) {
-        AgentHttpClient client = new AgentHttpClient(LIMIT, BUDGET, managers.size());
+    /** If this host is a manager, sends the goodbye to all other managers in parallel. Blocks for a second at most. */
+    static void send(String kind, List<Manager> managers, int port) {
+        AgentHttpClient client = new AgentHttpClient(TIMEOUT, BUDGET, managers.size());
         List<InetAddress> addresses = managers.stream()
                 .map(HttpGoodbyes::addressOf)
                 .filter(Objects::nonNull)
@@ -72,31 +72,31 @@ final class HttpGoodbyes {
         }
     }
 
-    void heard(InetAddress from, String kind) {
+    void receive(InetAddress from, String kind) {
         if (Set.of(SHUTDOWN, HANDOVER).contains(kind)
                 && managers.get().stream().anyMatch(one -> from.equals(addressOf(one)))) {
-            heard.put(new Goodbye(from, kind), nanos.getAsLong());
+            receivedAt.put(new Goodbye(from, kind), nanos.getAsLong());
         }
     }
 
     /** The agent at that address runs again, so its next loss is not a planned one. */
     void forgetShutdown(InetAddress from) {
-        heard.remove(new Goodbye(from, SHUTDOWN));
+        receivedAt.remove(new Goodbye(from, SHUTDOWN));
     }
 
     /** {@return why the manager is expected back; null unless it said goodbye shortly before the leader was lost} */
     @Nullable
     String expectedBack(Manager manager, long lostNanos) {
-        if (said(manager, SHUTDOWN, lostNanos)) {
+        if (saidGoodbye(manager, SHUTDOWN, lostNanos)) {
             return "was shut down";
         }
-        return said(manager, HANDOVER, lostNanos) ? "has handed its address over" : null;
+        return saidGoodbye(manager, HANDOVER, lostNanos) ? "has handed its address over" : null;
     }
 
-    private boolean said(Manager manager, String kind, long lostNanos) {
+    private boolean saidGoodbye(Manager manager, String kind, long lostNanos) {
         InetAddress address = addressOf(manager);
-        Long at = address == null ? null : heard.get(new Goodbye(address, kind));
-        return at != null && lostNanos - at <= PeerReports.GOODBYE_LASTS.toNanos();
+        Long at = address == null ? null : receivedAt.get(new Goodbye(address, kind));
+        return at != null && lostNanos - at <= PeerReports.GOODBYE_VALIDITY.toNanos();
     }
 
     private static @Nullable InetAddress addressOf(Manager manager) {

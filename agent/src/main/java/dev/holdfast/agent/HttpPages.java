@@ -13,10 +13,10 @@ import java.util.function.Supplier;
 /** What the agent answers over HTTP: health, readiness, metrics, and the status as JSON. */
 final class HttpPages implements Pages {
     private static final String TEXT = "text/plain; charset=utf-8";
-    private static final String SILENT = "the event loop does not answer";
+    private static final String EVENT_LOOP_UNRESPONSIVE = "the event loop does not answer";
 
     private final StatusViews views;
-    private final StatusPageFeed cluster;
+    private final StatusPageFeed statusFeed;
     private final FirewallProbes probes;
     private final HttpGoodbyes goodbyes;
     private final Supplier<HoldfastConfig> config;
@@ -26,13 +26,13 @@ final class HttpPages implements Pages {
     /** @param ready whether the engine runs what is configured */
     HttpPages(
             StatusViews views,
-            StatusPageFeed cluster,
+            StatusPageFeed statusFeed,
             FirewallProbes probes,
             HttpGoodbyes goodbyes,
             Supplier<HoldfastConfig> config,
             BooleanSupplier ready) {
         this.views = views;
-        this.cluster = cluster;
+        this.statusFeed = statusFeed;
         this.probes = probes;
         this.goodbyes = goodbyes;
         this.config = config;
@@ -51,7 +51,7 @@ final class HttpPages implements Pages {
 
     @Override
     public Page health() {
-        return views.snapshot().isPresent() ? new Page(200, TEXT, "ok\n") : new Page(503, TEXT, SILENT + "\n");
+        return views.snapshot().isPresent() ? new Page(200, TEXT, "ok\n") : new Page(503, TEXT, EVENT_LOOP_UNRESPONSIVE + "\n");
     }
 
     @Override
@@ -61,26 +61,26 @@ final class HttpPages implements Pages {
 
     @Override
     public Page status() {
-        return views.own().map(HttpPages::json).orElseGet(() -> unavailable(SILENT));
+        return views.own().map(HttpPages::json).orElseGet(() -> unavailable(EVENT_LOOP_UNRESPONSIVE));
     }
 
     @Override
     public Page minimalStatus() {
-        return views.own().map(StatusJson::minimal).map(HttpPages::json).orElseGet(() -> unavailable(SILENT));
+        return views.own().map(StatusJson::minimal).map(HttpPages::json).orElseGet(() -> unavailable(EVENT_LOOP_UNRESPONSIVE));
     }
 
     @Override
     public Page hosts(InetAddress from, String node) {
-        views.hosts().heard(from, node);
+        views.hosts().recordContact(from, node);
         if (!node.isEmpty()) {
             goodbyes.forgetShutdown(from);
         }
-        return json(views.hosts().tell(config.get().node()));
+        return json(views.hosts().toJson(config.get().node()));
     }
 
     @Override
     public Page goodbye(InetAddress from, String kind) {
-        goodbyes.heard(from, kind);
+        goodbyes.receive(from, kind);
         return json(
                 JsonNodeFactory.instance.objectNode().put("node", config.get().node()));
     }
@@ -93,7 +93,7 @@ final class HttpPages implements Pages {
     @Override
     public Page cluster() {
         try {
-            return cluster.complete(StatusViews.PEER_LIMIT.multipliedBy(2))
+            return statusFeed.complete(StatusViews.PEER_TIMEOUT.multipliedBy(2))
                     .map(version -> json(version.json()))
                     .orElseGet(() -> unavailable("not known yet"));
         } catch (InterruptedException e) {

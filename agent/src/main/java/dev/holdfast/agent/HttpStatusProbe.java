@@ -36,23 +36,23 @@ final class HttpStatusProbe implements PublicStatusProbe {
     static final String FILE = "agents.json";
 
     /** Further addresses of an agent are ignored. */
-    private static final int MOST_ADDRESSES = 8;
+    private static final int MAX_ADDRESSES_PER_AGENT = 8;
 
-    private static final int MOST_AGENTS = 32;
+    private static final int MAX_AGENTS = 32;
     private static final Logger LOG = LoggerFactory.getLogger(HttpStatusProbe.class);
 
     private final Source source;
     private final StateFolder folder;
     private Map<String, List<String>> addresses;
 
-    /** How others are asked. */
+    /** Fetches the status of all agents. */
     interface Source {
         /**
          * {@link ClusterStatusCollector#gather}: this agent's status first, then those of the others.
          *
-         * @param more where to ask besides the agents that are known anyway
+         * @param extraAddresses addresses to ask in addition to the known agents
          */
-        ObjectNode ask(List<InetAddress> more) throws InterruptedException;
+        ObjectNode ask(List<InetAddress> extraAddresses) throws InterruptedException;
     }
 
     /** What is on disk. */
@@ -73,29 +73,29 @@ final class HttpStatusProbe implements PublicStatusProbe {
 
     @Override
     public List<AgentReport> ask(List<Manager> managers) {
-        Set<InetAddress> more = new LinkedHashSet<>();
+        Set<InetAddress> extraAddresses = new LinkedHashSet<>();
         for (Manager manager : managers) {
             Endpoint endpoint = manager.endpoint();
             InetAddress address = endpoint == null ? null : endpoint.address();
             if (address != null) {
-                more.add(address);
+                extraAddresses.add(address);
             }
         }
-        Set<String> beside = more.stream().map(InetAddress::getHostAddress).collect(Collectors.toSet());
-        // Only for those who are managers now: otherwise one forged answer could block healing for good.
-        beside.forEach(asked -> more.addAll(namedAt(asked)));
+        Set<String> managerAddresses = extraAddresses.stream().map(InetAddress::getHostAddress).collect(Collectors.toSet());
+        // Only for current managers. Otherwise one forged answer could block healing forever.
+        managerAddresses.forEach(agentAddress -> extraAddresses.addAll(addressesReportedBy(agentAddress)));
         try {
             List<AgentReport> reports = new ArrayList<>();
-            source.ask(List.copyOf(more)).path("agents").valueStream().skip(1).forEach(agent -> {
+            source.ask(List.copyOf(extraAddresses)).path("agents").valueStream().skip(1).forEach(agent -> {
                 JsonNode status = agent.path("status");
                 if (status.isObject()) {
                     String address = agent.path("address").asText();
                     // Only a host at a manager's address may add addresses to ask.
-                    if (beside.contains(address)) {
+                    if (managerAddresses.contains(address)) {
                         remember(address, status);
                     }
                     String nodeId = status.at("/swarm/nodeId").asText();
-                    boolean own = managers.stream().anyMatch(one -> one.id().equals(nodeId) && isAt(one, address));
+                    boolean own = managers.stream().anyMatch(one -> one.id().equals(nodeId) && isAddressOf(one, address));
                     reports.add(report(status, own ? address : ""));
                 }
             });
@@ -121,37 +121,37 @@ final class HttpStatusProbe implements PublicStatusProbe {
     }
 
     /** Whether this is the manager's address in the Swarm, or one that the agent there has named. */
-    private boolean isAt(Manager manager, String address) {
+    private boolean isAddressOf(Manager manager, String address) {
         Endpoint endpoint = manager.endpoint();
         InetAddress own = endpoint == null ? null : endpoint.address();
         return own != null
                 && (own.getHostAddress().equals(address)
-                        || namedAt(own.getHostAddress()).stream()
+                        || addressesReportedBy(own.getHostAddress()).stream()
                                 .anyMatch(other -> other.getHostAddress().equals(address)));
     }
 
     /** Checks the saved addresses again: one with a scope becomes invalid when its interface goes. */
-    private synchronized List<InetAddress> namedAt(String asked) {
-        return addresses.getOrDefault(asked, List.of()).stream()
+    private synchronized List<InetAddress> addressesReportedBy(String agentAddress) {
+        return addresses.getOrDefault(agentAddress, List.of()).stream()
                 .filter(HttpStatusProbe::isLiteral)
                 .map(InetAddress::ofLiteral)
                 .toList();
     }
 
-    /** Under the address that was asked: whoever answers there speaks for himself, whatever he calls himself. */
-    private synchronized void remember(String asked, JsonNode status) {
-        List<String> told = new ArrayList<>();
+    /** Stores an agent's addresses under the address that was asked, not under its name, because the name could be forged. */
+    private synchronized void remember(String agentAddress, JsonNode status) {
+        List<String> reported = new ArrayList<>();
         for (JsonNode address : status.path("addresses")) {
-            if (told.size() < MOST_ADDRESSES && isLiteral(address.asText(""))) {
-                told.add(address.asText());
+            if (reported.size() < MAX_ADDRESSES_PER_AGENT && isLiteral(address.asText(""))) {
+                reported.add(address.asText());
             }
         }
-        if (told.isEmpty()
-                || told.equals(addresses.get(asked))
-                || (addresses.size() >= MOST_AGENTS && !addresses.containsKey(asked))) {
+        if (reported.isEmpty()
+                || reported.equals(addresses.get(agentAddress))
+                || (addresses.size() >= MAX_AGENTS && !addresses.containsKey(agentAddress))) {
             return;
         }
-        addresses.put(asked, List.copyOf(told));
+        addresses.put(agentAddress, List.copyOf(reported));
         try {
             folder.save(FILE, new Known(addresses));
         } catch (IOException e) {

@@ -43,27 +43,27 @@ final class KnownHosts {
     /** In the state directory. */
     static final String FILE = "hosts.json";
 
-    private static final int MOST = 64;
-    private static final int MOST_ASKED = 8;
+    private static final int MAX_HOSTS = 64;
+    private static final int MAX_AGENTS_ASKED = 8;
     private static final int BUDGET = 64 << 10;
-    private static final Duration LIMIT = Duration.ofSeconds(2);
+    private static final Duration TIMEOUT = Duration.ofSeconds(2);
 
-    /** Hosts ask each other every few seconds. */
-    private static final Duration SILENT = Duration.ofMinutes(1);
+    /** A host counts as silent after this time without direct contact. Hosts ask each other every few seconds. */
+    private static final Duration SILENT_AFTER = Duration.ofMinutes(1);
 
-    /** A little more than the time between two questions of a running agent. */
-    private static final Duration STILL_ASKS = Duration.ofSeconds(15);
+    /** A little more than the time between two requests of a running agent. */
+    private static final Duration ALIVE_WITHIN = Duration.ofSeconds(15);
 
     private final StateFolder folder;
-    private final Predicate<InetAddress> isNear;
+    private final Predicate<InetAddress> isOnLocalNetwork;
     /** Names by address. */
     private final Map<String, String> hosts = new LinkedHashMap<>();
     /** Removed addresses that other agents may still list. Only direct contact with the host adds it again. */
     private final LinkedHashSet<String> forgotten = new LinkedHashSet<>();
-    /** When hosts themselves were last heard, {@link System#nanoTime}, by address. */
-    private final Map<String, Long> heardAt = new HashMap<>();
+    /** The time of the last direct contact ({@link System#nanoTime}), by address. */
+    private final Map<String, Long> directContactAt = new HashMap<>();
 
-    /** The same, but by any agent. */
+    /** The time of the last contact with any agent, by address. */
     private final Map<String, Long> aliveAt = new HashMap<>();
 
     /** Since when a known host has not answered this agent, by address. */
@@ -75,91 +75,91 @@ final class KnownHosts {
     /** What is on disk. */
     private record Kept(Map<String, String> hosts, @Nullable Set<String> forgotten) {}
 
-    /** @param isNear whether an address is in one of this host's own networks; other addresses are ignored */
-    KnownHosts(StateFolder folder, Predicate<InetAddress> isNear) {
+    /** @param isOnLocalNetwork whether an address is in one of this host's own networks; other addresses are ignored */
+    KnownHosts(StateFolder folder, Predicate<InetAddress> isOnLocalNetwork) {
         this.folder = folder;
-        this.isNear = isNear;
-        Kept kept = folder.recall(FILE, Kept.class);
-        if (kept != null) {
-            kept.hosts().forEach((address, name) -> hosts.put(address, AgentHttpClient.hostName(name)));
-            if (kept.forgotten() != null) {
-                forgotten.addAll(kept.forgotten());
+        this.isOnLocalNetwork = isOnLocalNetwork;
+        Kept saved = folder.loadOrNull(FILE, Kept.class);
+        if (saved != null) {
+            saved.hosts().forEach((address, name) -> hosts.put(address, AgentHttpClient.hostName(name)));
+            if (saved.forgotten() != null) {
+                forgotten.addAll(saved.forgotten());
             }
         }
     }
 
-    /** An agent has asked from that address, or answered there. */
-    synchronized void heard(InetAddress address, String node) {
-        String text = address.getHostAddress();
-        boolean isBack = forgotten.remove(text);
+    /** Records that an agent sent a request or an answer from that address. */
+    synchronized void recordContact(InetAddress address, String node) {
+        String addressText = address.getHostAddress();
+        boolean isBack = forgotten.remove(addressText);
         if (add(address, node) || isBack) {
-            keep();
+            save();
         }
-        if (hosts.containsKey(text)) {
+        if (hosts.containsKey(addressText)) {
             String name = AgentHttpClient.hostName(node);
             if (!name.isEmpty()) {
-                renamed |= !name.equals(hosts.put(text, name));
+                renamed |= !name.equals(hosts.put(addressText, name));
             }
-            heardAt.put(text, System.nanoTime());
-            alive(text, 0);
+            directContactAt.put(addressText, System.nanoTime());
+            markAlive(addressText, 0);
         }
     }
 
     private boolean add(InetAddress address, String node) {
-        String text = address.getHostAddress();
+        String addressText = address.getHostAddress();
         String name = AgentHttpClient.hostName(node);
         // A scope names an interface, which may be gone tomorrow and means nothing to other hosts.
-        boolean isLocal = address.isLoopbackAddress() || address.isLinkLocalAddress() || text.contains("%");
-        if (name.isEmpty() || isLocal || hosts.containsKey(text) || hosts.size() >= MOST || !isNear.test(address)) {
+        boolean isLocal = address.isLoopbackAddress() || address.isLinkLocalAddress() || addressText.contains("%");
+        if (name.isEmpty() || isLocal || hosts.containsKey(addressText) || hosts.size() >= MAX_HOSTS || !isOnLocalNetwork.test(address)) {
             return false;
         }
-        hosts.put(text, name);
+        hosts.put(addressText, name);
         return true;
     }
 
-    /** Learns what another agent has answered to {@link #PATH}. */
-    synchronized void learn(JsonNode told) {
+    /** Merges the host list that another agent returned for {@link #PATH}. */
+    synchronized void learn(JsonNode json) {
         boolean changed = false;
-        for (JsonNode host : told.path("hosts").valueStream().limit(MOST).toList()) {
+        for (JsonNode host : json.path("hosts").valueStream().limit(MAX_HOSTS).toList()) {
             Optional<InetAddress> address = address(host.path("address"));
             if (address.isPresent() && !forgotten.contains(address.get().getHostAddress())) {
                 changed |= add(address.get(), host.path("node").asText());
-                alive(address.get().getHostAddress(), host.path("secondsAgo").asInt(-1));
+                markAlive(address.get().getHostAddress(), host.path("secondsAgo").asInt(-1));
             }
         }
-        for (JsonNode gone : told.path("forgotten").valueStream().limit(MOST).toList()) {
+        for (JsonNode gone : json.path("forgotten").valueStream().limit(MAX_HOSTS).toList()) {
             String address = address(gone).map(InetAddress::getHostAddress).orElse("");
-            if (hosts.containsKey(address) && !isHeard(address)) {
+            if (hosts.containsKey(address) && !hasRecentContact(address)) {
                 changed |= forget(address);
             }
         }
         if (changed) {
-            keep();
+            save();
         }
     }
 
-    private boolean isHeard(String address) {
-        Long at = heardAt.get(address);
-        return at != null && System.nanoTime() - at < SILENT.toNanos();
+    private boolean hasRecentContact(String address) {
+        Long at = directContactAt.get(address);
+        return at != null && System.nanoTime() - at < SILENT_AFTER.toNanos();
     }
 
-    private static Optional<InetAddress> address(JsonNode told) {
+    private static Optional<InetAddress> address(JsonNode json) {
         try {
-            return Optional.of(InetAddress.ofLiteral(told.asText()));
+            return Optional.of(InetAddress.ofLiteral(json.asText()));
         } catch (IllegalArgumentException e) {
             return Optional.empty();
         }
     }
 
-    /** The Swarm lists that host. It stays in view when the Swarm can't list its nodes any more. */
-    synchronized void mention(InetAddress address, String node) {
-        String text = address.getHostAddress();
-        if (!hosts.containsKey(text) && !forgotten.contains(text) && add(address, node)) {
-            keep();
+    /** Adds a host that the Swarm lists, so that it is still known when the Swarm can't list its nodes. */
+    synchronized void addSwarmNode(InetAddress address, String node) {
+        String addressText = address.getHostAddress();
+        if (!hosts.containsKey(addressText) && !forgotten.contains(addressText) && add(address, node)) {
+            save();
         }
     }
 
-    private void alive(String address, int secondsAgo) {
+    private void markAlive(String address, int secondsAgo) {
         aliveAt.keySet().retainAll(hosts.keySet());
         silentSince.keySet().retainAll(hosts.keySet());
         if (hosts.containsKey(address) && secondsAgo >= 0) {
@@ -185,7 +185,7 @@ final class KnownHosts {
         for (JsonNode agent : agents) {
             if (agent.has("status")) {
                 listed.add(agent.at("/status/node").asText());
-                alive(agent.path("address").asText(), 0);
+                markAlive(agent.path("address").asText(), 0);
                 silentSince.remove(agent.path("address").asText());
             }
         }
@@ -202,8 +202,8 @@ final class KnownHosts {
                 agent.put("node", name);
                 long since = silentSince.computeIfAbsent(address, _ -> System.nanoTime());
                 Long at = aliveAt.get(address);
-                if (at != null && at - since > 0 && System.nanoTime() - at < STILL_ASKS.toNanos()) {
-                    // It asks others, and nobody can ask it: a firewall.
+                if (at != null && at - since > 0 && System.nanoTime() - at < ALIVE_WITHIN.toNanos()) {
+                    // It still sends requests but does not answer this agent, so a firewall blocks its port.
                     agent.put("alive", true);
                 } else if (at != null) {
                     agent.put(
@@ -222,7 +222,7 @@ final class KnownHosts {
                         agents.addObject().put("address", "").put("node", name).put("error", "never heard"));
     }
 
-    /** {@return their addresses} */
+    /** {@return the addresses of the known hosts} */
     synchronized List<InetAddress> addresses() {
         return hosts.keySet().stream().map(InetAddress::ofLiteral).toList();
     }
@@ -244,55 +244,55 @@ final class KnownHosts {
                 .toList();
         gone.forEach(hosts::remove);
         forgotten.addAll(gone);
-        while (forgotten.size() > MOST) {
+        while (forgotten.size() > MAX_HOSTS) {
             forgotten.removeFirst();
         }
         if (!gone.isEmpty()) {
-            keep();
+            save();
         }
         return !gone.isEmpty();
     }
 
-    private void keep() {
+    private void save() {
         renamed = false;
-        boolean _ = folder.keep(FILE, new Kept(new TreeMap<>(hosts), new LinkedHashSet<>(forgotten)));
+        boolean _ = folder.trySave(FILE, new Kept(new TreeMap<>(hosts), new LinkedHashSet<>(forgotten)));
     }
 
     /**
      * {@return the answer for other agents: this host's name as {@code node}, and {@code hosts}, each with {@code
      * address} and {@code node}, and the addresses of {@code forgotten} ones}
      */
-    synchronized ObjectNode tell(String self) {
-        ObjectNode told = JsonNodeFactory.instance.objectNode().put("node", self);
-        ArrayNode list = told.putArray("hosts");
+    synchronized ObjectNode toJson(String self) {
+        ObjectNode json = JsonNodeFactory.instance.objectNode().put("node", self);
+        ArrayNode list = json.putArray("hosts");
         hosts.forEach((address, node) ->
                 list.addObject().put("address", address).put("node", node).put("secondsAgo", secondsAgo(address)));
-        ArrayNode gone = told.putArray("forgotten");
+        ArrayNode gone = json.putArray("forgotten");
         forgotten.forEach(gone::add);
-        return told;
+        return json;
     }
 
     /**
-     * Asks other agents for the hosts that they know. Blocks for seconds where they don't answer.
+     * Asks other agents for the hosts that they know. Blocks for seconds if one does not answer.
      *
      * @param self this host's name
-     * @param port of their HTTP
+     * @param port their HTTP port
      */
     void ask(List<InetAddress> agents, String self, int port) {
-        for (InetAddress agent : agents.stream().limit(MOST_ASKED).toList()) {
+        for (InetAddress agent : agents.stream().limit(MAX_AGENTS_ASKED).toList()) {
             try {
-                JsonNode told = new AgentHttpClient(LIMIT, BUDGET, 1)
+                JsonNode json = new AgentHttpClient(TIMEOUT, BUDGET, 1)
                         .get(agent, port, PATH, NODE_HEADER + ": " + self)
                         .body();
-                heard(agent, told.path("node").asText());
-                learn(told);
+                recordContact(agent, json.path("node").asText());
+                learn(json);
             } catch (IOException e) {
                 // The host is down or does not run Holdfast. The next round asks again.
             }
         }
         synchronized (this) {
             if (renamed) {
-                keep();
+                save();
             }
         }
     }
@@ -301,9 +301,9 @@ final class KnownHosts {
     static boolean isInOwnNetwork(InetAddress address) {
         try {
             return NetworkInterface.networkInterfaces()
-                    .flatMap(card -> card.getInterfaceAddresses().stream())
+                    .flatMap(networkInterface -> networkInterface.getInterfaceAddresses().stream())
                     .map(own ->
-                            IpPrefix.around(IpAddress.of(own.getAddress().getAddress()), own.getNetworkPrefixLength()))
+                            IpPrefix.containing(IpAddress.of(own.getAddress().getAddress()), own.getNetworkPrefixLength()))
                     .anyMatch(network -> network.contains(IpAddress.of(address.getAddress())));
         } catch (SocketException e) {
             return false;

@@ -3,19 +3,19 @@ package dev.holdfast.agent;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
-/** A part that is made at its first use, so that the first advert does not wait for it. */
+/** A value that is created on first use, so that the first advert does not wait for it. */
 final class Lazy<T> {
-    private final Supplier<T> maker;
-    private @Nullable T made;
+    private final Supplier<T> factory;
+    private @Nullable T value;
 
-    Lazy(Supplier<T> maker) {
-        this.maker = maker;
+    Lazy(Supplier<T> factory) {
+        this.factory = factory;
     }
 
     synchronized T get() {
-        if (made == null) {
-            made = maker.get();
+        if (value == null) {
+            value = factory.get();
         }
-        return made;
+        return value;
     }
 }

@@ -19,7 +19,7 @@ public final class Main {
     /** Runs the command and exits. */
     public static void main(String[] args) {
         if (args.length > 0 && args[0].equals("run")) {
-            // Another processor links the system calls while this one reads the configuration.
+            // Another thread links the system calls while this one reads the configuration.
             Thread.ofPlatform().daemon().name("link").start(() -> {
                 Libc.load();
                 long _ = BootClock.nanos();

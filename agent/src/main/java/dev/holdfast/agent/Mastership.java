@@ -13,7 +13,7 @@ import org.jspecify.annotations.Nullable;
 final class Mastership {
     private final LongSupplier clock;
     private final Set<RouterId> masters = new HashSet<>();
-    private @Nullable Consumer<OptionalLong> follower;
+    private @Nullable Consumer<OptionalLong> listener;
     private long since;
 
     /** @param clock {@link System#nanoTime()}, or a test's */
@@ -23,15 +23,15 @@ final class Mastership {
 
     /** An instance entered a state. */
     synchronized void entered(RouterId instance, VrrpState state) {
-        boolean before = !masters.isEmpty();
+        boolean wasMaster = !masters.isEmpty();
         if (state == VrrpState.MASTER) {
             masters.add(instance);
         } else {
             masters.remove(instance);
         }
-        if (before == masters.isEmpty()) {
+        if (wasMaster == masters.isEmpty()) {
             since = clock.getAsLong();
-            tell();
+            notifyListener();
         }
     }
 
@@ -41,23 +41,23 @@ final class Mastership {
     }
 
     /**
-     * Sets the follower and sends it the current state.
+     * Sets the listener and sends it the current state.
      *
      * @param next receives since when this host is MASTER, or empty if it is not. Must not block
      */
-    synchronized void follow(Consumer<OptionalLong> next) {
-        follower = next;
-        tell();
+    synchronized void setListener(Consumer<OptionalLong> next) {
+        listener = next;
+        notifyListener();
     }
 
-    /** Removes the follower. */
-    synchronized void unfollow() {
-        follower = null;
+    /** Removes the listener. */
+    synchronized void removeListener() {
+        listener = null;
     }
 
-    private void tell() {
-        if (follower != null) {
-            follower.accept(masters.isEmpty() ? OptionalLong.empty() : OptionalLong.of(since));
+    private void notifyListener() {
+        if (listener != null) {
+            listener.accept(masters.isEmpty() ? OptionalLong.empty() : OptionalLong.of(since));
         }
     }
 }

@@ -37,7 +37,7 @@ final class PeerChannelWiring implements AutoCloseable {
     private final SwarmAddresses nodes = new SwarmAddresses();
     private final BooleanSupplier master;
     private final Supplier<Optional<SwarmHealer>> healer;
-    private final PeerMessenger link;
+    private final PeerMessenger messenger;
     private volatile String node = "";
 
     /**
@@ -46,7 +46,7 @@ final class PeerChannelWiring implements AutoCloseable {
      * @param master whether this host is MASTER of anything
      * @param healer empty while the Swarm is not watched
      * @param managers answers requests about the managers of the Swarm
-     * @param stateDir for what the channel must remember
+     * @param stateDir where the channel stores the pinned agent keys
      */
     PeerChannelWiring(
             BooleanSupplier master,
@@ -60,7 +60,7 @@ final class PeerChannelWiring implements AutoCloseable {
                 .map(SwarmHealer::answers)
                 .orElse((_, _) -> new PeerReply.Refused(Reason.DISABLED.label(), Reason.DISABLED.text()))
                 .answer(from, request);
-        this.link = new PeerMessenger(
+        this.messenger = new PeerMessenger(
                 new PeerRequestRouter(
                         this::report,
                         () -> SwarmAddresses.managers(status(), poll()),
@@ -78,21 +78,21 @@ final class PeerChannelWiring implements AutoCloseable {
         node = config.node();
         List<InstanceSpec> specs =
                 config.vrrp().instances().stream().map(InstanceConfig::spec).toList();
-        link.apply(config.node(), config.peers(), unicastPeers(specs), virtualAddresses(specs));
+        messenger.apply(config.node(), config.peers(), unicastPeers(specs), virtualAddresses(specs));
     }
 
     /** The other agents, for healing. */
     Peers peers() {
-        return link;
+        return messenger;
     }
 
     /** Reports a requested hand-over; see {@link PeerMessenger#announceHandOver}. */
     void announceHandOver() {
-        link.announceHandOver();
+        messenger.announceHandOver();
     }
 
     PeersStatus peersStatus() {
-        return link.status();
+        return messenger.status();
     }
 
     private Optional<HealStatus> status() {
@@ -132,6 +132,6 @@ final class PeerChannelWiring implements AutoCloseable {
 
     @Override
     public void close() {
-        link.close();
+        messenger.close();
     }
 }

@@ -21,7 +21,7 @@ final class PriorityLog {
     private final Map<String, Integer> last = new HashMap<>();
 
     /**
-     * Starts without known priorities.
+     * Creates the log; no priority is known yet.
      *
      * @param states an instance's state
      * @param stream takes the events
@@ -32,7 +32,7 @@ final class PriorityLog {
     }
 
     /** Takes an instance's effective priority, and reports it if it changed. */
-    synchronized void reckoned(VrrpConfig config, String name, int priority) {
+    synchronized void update(VrrpConfig config, String name, int priority) {
         config.instance(name).ifPresent(instance -> {
             Integer before = last.put(name, priority);
             int old = before == null ? instance.spec().priority() : before;
@@ -41,8 +41,8 @@ final class PriorityLog {
                         AsyncLogAppender.ALWAYS, "({}) Changing effective priority from {} to {}", name, old, priority);
             }
             VrrpState state = states.apply(instance.spec());
-            boolean takesPart = state == VrrpState.MASTER || state == VrrpState.BACKUP;
-            if (old != priority && takesPart && instance.hooks().priorityChanges()) {
+            boolean isActive = state == VrrpState.MASTER || state == VrrpState.BACKUP;
+            if (old != priority && isActive && instance.hooks().priorityChanges()) {
                 stream.accept(new NotifyEvent(
                         name,
                         state == VrrpState.MASTER

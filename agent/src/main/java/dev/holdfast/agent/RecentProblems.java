@@ -15,18 +15,18 @@ import org.jspecify.annotations.Nullable;
 /** The problems between hosts, for the metrics. A scrape must not wait for a host that is down, so it may get the previous scrape's result. */
 final class RecentProblems implements Supplier<Optional<List<Problem>>> {
 
-    private static final Duration FRESH = Duration.ofSeconds(5);
-    private static final Duration LONGEST_WAIT = Duration.ofMillis(200);
+    private static final Duration REFRESH_AFTER = Duration.ofSeconds(5);
+    private static final Duration MAX_WAIT = Duration.ofMillis(200);
 
     /** Without a previous result: longer than the time-out for a silent host. */
     private static final Duration FIRST_WAIT = Duration.ofMillis(2500);
 
     /** Longer than the usual scrape intervals. */
-    private static final Duration USABLE = Duration.ofSeconds(150);
+    private static final Duration MAX_AGE = Duration.ofSeconds(150);
 
     private final Callable<JsonNode> cluster;
     private volatile @Nullable Result latest;
-    private @Nullable Thread asking;
+    private @Nullable Thread refresher;
 
     private record Result(List<Problem> problems, long atNanos) {}
 
@@ -38,18 +38,18 @@ final class RecentProblems implements Supplier<Optional<List<Problem>>> {
     /** {@return the problems; empty if they are not known yet} */
     @Override
     public synchronized Optional<List<Problem>> get() {
-        if (youngerThan(FRESH).isEmpty() && (asking == null || !asking.isAlive())) {
-            asking = Thread.ofVirtual().name("cluster-problems").start(new FutureTask<>(this::ask));
+        if (youngerThan(REFRESH_AFTER).isEmpty() && (refresher == null || !refresher.isAlive())) {
+            refresher = Thread.ofVirtual().name("cluster-problems").start(new FutureTask<>(this::refresh));
             try {
-                asking.join(youngerThan(USABLE).isPresent() ? LONGEST_WAIT : FIRST_WAIT);
+                refresher.join(youngerThan(MAX_AGE).isPresent() ? MAX_WAIT : FIRST_WAIT);
             } catch (InterruptedException e) {
                 Thread.currentThread().interrupt();
             }
         }
-        return youngerThan(USABLE);
+        return youngerThan(MAX_AGE);
     }
 
-    private Result ask() throws Exception {
+    private Result refresh() throws Exception {
         Result result = new Result(ClusterProblems.between(cluster.call(), Instant.now()), System.nanoTime());
         latest = result;
         return result;

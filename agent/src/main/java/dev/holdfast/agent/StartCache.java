@@ -17,10 +17,10 @@ final class StartCache {
     private static final Logger LOG = LoggerFactory.getLogger(StartCache.class);
 
     /** The start is over after this time: the engine and the Swarm client have each run once. */
-    private static final Duration SETTLED = Duration.ofSeconds(15);
+    private static final Duration START_DURATION = Duration.ofSeconds(15);
 
     /** Each page fault also loads nearby pages, so the release must be repeated. */
-    private static final Duration AGAIN = Duration.ofMinutes(1);
+    private static final Duration RELEASE_INTERVAL = Duration.ofMinutes(1);
 
     private StartCache() {}
 
@@ -29,16 +29,16 @@ final class StartCache {
      *
      * @param rehearsal reloads the pages that a take-over needs
      */
-    static void keepSmall(Runnable rehearsal) {
+    static void releasePagesRegularly(Runnable rehearsal) {
         Thread.ofVirtual().name("start-cache").start(() -> {
             try {
-                Thread.sleep(SETTLED);
+                Thread.sleep(START_DURATION);
                 StartUpMemory memory = new StartUpMemory("/holdfast.aot", "/libjvm.so", "/lib/modules");
                 while (true) {
-                    long given = memory.giveBack();
+                    long releasedBytes = memory.giveBack();
                     rehearsal.run();
-                    LOG.debug("{} bytes of the start cache and of Java may leave memory", given);
-                    Thread.sleep(AGAIN);
+                    LOG.debug("{} bytes of the start cache and of Java may leave memory", releasedBytes);
+                    Thread.sleep(RELEASE_INTERVAL);
                 }
             } catch (IOException e) {
                 LOG.debug("the start cache stays in memory: {}", e.getMessage());
@@ -54,7 +54,7 @@ final class StartCache {
      * @param lib the folder of the jars
      * @param vmInfo the system property {@code java.vm.info}
      */
-    static Optional<String> complaint(Path lib, String vmInfo) {
+    static Optional<String> warningIfUnused(Path lib, String vmInfo) {
         if (vmInfo.contains("sharing") || !Files.exists(lib.resolve("holdfast.aot"))) {
             return Optional.empty();
         }

@@ -23,20 +23,20 @@ import org.jspecify.annotations.Nullable;
  */
 final class StatusPageFeed implements Feed, AutoCloseable {
     /** How often this agent's status is polled. Transitions also trigger an update. */
-    private static final Duration OWN = Duration.ofSeconds(1);
+    private static final Duration OWN_POLL_INTERVAL = Duration.ofSeconds(1);
 
     /** How long after an answer, or its deadline, the other agents are asked again. */
-    private static final Duration OTHERS = Duration.ofSeconds(1);
+    private static final Duration OTHERS_POLL_INTERVAL = Duration.ofSeconds(1);
 
     /** Updates continue for this long after the last request. */
-    private static final Duration WANTED = Duration.ofSeconds(15);
+    private static final Duration IDLE_TIMEOUT = Duration.ofSeconds(15);
 
     /** Fields that change constantly and that the page does not need. */
     private static final List<String> COUNTERS = List.of("advertsSent", "advertsReceived");
 
     private final Source source;
     private List<JsonNode> others = List.of();
-    private final Map<String, Sighting> seen = new HashMap<>();
+    private final Map<String, LastAnswer> lastAnswers = new HashMap<>();
     private boolean complete;
     private @Nullable Version latest;
     private boolean latestIsComplete;
@@ -44,35 +44,35 @@ final class StatusPageFeed implements Feed, AutoCloseable {
     /** The checksum of the latest version, without its timestamp. */
     private String latestChecksum = "";
 
-    private long wantedUntil;
+    private long activeUntil;
     private final Semaphore changes = new Semaphore(0);
     private long published;
     private boolean running;
-    private int run;
+    private int generation;
     private boolean closed;
 
     /** Where the agents' status comes from. */
     interface Source {
-        /** This agent's; empty if its event loop does not answer. */
+        /** This agent's status; empty if its event loop does not answer. */
         Optional<ObjectNode> own();
 
-        /** {@link ClusterStatusCollector#gather}: all agents, this one first; empty as {@link #own}. May take as long as its deadline. */
+        /** {@link ClusterStatusCollector#gather}: all agents, this one first; empty if {@link #own} is. May take as long as its deadline. */
         Optional<ObjectNode> all() throws InterruptedException;
     }
 
-    /** An agent's name when it last answered. */
-    private record Sighting(String node, Instant at) {}
+    /** The name and time of an agent's last answer. */
+    private record LastAnswer(String node, Instant at) {}
 
     StatusPageFeed(Source source) {
         this.source = source;
     }
 
     @Override
-    public synchronized Optional<Version> next(long than, Duration limit) throws InterruptedException {
-        long end = System.nanoTime() + limit.toNanos();
-        wantedUntil = System.nanoTime() + limit.plus(WANTED).toNanos();
+    public synchronized Optional<Version> next(long afterVersion, Duration timeout) throws InterruptedException {
+        long end = System.nanoTime() + timeout.toNanos();
+        activeUntil = System.nanoTime() + timeout.plus(IDLE_TIMEOUT).toNanos();
         start();
-        while (latest == null || latest.number() <= than) {
+        while (latest == null || latest.number() <= afterVersion) {
             long left = end - System.nanoTime();
             if (left <= 0 || closed) {
                 return Optional.empty();
@@ -83,9 +83,9 @@ final class StatusPageFeed implements Feed, AutoCloseable {
     }
 
     /** Waits for a version that has the other agents' answers. Returns the latest version after the timeout. */
-    synchronized Optional<Version> complete(Duration limit) throws InterruptedException {
-        long end = System.nanoTime() + limit.toNanos();
-        Optional<Version> version = next(0, limit);
+    synchronized Optional<Version> complete(Duration timeout) throws InterruptedException {
+        long end = System.nanoTime() + timeout.toNanos();
+        Optional<Version> version = next(0, timeout);
         while (version.isPresent() && !latestIsComplete) {
             Duration left = Duration.ofNanos(end - System.nanoTime());
             if (!left.isPositive()) {
@@ -117,20 +117,20 @@ final class StatusPageFeed implements Feed, AutoCloseable {
             latestIsComplete = false;
             complete = false;
             others = List.of();
-            int mine = ++run;
-            Thread.ofVirtual().name("cluster-own").start(this::lookAtOwn);
-            Thread.ofVirtual().name("cluster-others").start(() -> askOthers(mine));
+            int myGeneration = ++generation;
+            Thread.ofVirtual().name("cluster-own").start(this::pollOwn);
+            Thread.ofVirtual().name("cluster-others").start(() -> pollOthers(myGeneration));
         }
     }
 
-    private void lookAtOwn() {
+    private void pollOwn() {
         try {
             while (true) {
                 changes.drainPermits();
                 publish(source.own());
-                boolean _ = changes.tryAcquire(OWN.toNanos(), TimeUnit.NANOSECONDS);
+                boolean _ = changes.tryAcquire(OWN_POLL_INTERVAL.toNanos(), TimeUnit.NANOSECONDS);
                 synchronized (this) {
-                    if (isOver()) {
+                    if (shouldStop()) {
                         running = false;
                         return;
                     }
@@ -141,28 +141,28 @@ final class StatusPageFeed implements Feed, AutoCloseable {
         }
     }
 
-    private void askOthers(int mine) {
+    private void pollOthers(int myGeneration) {
         try {
             while (true) {
                 List<JsonNode> answers =
                         source.all().map(StatusPageFeed::othersOf).orElse(List.of());
                 synchronized (this) {
-                    if (!running || run != mine) {
+                    if (!running || generation != myGeneration) {
                         return;
                     }
                     others = answers;
                     complete = true;
                 }
                 changes.release();
-                Thread.sleep(OTHERS);
+                Thread.sleep(OTHERS_POLL_INTERVAL);
             }
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
         }
     }
 
-    private boolean isOver() {
-        return closed || System.nanoTime() - wantedUntil > 0;
+    private boolean shouldStop() {
+        return closed || System.nanoTime() - activeUntil > 0;
     }
 
     private static List<JsonNode> othersOf(ObjectNode all) {
@@ -171,10 +171,10 @@ final class StatusPageFeed implements Feed, AutoCloseable {
 
     private void publish(Optional<ObjectNode> own) {
         List<JsonNode> answers;
-        boolean whole;
+        boolean isComplete;
         synchronized (this) {
             answers = others;
-            whole = complete;
+            isComplete = complete;
         }
         ObjectNode cluster = JsonNodeFactory.instance.objectNode();
         ArrayNode agents = cluster.putArray("agents");
@@ -184,35 +184,35 @@ final class StatusPageFeed implements Feed, AutoCloseable {
         } else {
             self.put("error", "its event loop does not answer");
         }
-        seen.keySet()
+        lastAnswers.keySet()
                 .retainAll(answers.stream()
                         .map(other -> other.path("address").asText())
                         .toList());
-        answers.forEach(agent -> agents.add(describe(agents.objectNode().setAll((ObjectNode) agent))));
-        cluster.put("complete", whole);
-        if (whole) {
+        answers.forEach(agent -> agents.add(withLastAnswer(agents.objectNode().setAll((ObjectNode) agent))));
+        cluster.put("complete", isComplete);
+        if (isComplete) {
             ClusterProblems.addTo(cluster, Instant.now());
         }
         String checksum = StateFolder.checksum(cluster.toString());
-        String dated = cluster.put("at", Instant.now().toString()).toString();
+        String json = cluster.put("at", Instant.now().toString()).toString();
         synchronized (this) {
             if (!checksum.equals(latestChecksum)) {
                 latestChecksum = checksum;
-                latest = new Version(++published, dated);
-                latestIsComplete = whole;
+                latest = new Version(++published, json);
+                latestIsComplete = isComplete;
                 notifyAll();
             }
         }
     }
 
-    private JsonNode describe(ObjectNode agent) {
+    private JsonNode withLastAnswer(ObjectNode agent) {
         String address = agent.path("address").asText();
         if (agent.path("status") instanceof ObjectNode status) {
-            seen.put(address, new Sighting(status.path("node").asText(), Instant.now()));
+            lastAnswers.put(address, new LastAnswer(status.path("node").asText(), Instant.now()));
             withoutCounters(status);
             return agent;
         }
-        @Nullable Sighting last = seen.get(address);
+        @Nullable LastAnswer last = lastAnswers.get(address);
         return last == null
                 ? agent
                 : agent.put("node", last.node()).put("answeredAt", last.at().toString());

@@ -24,21 +24,21 @@ import java.util.function.Supplier;
 /** The views of the status that commands, pages and healing read: of this agent alone, or together with the other agents. */
 final class StatusViews implements StatusPageFeed.Source, AutoCloseable {
     /** The timeout for another agent's answer. */
-    static final Duration PEER_LIMIT = Duration.ofSeconds(2);
+    static final Duration PEER_TIMEOUT = Duration.ofSeconds(2);
 
     /** How often other agents are asked for the hosts that they know. */
-    private static final Duration HOST_NEWS = Duration.ofSeconds(10);
+    private static final Duration HOST_REFRESH_INTERVAL = Duration.ofSeconds(10);
 
     /** The interval while no other host is known. */
-    private static final Duration FIRST_HOST_NEWS = Duration.ofSeconds(2);
+    private static final Duration FIRST_HOST_REFRESH_INTERVAL = Duration.ofSeconds(2);
 
     private final Supplier<Optional<AgentStatus>> snapshots;
     private final Supplier<HoldfastConfig> config;
     private final LatestSwarmSnapshot swarmPolls;
-    private final AgentDiscovery others;
+    private final AgentDiscovery discovery;
     private final Lazy<KnownHosts> hosts;
     private final WhatIfFacts facts = new WhatIfFacts();
-    private final Thread hostNews = Thread.ofVirtual().name("host-news").unstarted(this::askForHosts);
+    private final Thread hostRefresher = Thread.ofVirtual().name("host-news").unstarted(this::refreshHosts);
 
     /** @param snapshots this agent's status; empty if its event loop does not answer */
     StatusViews(
@@ -49,7 +49,7 @@ final class StatusViews implements StatusPageFeed.Source, AutoCloseable {
         this.snapshots = snapshots;
         this.config = config;
         this.swarmPolls = swarmPolls;
-        this.others = new AgentDiscovery(
+        this.discovery = new AgentDiscovery(
                 LocalAddresses.ofThisHost()::current,
                 swarmPolls::latest,
                 () -> config.get().peers().agents().stream()
@@ -60,12 +60,12 @@ final class StatusViews implements StatusPageFeed.Source, AutoCloseable {
 
     /** Keeps the {@link KnownHosts} and the {@link WhatIfFacts} up to date, until {@link #close}. */
     void start() {
-        hostNews.start();
+        hostRefresher.start();
     }
 
     @Override
     public void close() {
-        hostNews.interrupt();
+        hostRefresher.interrupt();
     }
 
     KnownHosts hosts() {
@@ -89,41 +89,41 @@ final class StatusViews implements StatusPageFeed.Source, AutoCloseable {
         if (status == null) {
             return Optional.empty();
         }
-        Set<InetAddress> known = new LinkedHashSet<>(others.addresses(status, List.of()));
+        Set<InetAddress> known = new LinkedHashSet<>(discovery.addresses(status, List.of()));
         known.addAll(hosts().addresses());
-        known.removeAll(others.local(status));
-        ObjectNode all = new ClusterStatusCollector(PEER_LIMIT).gather(json(status), List.copyOf(known), port());
+        known.removeAll(discovery.local(status));
+        ObjectNode all = new ClusterStatusCollector(PEER_TIMEOUT).gather(json(status), List.copyOf(known), port());
         hosts().describeSilent(all, config.get().vrrp().nodes());
         return Optional.of(ClusterProblems.addTo(all, Instant.now()));
     }
 
-    /** Does not use {@link KnownHosts}. An empty object if the event loop does not answer. */
-    ObjectNode forHealing(List<InetAddress> more) throws InterruptedException {
+    /** The status of all agents, without {@link KnownHosts}. An empty object if the event loop does not answer. */
+    ObjectNode forHealing(List<InetAddress> extraAddresses) throws InterruptedException {
         AgentStatus status = snapshot().orElse(null);
         return status == null
                 ? JsonNodeFactory.instance.objectNode()
-                : new ClusterStatusCollector(PEER_LIMIT, ClusterStatusCollector.BUDGET_TO_READ)
-                        .gather(json(status), others.addresses(status, more), port());
+                : new ClusterStatusCollector(PEER_TIMEOUT, ClusterStatusCollector.HEALING_BUDGET)
+                        .gather(json(status), discovery.addresses(status, extraAddresses), port());
     }
 
-    /** The status as everybody may read it, with the addresses at which this agent can be asked. */
+    /** The public status, with the addresses at which this agent can be asked. */
     private ObjectNode json(AgentStatus status) {
         ObjectNode node = StatusJson.of(status);
         ArrayNode addresses = node.putArray("addresses");
-        List<InetAddress> own = others.own(status);
+        List<InetAddress> own = discovery.own(status);
         own.forEach(address -> addresses.add(address.getHostAddress()));
         facts.addTo(node, config.get(), own);
         return node;
     }
 
-    private void askForHosts() {
+    private void refreshHosts() {
         try {
             while (true) {
-                Thread.sleep(hosts().addresses().isEmpty() ? FIRST_HOST_NEWS : HOST_NEWS);
+                Thread.sleep(hosts().addresses().isEmpty() ? FIRST_HOST_REFRESH_INTERVAL : HOST_REFRESH_INTERVAL);
                 facts.refresh(config.get().swarm(), swarmPolls.latest().orElse(null));
-                others.swarmNodes().forEach(hosts()::mention);
+                discovery.swarmNodes().forEach(hosts()::addSwarmNode);
                 snapshot()
-                        .map(status -> others.addresses(status, AgentDiscovery.refusedSenders(status)))
+                        .map(status -> discovery.addresses(status, AgentDiscovery.refusedSenders(status)))
                         .ifPresent(agents -> hosts().ask(agents, config.get().node(), port()));
             }
         } catch (InterruptedException e) {

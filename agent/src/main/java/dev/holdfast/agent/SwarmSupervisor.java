@@ -67,43 +67,43 @@ final class SwarmSupervisor implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(SwarmSupervisor.class);
 
     /** A restarting Docker engine waits up to 10 s for each container, in parallel. */
-    private static final Duration COMMAND_LIMIT = Duration.ofMinutes(2);
+    private static final Duration COMMAND_TIMEOUT = Duration.ofMinutes(2);
 
     private final Path stateDir;
     private final Mastership mastership;
     private final HealListener listener;
     private final Supplier<Peers> peers;
-    private final PublicStatusProbe statuses;
+    private final PublicStatusProbe statusProbe;
     private @Nullable SwarmHealer healer;
     private @Nullable Keepers keepers;
-    private @Nullable OnceKeeper once;
-    private @Nullable SwarmConfig running;
-    private boolean closely;
+    private @Nullable OnceKeeper onceKeeper;
+    private @Nullable SwarmConfig runningConfig;
+    private boolean watchClosely;
 
     /**
      * Watches nothing until the first {@link #apply}.
      *
      * @param listener receives each poll result
-     * @param peers the other agents; asked for when a watch begins
-     * @param statuses the same over plain HTTP
+     * @param peers the other agents; called each time the healer starts
+     * @param statusProbe asks the other agents over plain HTTP
      */
     SwarmSupervisor(
             Path stateDir,
             Mastership mastership,
             HealListener listener,
             Supplier<Peers> peers,
-            PublicStatusProbe statuses) {
+            PublicStatusProbe statusProbe) {
         this.stateDir = stateDir;
         this.mastership = mastership;
         this.listener = listener;
         this.peers = peers;
-        this.statuses = statuses;
+        this.statusProbe = statusProbe;
     }
 
     /** Starts, reconfigures or stops the healer to match the configuration. */
     synchronized void apply(SwarmConfig wanted, ManagersConfig managers) {
-        if (healer != null && running != null && running.dockerHost().equals(wanted.dockerHost()) && wanted.enabled()) {
-            running = wanted;
+        if (healer != null && runningConfig != null && runningConfig.dockerHost().equals(wanted.dockerHost()) && wanted.enabled()) {
+            runningConfig = wanted;
             healer.reconfigure(wanted);
             if (keepers != null) {
                 keepers.reconfigure(managers, wanted);
@@ -112,47 +112,47 @@ final class SwarmSupervisor implements AutoCloseable {
         }
         close();
         if (wanted.enabled()) {
-            AtomicReference<SwarmHealer> made = new AtomicReference<>();
+            AtomicReference<SwarmHealer> healerRef = new AtomicReference<>();
             Journal journal = new Journal(StateFolder.in(stateDir), HealClock.system());
-            Supplier<Optional<SwarmHealer>> later = () -> Optional.ofNullable(made.get());
-            RaftHeartbeats heartbeats = new RaftHeartbeats(SwarmSupervisor::silences, System::nanoTime);
-            OnceKeeper guardian = new OnceKeeper(
+            Supplier<Optional<SwarmHealer>> healerIfCreated = () -> Optional.ofNullable(healerRef.get());
+            RaftHeartbeats heartbeats = new RaftHeartbeats(SwarmSupervisor::connectionIdleTimes, System::nanoTime);
+            OnceKeeper newOnceKeeper = new OnceKeeper(
                     new DockerOnceEngine(
                             wanted.dockerHost(),
-                            () -> later.get().map(SwarmHealer::lastNodeId).orElse(""),
+                            () -> healerIfCreated.get().map(SwarmHealer::lastNodeId).orElse(""),
                             heartbeats),
-                    () -> later.get().map(one -> one.status().nodeId()).orElse(""),
+                    () -> healerIfCreated.get().map(one -> one.status().nodeId()).orElse(""),
                     peers.get(),
                     journal.folder());
-            once = guardian;
+            onceKeeper = newOnceKeeper;
             DockerSwarmGateway engine = new DockerSwarmGateway(wanted.dockerHost(), heartbeats);
-            Keepers beside = new Keepers(
+            Keepers newKeepers = new Keepers(
                     managers,
                     wanted,
                     new KeeperDependencies(
                             new DockerSwarmAdministration(wanted.dockerHost(), engine, journal.folder()),
                             peers.get(),
-                            () -> later.get().map(SwarmHealer::stateVersion).orElse(StateVersion.NONE),
+                            () -> healerIfCreated.get().map(SwarmHealer::stateVersion).orElse(StateVersion.NONE),
                             new TcpManagerProbe(),
                             LocalAddresses.ofThisHost(),
                             HealClock.system()),
                     journal);
-            SwarmHealer fresh = new SwarmHealer(
+            SwarmHealer newHealer = new SwarmHealer(
                     wanted,
-                    dependencies(engine, new DockerServiceGateway(wanted.dockerHost(), guardian::isFrozen)),
+                    dependencies(engine, new DockerServiceGateway(wanted.dockerHost(), newOnceKeeper::isFrozen)),
                     journal,
                     listener,
-                    beside,
+                    newKeepers,
                     Executors.newVirtualThreadPerTaskExecutor());
-            made.set(fresh);
-            keepers = beside;
-            fresh.watchClosely(closely);
-            healer = fresh;
-            running = wanted;
-            mastership.follow(since -> since.ifPresentOrElse(fresh::masterSince, fresh::notMaster));
-            fresh.start();
-            fresh.startNetworkRepairs(new KernelConnections(), new KernelConnections(), new KernelLinks());
-            guardian.start();
+            healerRef.set(newHealer);
+            keepers = newKeepers;
+            newHealer.watchClosely(watchClosely);
+            healer = newHealer;
+            runningConfig = wanted;
+            mastership.setListener(since -> since.ifPresentOrElse(newHealer::masterSince, newHealer::notMaster));
+            newHealer.start();
+            newHealer.startNetworkRepairs(new KernelConnections(), new KernelConnections(), new KernelLinks());
+            newOnceKeeper.start();
         }
     }
 
@@ -169,14 +169,14 @@ final class SwarmSupervisor implements AutoCloseable {
                 HealClock.system(),
                 RandomGenerator.getDefault(),
                 peers.get(),
-                statuses,
+                statusProbe,
                 HostUptime.ofThisHost(),
                 SwarmSupervisor::runCommand);
     }
 
     /** Sets whether a tracker needs fresh Swarm state even while this host is not MASTER. */
     synchronized void watchClosely(boolean wanted) {
-        closely = wanted;
+        watchClosely = wanted;
         if (healer != null) {
             healer.watchClosely(wanted);
         }
@@ -194,50 +194,50 @@ final class SwarmSupervisor implements AutoCloseable {
 
     /** The maintenance of the managers; empty if the Swarm is not watched. */
     synchronized Optional<ManagersStatus> managers() {
-        OnceKeeper guardian = once;
+        OnceKeeper keeper = onceKeeper;
         return Optional.ofNullable(keepers)
                 .map(Keepers::status)
-                .map(status -> guardian == null
+                .map(status -> keeper == null
                         ? status
                         : new ManagersStatus(
                                 status.mode(),
                                 status.wanted(),
-                                Stream.concat(status.tasks().stream(), guardian.status().stream())
+                                Stream.concat(status.tasks().stream(), keeper.status().stream())
                                         .toList(),
                                 status.repairs()));
     }
 
     /** Answers another agent's request about the managers. */
     PeerReply answer(String from, PeerRequest request) {
-        PeerRequestHandler asked;
+        PeerRequestHandler handler;
         synchronized (this) {
-            asked = request instanceof PeerRequest.Word ? once : keepers;
+            handler = request instanceof PeerRequest.Word ? onceKeeper : keepers;
         }
-        return asked == null
+        return handler == null
                 ? new PeerReply.Refused(Reason.NO_LEADER.label(), "the Swarm is not watched")
-                : asked.answer(from, request);
+                : handler.answer(from, request);
     }
 
     @Override
     public synchronized void close() {
-        mastership.unfollow();
+        mastership.removeListener();
         if (healer != null) {
             healer.notMaster();
             healer.close();
             healer = null;
-            running = null;
+            runningConfig = null;
         }
         if (keepers != null) {
             keepers.close();
             keepers = null;
         }
-        if (once != null) {
-            once.close();
-            once = null;
+        if (onceKeeper != null) {
+            onceKeeper.close();
+            onceKeeper = null;
         }
     }
 
-    private static Collection<Duration> silences(int port) {
+    private static Collection<Duration> connectionIdleTimes(int port) {
         try {
             return TcpConnections.silencesTo(port).values();
         } catch (SystemCallException e) {
@@ -246,20 +246,20 @@ final class SwarmSupervisor implements AutoCloseable {
         }
     }
 
-    private static ApiReply<String> runCommand(List<String> words) {
+    private static ApiReply<String> runCommand(List<String> command) {
         AtomicReference<ScriptResult> result =
-                new AtomicReference<>(new ScriptResult.TimedOut(COMMAND_LIMIT, "interrupted"));
+                new AtomicReference<>(new ScriptResult.TimedOut(COMMAND_TIMEOUT, "interrupted"));
         try {
-            ScriptRunner.run(new Command(words), Optional.empty(), ScriptWritePolicy.GROUP, COMMAND_LIMIT, result::set);
+            ScriptRunner.run(new Command(command), Optional.empty(), ScriptWritePolicy.GROUP, COMMAND_TIMEOUT, result::set);
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
         }
-        ScriptResult end = result.get();
-        boolean ran = !(end instanceof ScriptResult.NotStarted || end instanceof ScriptResult.Unsafe);
-        return end.success()
-                ? new ApiReply.Ok<>(words + " succeeded")
+        ScriptResult outcome = result.get();
+        boolean ran = !(outcome instanceof ScriptResult.NotStarted || outcome instanceof ScriptResult.Unsafe);
+        return outcome.success()
+                ? new ApiReply.Ok<>(command + " succeeded")
                 : new ApiReply.Failed<>(
-                        ran ? ConnectionFault.NO_ANSWER : ConnectionFault.NOT_RUNNING, words + ": " + end.explain());
+                        ran ? ConnectionFault.NO_ANSWER : ConnectionFault.NOT_RUNNING, command + ": " + outcome.explain());
     }
 
     private static final class KernelConnections

@@ -34,10 +34,10 @@ import org.jspecify.annotations.Nullable;
 /** The agent's side of {@code holdfast test}: checks the services and adds the results of the other agents. */
 final class TestCommandHandler {
     /** Another agent may first wait 15 s for an event to settle. The command itself waits 40 s. */
-    private static final Duration FRESH_WITHIN = Duration.ofSeconds(25);
+    private static final Duration RECHECK_TIMEOUT = Duration.ofSeconds(25);
 
-    private static final Duration POLL = Duration.ofMillis(500);
-    private static final Duration ASK_WITHIN = Duration.ofSeconds(2);
+    private static final Duration POLL_INTERVAL = Duration.ofMillis(500);
+    private static final Duration REQUEST_TIMEOUT = Duration.ofSeconds(2);
     private static final String CHECKED_AT = "/status/swarm/services/checkedAt";
 
     private TestCommandHandler() {}
@@ -50,31 +50,31 @@ final class TestCommandHandler {
     /**
      * Combines this host's checks with those of the other agents. Agents on the channel check again now; others report their last check.
      *
-     * @param seen the latest snapshot of the Swarm; empty if it is not watched
+     * @param snapshot the latest snapshot of the Swarm; empty if it is not watched
      * @return {@code whole} (no fault), {@code complete} (nothing left out), and {@code checks}, each with {@code good},
      *     {@code checked}, {@code from} and {@code text}
      */
     static ObjectNode run(
-            Cluster cluster, Optional<SwarmSnapshot> seen, URI dockerHost, Peers peers, @Nullable StoppedTasks stopped)
+            Cluster cluster, Optional<SwarmSnapshot> snapshot, URI dockerHost, Peers peers, @Nullable StoppedTasks stopped)
             throws InterruptedException {
-        long deadline = System.nanoTime() + FRESH_WITHIN.toNanos();
+        long deadline = System.nanoTime() + RECHECK_TIMEOUT.toNanos();
         ObjectNode answer = JsonNodeFactory.instance.objectNode();
         ArrayNode checks = answer.putArray("checks");
         ObjectNode all = cluster.status();
         List<JsonNode> others = others(all);
-        Map<String, JsonNode> asked = askToCheck(others, peers);
+        Map<String, JsonNode> previousCheckTimes = askToCheck(others, peers);
         boolean known = false;
-        if (seen.isPresent()) {
+        if (snapshot.isPresent()) {
             try (DockerServiceGateway gateway = new DockerServiceGateway(dockerHost);
                     ExecutorService threads = Executors.newVirtualThreadPerTaskExecutor()) {
-                List<CheckResult> own = tryAll(gateway, seen.get(), peers, stopped, threads);
+                List<CheckResult> own = runChecks(gateway, snapshot.get(), peers, stopped, threads);
                 if (own != null && !own.stream().allMatch(CheckResult::good)) {
                     // A task may have moved between two requests.
-                    own = tryAll(gateway, seen.get(), peers, stopped, threads);
+                    own = runChecks(gateway, snapshot.get(), peers, stopped, threads);
                 }
                 known = own != null;
                 if (own == null) {
-                    add(checks, false, "this host", whyUnknown(seen.get()));
+                    add(checks, false, "this host", whyUnknown(snapshot.get()));
                 } else {
                     own.stream()
                             .filter(check -> !check.good()
@@ -87,9 +87,9 @@ final class TestCommandHandler {
         } else {
             add(checks, false, "this host", "the Swarm was not checked yet, or swarm.enabled is false");
         }
-        Predicate<JsonNode> pending = agent -> agent.at(CHECKED_AT).equals(asked.get(name(agent)));
+        Predicate<JsonNode> pending = agent -> agent.at(CHECKED_AT).equals(previousCheckTimes.get(name(agent)));
         while (others.stream().anyMatch(pending) && deadline - System.nanoTime() > 0) {
-            Thread.sleep(POLL);
+            Thread.sleep(POLL_INTERVAL);
             List<JsonNode> latest = others(cluster.status());
             // One lost reply must not turn an agent that has answered into a silent one.
             others = others.stream()
@@ -101,14 +101,14 @@ final class TestCommandHandler {
                     .toList();
         }
         for (JsonNode agent : others) {
-            ofAgent(checks, agent, asked.containsKey(name(agent)) && !pending.test(agent));
+            addAgentResult(checks, agent, previousCheckTimes.containsKey(name(agent)) && !pending.test(agent));
             if (pending.test(agent)) {
                 add(checks, true, name(agent), "not checked again: it did not finish in time")
                         .put("checked", false);
             }
         }
-        if (seen.isPresent()) {
-            addNodesWithoutAgent(checks, seen.get(), others);
+        if (snapshot.isPresent()) {
+            addNodesWithoutAgent(checks, snapshot.get(), others);
         }
         for (JsonNode agent : all.path("agents")) {
             agent.at("/status/problems")
@@ -117,11 +117,11 @@ final class TestCommandHandler {
                     .forEach(frozen ->
                             add(checks, false, name(agent), frozen.path("text").asText()));
         }
-        boolean whole =
+        boolean allGood =
                 checks.valueStream().allMatch(check -> check.path("good").asBoolean());
         boolean complete = known
                 && checks.valueStream().allMatch(check -> check.path("checked").asBoolean());
-        return answer.put("known", known).put("complete", complete).put("whole", whole);
+        return answer.put("known", known).put("complete", complete).put("whole", allGood);
     }
 
     /** The first agent is this one. */
@@ -133,56 +133,56 @@ final class TestCommandHandler {
         return agent.at("/status/node").asText();
     }
 
-    /** {@return for each agent that has agreed, by name: the time of its last check before that} */
+    /** {@return the time of the previous check of each agent that agreed to check again, by name} */
     private static Map<String, JsonNode> askToCheck(List<JsonNode> others, Peers peers) {
-        Map<String, JsonNode> asked = new ConcurrentHashMap<>();
+        Map<String, JsonNode> previousCheckTimes = new ConcurrentHashMap<>();
         try (ExecutorService threads = Executors.newVirtualThreadPerTaskExecutor()) {
             others.stream()
                     .filter(agent -> !agent.at(CHECKED_AT).isMissingNode())
                     .forEach(agent -> threads.execute(() -> {
-                        if (peers.ask(name(agent), new PeerRequest.CheckServices(), ASK_WITHIN)
+                        if (peers.ask(name(agent), new PeerRequest.CheckServices(), REQUEST_TIMEOUT)
                                 instanceof PeerReply.Done) {
-                            asked.put(name(agent), agent.at(CHECKED_AT));
+                            previousCheckTimes.put(name(agent), agent.at(CHECKED_AT));
                         }
                     }));
         }
-        return asked;
+        return previousCheckTimes;
     }
 
-    private static void addNodesWithoutAgent(ArrayNode checks, SwarmSnapshot seen, List<JsonNode> others) {
-        for (SwarmNode node : seen.nodes()) {
+    private static void addNodesWithoutAgent(ArrayNode checks, SwarmSnapshot snapshot, List<JsonNode> others) {
+        for (SwarmNode node : snapshot.nodes()) {
             boolean listed = others.stream()
                     .anyMatch(agent -> agent.at("/status/swarm/nodeId").asText().equals(node.id())
-                            || agent.path("address").asText().equals(node.reachedAt()));
-            if (node.isReady() && !listed && !node.id().equals(seen.nodeId())) {
+                            || agent.path("address").asText().equals(node.hostAddress()));
+            if (node.isReady() && !listed && !node.id().equals(snapshot.nodeId())) {
                 add(checks, true, node.hostname(), "not checked: names on that host, because no agent is known there")
                         .put("checked", false);
             }
         }
     }
 
-    private static @Nullable List<CheckResult> tryAll(
+    private static @Nullable List<CheckResult> runChecks(
             DockerServiceGateway gateway,
-            SwarmSnapshot seen,
+            SwarmSnapshot snapshot,
             Peers peers,
             @Nullable StoppedTasks stopped,
             ExecutorService threads) {
-        ServiceList list = seen.state() == SwarmState.WORKER
-                ? ServiceListReader.ask(peers, seen)
-                : ServiceListReader.read(gateway, seen, stopped, Instant.now());
-        return list == null ? null : ServiceCheck.run(gateway, seen, list, new TcpManagerProbe(), threads);
+        ServiceList list = snapshot.state() == SwarmState.WORKER
+                ? ServiceListReader.ask(peers, snapshot)
+                : ServiceListReader.read(gateway, snapshot, stopped, Instant.now());
+        return list == null ? null : ServiceCheck.run(gateway, snapshot, list, new TcpManagerProbe(), threads);
     }
 
-    private static String whyUnknown(SwarmSnapshot seen) {
-        return switch (seen.state()) {
+    private static String whyUnknown(SwarmSnapshot snapshot) {
+        return switch (snapshot.state()) {
             case HAS_LEADER -> "the engine does not list the services";
             case WORKER ->
                 "no manager's agent lists the services for this worker; that needs a leader, the channel between the agents, and at most about 200 tasks";
-            default -> "the Swarm is " + seen.state() + ": " + seen.detail();
+            default -> "the Swarm is " + snapshot.state() + ": " + snapshot.detail();
         };
     }
 
-    private static void ofAgent(ArrayNode checks, JsonNode agent, boolean fresh) {
+    private static void addAgentResult(ArrayNode checks, JsonNode agent, boolean fresh) {
         JsonNode status = agent.path("status");
         if (!status.isObject()) {
             add(
@@ -195,12 +195,12 @@ final class TestCommandHandler {
         }
         JsonNode services = status.path("swarm").path("services");
         if (services.isObject()) {
-            boolean led = services.has("faults");
+            boolean hasLeader = services.has("faults");
             add(
                             checks,
-                            led && services.path("faults").isEmpty(),
+                            hasLeader && services.path("faults").isEmpty(),
                             name(agent) + (fresh ? "" : ", " + age(agent)),
-                            (led ? "" : "no leader; ") + services.path("text").asText())
+                            (hasLeader ? "" : "no leader; ") + services.path("text").asText())
                     .put(
                             "checked",
                             services.path("notChecked").isEmpty()
@@ -213,9 +213,9 @@ final class TestCommandHandler {
 
     private static String age(JsonNode agent) {
         try {
-            Instant there =
+            Instant theirNow =
                     Instant.now().plusSeconds(agent.path("clockSkewSeconds").asLong());
-            long seconds = Duration.between(Instant.parse(agent.at(CHECKED_AT).asText()), there)
+            long seconds = Duration.between(Instant.parse(agent.at(CHECKED_AT).asText()), theirNow)
                     .toSeconds();
             return "names and ports checked " + (seconds < 120 ? Math.max(0, seconds) + " s" : seconds / 60 + " min")
                     + " ago";

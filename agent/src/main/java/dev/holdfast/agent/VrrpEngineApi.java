@@ -18,7 +18,7 @@ import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 
-/** What the agent needs of {@link VrrpEngine}; a port, so that the wiring can be tested without a kernel. */
+/** What the agent needs of {@link VrrpEngine}. It is an interface, so that tests can run without a kernel. */
 interface VrrpEngineApi {
     CompletableFuture<Optional<String>> realTime(boolean wanted);
 
@@ -38,7 +38,7 @@ interface VrrpEngineApi {
 
     void rehearse(int takeOvers);
 
-    CompletableFuture<Void> leave(Duration limit);
+    CompletableFuture<Void> leave(Duration timeout);
 
     CompletableFuture<Void> stop();
 
@@ -48,9 +48,9 @@ interface VrrpEngineApi {
      * @throws IllegalArgumentException if the engine refuses the request as invalid
      * @throws EngineException if it fails or takes too long
      */
-    static void await(CompletableFuture<Void> done, Duration limit) {
+    static void await(CompletableFuture<Void> done, Duration timeout) {
         try {
-            done.get(limit.toMillis(), TimeUnit.MILLISECONDS);
+            done.get(timeout.toMillis(), TimeUnit.MILLISECONDS);
         } catch (ExecutionException e) {
             throw switch (e.getCause()) {
                 case EngineException known -> known;
@@ -58,7 +58,7 @@ interface VrrpEngineApi {
                 case null, default -> new EngineException("the engine failed: " + e.getCause(), e);
             };
         } catch (TimeoutException e) {
-            throw new EngineException("the engine did not answer within " + limit.toSeconds() + " s", e);
+            throw new EngineException("the engine did not answer within " + timeout.toSeconds() + " s", e);
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
             throw new EngineException("interrupted while waiting for the engine", e);
@@ -115,8 +115,8 @@ interface VrrpEngineApi {
             }
 
             @Override
-            public CompletableFuture<Void> leave(Duration limit) {
-                return engine.leave(limit);
+            public CompletableFuture<Void> leave(Duration timeout) {
+                return engine.leave(timeout);
             }
 
             @Override

@@ -30,7 +30,7 @@ import org.jspecify.annotations.Nullable;
 /** The part of the status that {@code whatif} on any host needs: this host's networks, and whether it could heal. */
 final class WhatIfFacts {
 
-    private static final Duration ASK_WITNESSES_EVERY = Duration.ofSeconds(30);
+    private static final Duration WITNESS_PROBE_INTERVAL = Duration.ofSeconds(30);
 
     private final WitnessProbe probe = new NetworkWitnessProbe(LocalAddresses.ofThisHost(), ArpProbes::witnessAnswers);
     private volatile @Nullable Healing healing;
@@ -38,16 +38,16 @@ final class WhatIfFacts {
     private record Healing(SwarmConfig config, long atNanos, ObjectNode json) {}
 
     /** Asks the witnesses if that is due. Blocks for some seconds if one is silent. */
-    void refresh(SwarmConfig config, @Nullable SwarmSnapshot seen) {
-        if (!config.enabled() || seen == null || seen.state() != SwarmState.HAS_LEADER) {
+    void refresh(SwarmConfig config, @Nullable SwarmSnapshot snapshot) {
+        if (!config.enabled() || snapshot == null || snapshot.state() != SwarmState.HAS_LEADER) {
             healing = null;
             return;
         }
         Healing last = healing;
         if (last == null
                 || !last.config().equals(config)
-                || System.nanoTime() - last.atNanos() > ASK_WITNESSES_EVERY.toNanos()) {
-            healing = new Healing(config, System.nanoTime(), describe(config, seen));
+                || System.nanoTime() - last.atNanos() > WITNESS_PROBE_INTERVAL.toNanos()) {
+            healing = new Healing(config, System.nanoTime(), describe(config, snapshot));
         }
     }
 
@@ -66,16 +66,16 @@ final class WhatIfFacts {
         config.vrrp()
                 .groups()
                 .forEach(group -> group.track().interfaces().forEach(tracked -> used.add(tracked.name())));
-        InetAddress swarm =
+        InetAddress swarmAddress =
                 AdvertiseAddress.literal(status.at("/healing/address").asText());
         ObjectNode interfaces = status.putObject("interfaces");
         try {
-            for (NetworkInterface card : NetworkInterface.networkInterfaces().toList()) {
-                for (InterfaceAddress each : card.getInterfaceAddresses()) {
+            for (NetworkInterface networkInterface : NetworkInterface.networkInterfaces().toList()) {
+                for (InterfaceAddress each : networkInterface.getInterfaceAddresses()) {
                     InetAddress address = each.getAddress();
-                    if (own.contains(address) && (used.contains(card.getName()) || address.equals(swarm))) {
+                    if (own.contains(address) && (used.contains(networkInterface.getName()) || address.equals(swarmAddress))) {
                         interfaces
-                                .withArrayProperty(card.getName())
+                                .withArrayProperty(networkInterface.getName())
                                 .add(IpAddress.of(address.getAddress()) + "/" + each.getNetworkPrefixLength());
                     }
                 }
@@ -85,12 +85,12 @@ final class WhatIfFacts {
         }
     }
 
-    private ObjectNode describe(SwarmConfig config, SwarmSnapshot seen) {
+    private ObjectNode describe(SwarmConfig config, SwarmSnapshot snapshot) {
         HealConfig heal = config.heal();
-        ClusterFacts cluster = seen.cluster();
+        ClusterFacts cluster = snapshot.cluster();
         ObjectNode json = JsonNodeFactory.instance
                 .objectNode()
-                .put("address", seen.nodeAddress())
+                .put("address", snapshot.nodeAddress())
                 .put("autolock", cluster != null && cluster.autolock())
                 .put("holdMillis", heal.hold().toMillis())
                 .put("patienceMillis", heal.patience().toMillis())
@@ -98,7 +98,7 @@ final class WhatIfFacts {
                 .put("maxAttempts", heal.maxAttempts());
         if (AdvertiseAddress.choose(
                         config.advertiseAddress(),
-                        seen.nodeAddress(),
+                        snapshot.nodeAddress(),
                         LocalAddresses.ofThisHost().current(),
                         config.vips())
                 instanceof AdvertiseAddress.Unusable unusable) {
@@ -106,8 +106,8 @@ final class WhatIfFacts {
         }
         ArrayNode witnesses = json.putArray("witnesses");
         for (Witness witness : heal.effectiveWitnesses()) {
-            WitnessProbe.Answer answer = probe.ask(witness, AdvertiseAddress.literal(seen.nodeAddress()));
-            InetAddress address = NetworkWitnessProbe.addressOf(witness, AdvertiseAddress.literal(seen.nodeAddress()));
+            WitnessProbe.Answer answer = probe.ask(witness, AdvertiseAddress.literal(snapshot.nodeAddress()));
+            InetAddress address = NetworkWitnessProbe.addressOf(witness, AdvertiseAddress.literal(snapshot.nodeAddress()));
             witnesses
                     .addObject()
                     .put("name", witness.toString())

@@ -56,7 +56,7 @@ class DocumentationTest {
     void everyConfigurationInTheDocumentsLoads(String block, @TempDir Path folder) throws Exception {
         Path file = Files.writeString(folder.resolve("holdfast.conf"), block);
 
-        assertThat(ConfigLoader.judge(file).config().vrrp().instances()).isNotEmpty();
+        assertThat(ConfigLoader.loadForCheck(file).config().vrrp().instances()).isNotEmpty();
     }
 
     /** The section's heading names it; the refusal of a key that does not exist lists those that do. */

@@ -17,7 +17,7 @@ class HttpGoodbyesTest {
 
     @Test
     void aGoodbyeExplainsALossWithinFiveMinutes() {
-        goodbyes.heard(THERE, HttpGoodbyes.SHUTDOWN);
+        goodbyes.receive(THERE, HttpGoodbyes.SHUTDOWN);
         assertThat(goodbyes.expectedBack(MANAGER, Duration.ofMinutes(5).toNanos()))
                 .isEqualTo("was shut down");
         assertThat(goodbyes.expectedBack(MANAGER, Duration.ofMinutes(6).toNanos()))
@@ -26,19 +26,19 @@ class HttpGoodbyesTest {
 
     @Test
     void anAgentThatRunsAgainTakesBackItsShutdownButNotItsHandOver() {
-        goodbyes.heard(THERE, HttpGoodbyes.SHUTDOWN);
+        goodbyes.receive(THERE, HttpGoodbyes.SHUTDOWN);
         goodbyes.forgetShutdown(THERE);
         assertThat(goodbyes.expectedBack(MANAGER, 0)).isNull();
-        goodbyes.heard(THERE, HttpGoodbyes.HANDOVER);
-        goodbyes.heard(THERE, HttpGoodbyes.SHUTDOWN);
+        goodbyes.receive(THERE, HttpGoodbyes.HANDOVER);
+        goodbyes.receive(THERE, HttpGoodbyes.SHUTDOWN);
         goodbyes.forgetShutdown(THERE);
         assertThat(goodbyes.expectedBack(MANAGER, 0)).isEqualTo("has handed its address over");
     }
 
     @Test
     void strangersAndUnknownWordsDoNotCount() {
-        goodbyes.heard(InetAddress.ofLiteral("10.0.0.9"), HttpGoodbyes.SHUTDOWN);
-        goodbyes.heard(THERE, "lunch");
+        goodbyes.receive(InetAddress.ofLiteral("10.0.0.9"), HttpGoodbyes.SHUTDOWN);
+        goodbyes.receive(THERE, "lunch");
         assertThat(goodbyes.expectedBack(MANAGER, 0)).isNull();
         assertThat(goodbyes.expectedBack(new Manager("m9", "", new Endpoint("10.0.0.9", 2377), "", false), 0))
                 .isNull();

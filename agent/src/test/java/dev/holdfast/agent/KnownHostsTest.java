@@ -33,7 +33,7 @@ class KnownHostsTest {
     }
 
     private void heard(String address, String node) {
-        known.heard(InetAddress.ofLiteral(address), node);
+        known.recordContact(InetAddress.ofLiteral(address), node);
     }
 
     @Test
@@ -55,17 +55,17 @@ class KnownHostsTest {
         heard("10.0.0.61", "cube01");
         open();
         KnownHosts other = new KnownHosts(StateFolder.in(folder.resolve("other")), KnownHostsTest::isNear);
-        other.learn(known.tell("cube02"));
+        other.learn(known.toJson("cube02"));
         assertThat(other.name("10.0.0.61")).isEqualTo("cube01");
         assertThat(other.forget("cube01")).isTrue();
 
-        other.learn(known.tell("cube02"));
+        other.learn(known.toJson("cube02"));
         assertThat(other.addresses()).isEmpty();
-        known.learn(other.tell("cube03"));
+        known.learn(other.toJson("cube03"));
         assertThat(known.addresses()).isEmpty();
 
         heard("10.0.0.61", "cube01");
-        known.learn(other.tell("cube03"));
+        known.learn(other.toJson("cube03"));
         assertThat(known.name("10.0.0.61")).isEqualTo("cube01");
     }
 
@@ -108,9 +108,9 @@ class KnownHostsTest {
     void nobodyRenamesAnotherHost() {
         heard("10.0.0.61", "cube01");
         KnownHosts liar = new KnownHosts(StateFolder.in(folder.resolve("liar")), _ -> true);
-        liar.heard(address("10.0.0.61"), "liar");
+        liar.recordContact(address("10.0.0.61"), "liar");
 
-        known.learn(liar.tell("liar"));
+        known.learn(liar.toJson("liar"));
 
         assertThat(known.name("10.0.0.61")).isEqualTo("cube01");
     }

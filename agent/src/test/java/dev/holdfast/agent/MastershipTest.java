@@ -22,7 +22,7 @@ class MastershipTest {
 
     @Test
     void masterOfAnyInstanceCountsFromTheFirstToTheLast() {
-        mastership.follow(this::hear);
+        mastership.setListener(this::hear);
         enter(10, "eth0", VrrpState.BACKUP);
         enter(20, "eth0", VrrpState.MASTER);
         enter(30, "eth1", VrrpState.MASTER);
@@ -39,14 +39,14 @@ class MastershipTest {
     void aLateFollowerHearsSinceWhen() {
         enter(20, "eth0", VrrpState.MASTER);
         clock.set(500);
-        mastership.follow(this::hear);
+        mastership.setListener(this::hear);
         assertThat(heard).containsExactly("MASTER since 20");
     }
 
     @Test
     void whoNoLongerFollowsHearsNothing() {
-        mastership.follow(this::hear);
-        mastership.unfollow();
+        mastership.setListener(this::hear);
+        mastership.removeListener();
         enter(20, "eth0", VrrpState.MASTER);
         assertThat(heard).containsExactly("not MASTER");
     }

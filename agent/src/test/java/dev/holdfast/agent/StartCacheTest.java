@@ -17,7 +17,7 @@ class StartCacheTest {
     void aCacheThatIsThereAndNotUsedIsNamed() throws IOException {
         Files.createFile(lib.resolve("holdfast.aot"));
 
-        assertThat(StartCache.complaint(lib, "mixed mode, emulated-client"))
+        assertThat(StartCache.warningIfUnused(lib, "mixed mode, emulated-client"))
                 .hasValueSatisfying(text -> assertThat(text).contains("cp -a").contains(lib.toString()));
     }
 
@@ -25,12 +25,12 @@ class StartCacheTest {
     void aCacheThatIsUsedNeedsNoWord() throws IOException {
         Files.createFile(lib.resolve("holdfast.aot"));
 
-        assertThat(StartCache.complaint(lib, "mixed mode, emulated-client, sharing"))
+        assertThat(StartCache.warningIfUnused(lib, "mixed mode, emulated-client, sharing"))
                 .isEmpty();
     }
 
     @Test
     void neitherDoesOneThatIsNotThere() {
-        assertThat(StartCache.complaint(lib, "mixed mode")).isEmpty();
+        assertThat(StartCache.warningIfUnused(lib, "mixed mode")).isEmpty();
     }
 }

@@ -109,7 +109,7 @@ class TestCommandHandlerTest {
             }
 
             @Override
-            public String beside(Endpoint manager) {
+            public String agentAt(Endpoint manager) {
                 return "";
             }
 

@@ -31,14 +31,14 @@ final class AddressSection {
     private final boolean oneFamily;
     private final List<Entry> entries = new ArrayList<>();
 
-    /** One address; its options are keys of HOCON with their values as they are written there. */
+    /** One address; its options are HOCON keys with their values. */
     private record Entry(String address, Map<String, String> options, Source source) {
         boolean isIpv6() {
             return address.indexOf(':') >= 0;
         }
 
         /** The address and its interface. */
-        String place() {
+        String addressAndDevice() {
             return address.replaceFirst("/.*", "") + " " + options.getOrDefault("device", "");
         }
     }
@@ -59,29 +59,29 @@ final class AddressSection {
         return entries.stream().map(entry -> entry.address().replaceFirst("/.*", ""));
     }
 
-    /** Whether the first address is one of IPv6. */
+    /** Whether the first address is IPv6. */
     boolean isIpv6() {
         return !entries.isEmpty() && entries.getFirst().isIpv6();
     }
 
     /** Addresses that do not fit into a 1500-byte advert become excluded addresses, as in keepalived. */
     void overflowInto(AddressSection excluded) {
-        int room = isIpv6() ? 89 : 255;
-        if (entries.size() > room) {
-            List<Entry> rest = entries.subList(room, entries.size());
-            diagnostics.meaning(
+        int capacity = isIpv6() ? 89 : 255;
+        if (entries.size() > capacity) {
+            List<Entry> rest = entries.subList(capacity, entries.size());
+            diagnostics.warnSurprise(
                     rest.getFirst().source(),
                     "this address and those below are held and not advertised, as in keepalived: an advert has room for "
-                            + room);
+                            + capacity);
             excluded.entries.addAll(0, rest);
             rest.clear();
         }
     }
 
     /** Removes duplicates, and addresses that are already advertised. */
-    void leaveOut(AddressSection advertised) {
-        Set<String> held = advertised.entries.stream().map(Entry::place).collect(Collectors.toCollection(HashSet::new));
-        entries.removeIf(entry -> !held.add(entry.place()));
+    void removeDuplicates(AddressSection advertised) {
+        Set<String> held = advertised.entries.stream().map(Entry::addressAndDevice).collect(Collectors.toCollection(HashSet::new));
+        entries.removeIf(entry -> !held.add(entry.addressAndDevice()));
     }
 
     /** Reads the lines of a block, one address each. */
@@ -92,9 +92,9 @@ final class AddressSection {
             }
             Source source = new Source(line.at(), label);
             List<String> words = line.words();
-            Optional<String> fault = skipped(line.keyword(), words);
+            Optional<String> fault = whySkipped(line.keyword(), words);
             if (fault.isPresent()) {
-                diagnostics.meaning(source, "nobody holds " + line.keyword() + ", as in keepalived: " + fault.get());
+                diagnostics.warnSurprise(source, "nobody holds " + line.keyword() + ", as in keepalived: " + fault.get());
                 continue;
             }
             Map<String, String> options = new LinkedHashMap<>();
@@ -104,7 +104,7 @@ final class AddressSection {
     }
 
     /** Why keepalived skips an address. We must skip it too, or the adverts would differ. */
-    private Optional<String> skipped(String address, List<String> words) {
+    private Optional<String> whySkipped(String address, List<String> words) {
         IpFamily family;
         try {
             family = IpAddress.parse(address.replaceFirst("/.*", "")).family();
@@ -141,7 +141,7 @@ final class AddressSection {
         int prefix = digits.matches("\\d{1,3}") ? Math.min(Integer.parseInt(digits), max) : max;
         String read = address.substring(0, slash + 1) + prefix;
         if (!read.equals(address)) {
-            diagnostics.meaning(source, address + " means /" + prefix + ", as in keepalived");
+            diagnostics.warnSurprise(source, address + " means /" + prefix + ", as in keepalived");
         }
         return read;
     }
@@ -222,7 +222,7 @@ final class AddressSection {
     }
 
     /** Drops {@code dev} where it names the instance's own interface, given in HOCON form. */
-    void placeOn(@Nullable String ownInterface) {
+    void dropOwnDevice(@Nullable String ownInterface) {
         for (Entry entry : entries) {
             entry.options()
                     .computeIfPresent(
@@ -244,7 +244,7 @@ final class AddressSection {
             }
             // A repeated address is advertised again, with the options of its first line.
             String text = rendered(entry.address(), options);
-            items.add(new Item(held.computeIfAbsent(entry.place(), _ -> text), entry.source()));
+            items.add(new Item(held.computeIfAbsent(entry.addressAndDevice(), _ -> text), entry.source()));
         }
         return items;
     }

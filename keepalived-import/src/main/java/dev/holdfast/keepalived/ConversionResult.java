@@ -9,10 +9,10 @@ import java.util.Map;
 /**
  * A keepalived.conf in HOCON.
  *
- * @param file what the keepalived.conf is called
+ * @param file the name of the keepalived.conf
  * @param hocon the converted text; not usable if there are faults
  * @param faults what could not be understood
- * @param warnings what was not carried over, and what was put right
+ * @param warnings what was not carried over, and what was corrected
  * @param sources where the keys of the HOCON come from
  */
 public record ConversionResult(
@@ -40,7 +40,7 @@ public record ConversionResult(
     /**
      * Converts; never fails, but says what is wrong in {@link #faults}.
      *
-     * @param file what the file is called; what it includes is looked for next to it
+     * @param file the file's name; includes are relative to its folder
      * @param text its text
      * @param context what else the outcome depends on
      */

@@ -35,7 +35,7 @@ final class Converter implements TrackerAndRuleLookup {
     private final RoutingTableNames tables;
 
     private final ProtocolOptions protocol;
-    private SortedSet<Position> forOthers = new TreeSet<>();
+    private SortedSet<Position> linesForOtherHosts = new TreeSet<>();
     private Optional<String> routerId = Optional.empty();
     private Optional<String> vmacPrefix = Optional.empty();
     private Optional<Item> version = Optional.empty();
@@ -64,14 +64,14 @@ final class Converter implements TrackerAndRuleLookup {
         this.diagnostics = new Diagnostics(file);
         this.tables = new RoutingTableNames(context);
         this.values = new ValueParser(diagnostics);
-        this.protocol = ProtocolOptions.general(diagnostics, values);
+        this.protocol = ProtocolOptions.global(diagnostics, values);
         this.garp = new GarpOptions(diagnostics, values);
     }
 
     ConversionResult convert(String text) {
         Preprocessor reader = new Preprocessor(file, context, diagnostics);
         List<Line> lines = reader.read(text);
-        forOthers = reader.forOthers();
+        linesForOtherHosts = reader.linesForOtherHosts();
         List<Statement> statements = KeepalivedParser.parse(lines, diagnostics);
         // Global definitions also apply to the blocks above them.
         for (Statement statement : statements) {
@@ -80,15 +80,14 @@ final class Converter implements TrackerAndRuleLookup {
             }
         }
         if (scriptUser.isEmpty()) {
-            // With script security nothing runs as root that does not say so, whether the host has the other user or
-            // not.
-            scriptUser = scriptWriters.map(security -> new Item(ImportContext.USUAL_SCRIPT_USER, security.source()));
+            // With script security the default user is not root, even if the host has no keepalived_script user.
+            scriptUser = scriptWriters.map(security -> new Item(ImportContext.DEFAULT_SCRIPT_USER, security.source()));
         }
         for (Statement statement : statements) {
             switch (statement.keyword()) {
                 case "global_defs" -> {}
                 case "vrrp_script" ->
-                    once(
+                    addSection(
                             scripts,
                             statement,
                             name -> new ScriptSection(
@@ -100,16 +99,16 @@ final class Converter implements TrackerAndRuleLookup {
                                     scriptUser,
                                     context.cannotRun()));
                 case "vrrp_sync_group" ->
-                    once(
+                    addSection(
                             groups,
                             statement,
                             name -> new GroupSection(diagnostics, values, name, statement, scriptUser, this));
                 case "track_file", "vrrp_track_file" ->
-                    once(files, statement, name -> new TrackFileSection(diagnostics, values, name, statement));
+                    addSection(files, statement, name -> new TrackFileSection(diagnostics, values, name, statement));
                 case "vrrp_track_process" ->
-                    once(processes, statement, name -> new TrackProcessSection(diagnostics, values, name, statement));
+                    addSection(processes, statement, name -> new TrackProcessSection(diagnostics, values, name, statement));
                 case "vrrp_instance" ->
-                    once(
+                    addSection(
                             instances,
                             statement,
                             name -> new InstanceSection(
@@ -128,7 +127,7 @@ final class Converter implements TrackerAndRuleLookup {
     private void leaveOutStatic(Statement block) {
         List<String> entries = block.inner().stream().map(Statement::text).toList();
         omissions.put(block.at(), block.keyword());
-        diagnostics.meaning(
+        diagnostics.warnSurprise(
                 new Source(block.at(), block.keyword()),
                 "is left out, so this host loses these when keepalived stops; move them to its network configuration: "
                         + String.join(", ", entries));
@@ -149,14 +148,14 @@ final class Converter implements TrackerAndRuleLookup {
         omissions.put(statement.at(), keyword);
         // Also warn about the known keywords inside the block.
         for (Statement inner : statement.inner()) {
-            Keywords.home(keyword)
+            Keywords.blockOf(keyword)
                     .flatMap(block -> Keywords.find(block, inner.keyword()))
                     .ifPresent(known -> diagnostics.notCarried(
                             inner.at(), keyword + ": " + known.name(), "is left out with its block"));
         }
     }
 
-    private Optional<String> named(Statement statement) {
+    private Optional<String> sectionName(Statement statement) {
         String keyword = statement.keyword();
         if (statement.block() == null) {
             diagnostics.fault(FaultReason.MISSING, statement.at(), keyword, "", "NAME and a block { ... }");
@@ -164,21 +163,21 @@ final class Converter implements TrackerAndRuleLookup {
         }
         int names = statement.arguments().size();
         if (names == 0 || (names > 1 && !keyword.equals("vrrp_script"))) {
-            diagnostics.meaning(
+            diagnostics.warnSurprise(
                     new Source(statement.at(), keyword),
-                    "is ignored, as in keepalived: it needs exactly one name" + notHeld(statement));
+                    "is ignored, as in keepalived: it needs exactly one name" + lostAddressesText(statement));
             return Optional.empty();
         }
         if (names > 1) {
             diagnostics.notCarried(statement.at(), keyword, "more than one name; those after the first are left out");
         }
-        String said = statement.arguments().getFirst().text();
-        String name = ValueParser.name(said);
-        if (!name.equals(said)) {
+        String original = statement.arguments().getFirst().text();
+        String name = ValueParser.name(original);
+        if (!name.equals(original)) {
             diagnostics.notCarried(
                     statement.at(),
                     keyword,
-                    "the name \"" + said + "\": it is called " + name + " here, for hooks too");
+                    "the name \"" + original + "\": it is called " + name + " here, for hooks too");
         }
         return Optional.of(name);
     }
@@ -228,7 +227,7 @@ final class Converter implements TrackerAndRuleLookup {
                             "is only a label in keepalived, often the same on all nodes; set holdfast.node to name this one");
                 }
                 default -> {
-                    if (announces(statement, label)) {
+                    if (readGarpOption(statement, label)) {
                         continue;
                     }
                     diagnostics.notCarried(
@@ -239,7 +238,7 @@ final class Converter implements TrackerAndRuleLookup {
         }
     }
 
-    private boolean announces(Statement statement, String label) {
+    private boolean readGarpOption(Statement statement, String label) {
         String keyword = statement.keyword();
         return keyword.startsWith("vrrp_")
                 && Keywords.find(Block.GLOBAL_DEFS, keyword).isPresent()
@@ -254,7 +253,7 @@ final class Converter implements TrackerAndRuleLookup {
 
     /** keepalived resolves names while it reads, so it does not find later definitions. */
     @Override
-    public Optional<String> untracked(String keyword, String name) {
+    public Optional<String> whyUntracked(String keyword, String name) {
         if (keyword.equals("track_interface")) {
             return Optional.empty();
         }
@@ -292,19 +291,19 @@ final class Converter implements TrackerAndRuleLookup {
     }
 
     /** keepalived skips a second block with the same name. */
-    private <S> void once(Map<String, S> sections, Statement block, Function<String, S> read) {
-        Optional<String> name = named(block);
+    private <S> void addSection(Map<String, S> sections, Statement block, Function<String, S> read) {
+        Optional<String> name = sectionName(block);
         if (name.filter(sections::containsKey).isEmpty()) {
             name.ifPresent(found -> sections.put(found, read.apply(found)));
             return;
         }
-        diagnostics.meaning(
+        diagnostics.warnSurprise(
                 new Source(block.at(), block.keyword() + " " + name.get()),
-                "is ignored, as in keepalived: an earlier block has this name" + notHeld(block));
+                "is ignored, as in keepalived: an earlier block has this name" + lostAddressesText(block));
     }
 
-    /** Which addresses the host does not hold since an instance is ignored. */
-    private static String notHeld(Statement block) {
+    /** The end of a warning: the addresses that the host loses because an instance is ignored. */
+    private static String lostAddressesText(Statement block) {
         String addresses = block.inner().stream()
                 .filter(line -> line.keyword().startsWith("virtual_ipaddress"))
                 .flatMap(line -> line.inner().stream())
@@ -317,8 +316,8 @@ final class Converter implements TrackerAndRuleLookup {
         scripts.values().removeIf(section -> section.cannotRun().isPresent());
         files.values().removeIf(section -> section.cannotRun().isPresent());
         processes.values().removeIf(section -> section.cannotRun().isPresent());
-        Set<String> free = new HashSet<>(instances.keySet());
-        groups.values().removeIf(group -> !group.keepMembers(instances.keySet(), free));
+        Set<String> ungrouped = new HashSet<>(instances.keySet());
+        groups.values().removeIf(group -> !group.keepMembers(instances.keySet(), ungrouped));
         instances.forEach((name, instance) -> {
             if (instance.isOwner()) {
                 groups.values().stream()
@@ -331,11 +330,11 @@ final class Converter implements TrackerAndRuleLookup {
         });
         HoconWriter writer = new HoconWriter();
         writer.comment("Made from a keepalived.conf. Line numbers are those of the original.");
-        if (!forOthers.isEmpty()) {
+        if (!linesForOtherHosts.isEmpty()) {
             writer.comment("Made for the host " + context.configId() + "; skipped lines for other hosts: "
-                    + forOthers.stream().map(diagnostics::where).collect(Collectors.joining(", ")));
+                    + linesForOtherHosts.stream().map(diagnostics::where).collect(Collectors.joining(", ")));
         }
-        diagnostics.comment(writer, omissions);
+        diagnostics.commentOmissions(writer, omissions);
         writer.open("holdfast");
         routerId.ifPresent(label -> {
             writer.comment("keepalived's router_id is a label; here a node is called by its host name, unless:");
@@ -354,8 +353,8 @@ final class Converter implements TrackerAndRuleLookup {
         }
         priorityChanges.ifPresent(flag -> writer.put("notify-priority-changes", flag));
         garp.write(writer);
-        String general = version.map(Item::rendered).orElse("2");
-        writer.putSections("instances", instances, section -> section.write(writer, general, protocol, garpGroups));
+        String globalVersion = version.map(Item::rendered).orElse("2");
+        writer.putSections("instances", instances, section -> section.write(writer, globalVersion, protocol, garpGroups));
         writer.putSections("groups", groups, section -> section.write(writer));
         writer.putSections("scripts", scripts, section -> section.write(writer));
         writer.putSections("files", files, section -> section.write(writer));
@@ -375,12 +374,12 @@ final class Converter implements TrackerAndRuleLookup {
 
     /** keepalived runs a script that anybody can change, unless it is told not to. */
     private void writeScriptWriters(HoconWriter writer) {
-        boolean runs = !scripts.isEmpty()
+        boolean runsScripts = !scripts.isEmpty()
                 || instances.values().stream().anyMatch(InstanceSection::hasHooks)
                 || groups.values().stream().anyMatch(GroupSection::hasHooks);
         if (scriptWriters.isPresent()) {
             writer.put("script-writers", scriptWriters.get());
-        } else if (runs) {
+        } else if (runsScripts) {
             writer.comment("as keepalived without enable_script_security; better: root");
             writer.put(
                     "script-writers", new Item("everybody", new Source(Position.of(file), "enable_script_security")));

@@ -22,11 +22,11 @@ final class Diagnostics {
     }
 
     void fault(FaultReason reason, Position at, String label, String value, String accepted) {
-        faults.add(new ConfigFault(reason, at, plain(label), plain(value), accepted));
+        faults.add(new ConfigFault(reason, at, sanitize(label), sanitize(value), accepted));
     }
 
     void warn(WarningReason reason, Position at, String label, String text) {
-        warnings.add(new ConfigWarning(reason, at, plain(label), plain(text)));
+        warnings.add(new ConfigWarning(reason, at, sanitize(label), sanitize(text)));
     }
 
     void notCarried(Position at, String label, String why) {
@@ -38,7 +38,7 @@ final class Diagnostics {
     }
 
     /** Warns about a line whose effect would surprise its author. */
-    void meaning(Source source, String text) {
+    void warnSurprise(Source source, String text) {
         warn(WarningReason.KEEPALIVED_MEANING, source.position(), source.label(), text);
     }
 
@@ -60,18 +60,18 @@ final class Diagnostics {
 
     /** The warnings. Keywords that are left out for the same reason share one. */
     List<ConfigWarning> warnings() {
-        Map<String, List<ConfigWarning>> things = new LinkedHashMap<>();
+        Map<String, List<ConfigWarning>> groups = new LinkedHashMap<>();
         for (ConfigWarning warning : warnings) {
             boolean leftOut = warning.text().startsWith("is left out: ");
-            things.computeIfAbsent(leftOut ? warning.text() : warning.message(), _ -> new ArrayList<>())
+            groups.computeIfAbsent(leftOut ? warning.text() : warning.message(), _ -> new ArrayList<>())
                     .add(warning);
         }
-        return things.values().stream().map(Diagnostics::together).toList();
+        return groups.values().stream().map(Diagnostics::merge).toList();
     }
 
-    private static ConfigWarning together(List<ConfigWarning> alike) {
-        ConfigWarning first = alike.getFirst();
-        List<String> others = alike.stream()
+    private static ConfigWarning merge(List<ConfigWarning> group) {
+        ConfigWarning first = group.getFirst();
+        List<String> others = group.stream()
                 .map(ConfigWarning::position)
                 .filter(position -> !position.equals(first.position()))
                 .map(position -> String.valueOf(position.line()))
@@ -82,7 +82,7 @@ final class Diagnostics {
         }
         String lines = others.size() == 1 ? "line " + others.getFirst() : "lines " + String.join(", ", others);
         return new ConfigWarning(
-                first.reason(), first.position(), first.key(), plain(first.text() + "; also " + lines));
+                first.reason(), first.position(), first.key(), sanitize(first.text() + "; also " + lines));
     }
 
     /** A position for a HOCON comment. It names the file only if that is an included one. */
@@ -90,13 +90,13 @@ final class Diagnostics {
         return at.file().equals(file) ? "line " + at.line() : "line " + at.line() + " of " + at.file();
     }
 
-    /** What was left out, as comments. */
-    void comment(HoconWriter writer, Map<Position, String> omissions) {
+    /** Writes a comment for each keyword that was left out. */
+    void commentOmissions(HoconWriter writer, Map<Position, String> omissions) {
         omissions.forEach((at, keyword) -> writer.comment("Left out: " + keyword + " (" + where(at) + ")"));
     }
 
-    /** On one line of bounded length, whatever the file holds. */
-    private static String plain(String text) {
+    /** Replaces control characters and limits the length. */
+    private static String sanitize(String text) {
         String line = text.replaceAll("\\p{Cc}", "?");
         return line.length() <= 200 ? line : line.substring(0, 200) + "...";
     }

@@ -13,7 +13,7 @@ import java.util.TreeMap;
 
 /** keepalived's keywords about gratuitous ARP and neighbour advertisements, of {@code global_defs} or of one instance. */
 final class GarpOptions {
-    /** In the order that people read them. */
+    /** In output order. */
     private static final List<String> KEYS = List.of(
             "repeat",
             "delay",
@@ -40,11 +40,11 @@ final class GarpOptions {
     private final Diagnostics diagnostics;
     private final ValueParser values;
     private final Map<String, Item> settings = new TreeMap<>();
-    private Optional<Source> least = Optional.empty();
+    private Optional<Source> minGarp = Optional.empty();
     private Optional<Extra> extra = Optional.empty();
     private Optional<Duration> refresh = Optional.empty();
 
-    /** How often addresses on other interfaces are announced anew. */
+    /** How often addresses on other interfaces are announced again. */
     private record Extra(Duration every, Source source) {}
 
     GarpOptions(Diagnostics diagnostics, ValueParser values) {
@@ -60,8 +60,8 @@ final class GarpOptions {
      */
     boolean read(String name, Statement statement, String label) {
         switch (name) {
-            case "garp_extra_if", "vmac_garp_intvl" -> extra(statement, label);
-            case "min_garp" -> least(statement, label);
+            case "garp_extra_if", "vmac_garp_intvl" -> readExtraInterval(statement, label);
+            case "min_garp" -> readMinGarp(statement, label);
             default -> {
                 String key = BY_KEYWORD.get(name);
                 if (key == null) {
@@ -117,7 +117,7 @@ final class GarpOptions {
     }
 
     /** {@code vrrp_min_garp} announces each address once. Explicit settings override it. */
-    private void least(Statement statement, String label) {
+    private void readMinGarp(Statement statement, String label) {
         if (values.hasBlock(statement, label)) {
             return;
         }
@@ -125,12 +125,12 @@ final class GarpOptions {
                 || List.of("true", "on", "yes")
                         .contains(statement.arguments().getFirst().text());
         if (wanted) {
-            least = Optional.of(new Source(statement.at(), label));
+            minGarp = Optional.of(new Source(statement.at(), label));
         }
     }
 
-    /** {@code [all] SECONDS}: our refresh announces each address on the interface that holds it, so it does for both. */
-    private void extra(Statement statement, String label) {
+    /** {@code [all] SECONDS}: our refresh announces each address on the interface that holds it, so it covers both forms. */
+    private void readExtraInterval(Statement statement, String label) {
         List<Statement.Word> words = statement.arguments().stream()
                 .filter(word -> !word.text().equals("all"))
                 .toList();
@@ -141,7 +141,7 @@ final class GarpOptions {
                 .ifPresent(every -> extra = Optional.of(new Extra(every, new Source(statement.at(), label))));
     }
 
-    /** The intervals of the {@code garp_group} that an instance's interface is in. */
+    /** Copies the intervals of the {@code garp_group} that contains the instance's interface. */
     void joinGroup(GarpOptions group) {
         for (String key : INTERVALS) {
             Item item = group.settings.get(key);
@@ -156,7 +156,7 @@ final class GarpOptions {
         extra.filter(wanted -> refresh.filter(r -> !r.isZero() && r.compareTo(wanted.every()) <= 0)
                         .isEmpty())
                 .ifPresent(wanted -> settings.put("refresh", ValueParser.time(wanted.every(), wanted.source())));
-        least.ifPresent(source -> {
+        minGarp.ifPresent(source -> {
             settings.putIfAbsent("repeat", new Item("1", source));
             settings.putIfAbsent("delay", new Item("0s", source));
             settings.putIfAbsent("refresh", new Item("0s", source));

@@ -23,7 +23,7 @@ final class GroupSection {
     private final NotifyOptions hooks;
     private final Map<Position, String> omissions = new TreeMap<>();
     private @Nullable Item priorityChanges;
-    private boolean weighs;
+    private boolean usesWeights;
 
     /**
      * @param scriptUser the default user of hooks
@@ -64,7 +64,7 @@ final class GroupSection {
             case "group" -> members(statement, label);
             case "notify_priority_changes" ->
                 priorityChanges = values.flag(statement, label).orElse(priorityChanges);
-            case "sync_group_tracking_weight", "global_tracking" -> weighs = true;
+            case "sync_group_tracking_weight", "global_tracking" -> usesWeights = true;
             default -> {
                 diagnostics.notCarried(
                         statement.at(), label, Keywords.explain(Block.VRRP_SYNC_GROUP, statement.keyword()));
@@ -73,7 +73,7 @@ final class GroupSection {
         }
     }
 
-    /** Reads the names, of which several may stand on one line. */
+    /** Reads the member names; a line may have several. */
     private void members(Statement statement, String label) {
         for (Statement entry : values.block(statement, label)) {
             if (values.hasBlock(entry, label)) {
@@ -91,23 +91,23 @@ final class GroupSection {
     /**
      * Drops members that do not exist or belong to an earlier group, as keepalived does.
      *
-     * @param free the instances that no group has yet; those that this one keeps are taken out
+     * @param ungrouped the instances that no group has yet; those that this one keeps are taken out
      * @return whether any is left
      */
-    boolean keepMembers(Set<String> instances, Set<String> free) {
+    boolean keepMembers(Set<String> instances, Set<String> ungrouped) {
         members.removeIf(member -> {
             String instance = member.rendered().replace("\"", "");
-            boolean isFree = free.remove(instance);
-            if (!isFree) {
-                diagnostics.meaning(
+            boolean wasUngrouped = ungrouped.remove(instance);
+            if (!wasUngrouped) {
+                diagnostics.warnSurprise(
                         member.source(),
                         instance + (instances.contains(instance) ? " is in a group already" : " is not an instance")
                                 + " and is left out, as in keepalived");
             }
-            return !isFree;
+            return !wasUngrouped;
         });
         if (members.isEmpty()) {
-            diagnostics.meaning(new Source(at, label()), "has no member and is ignored, as in keepalived");
+            diagnostics.warnSurprise(new Source(at, label()), "has no member and is ignored, as in keepalived");
         }
         return !members.isEmpty();
     }
@@ -116,9 +116,9 @@ final class GroupSection {
         return members.stream().map(Item::rendered).anyMatch(HoconWriter.string(instance)::equals);
     }
 
-    /** Whether scripts with a weight do not count for an instance, since it is a member. */
+    /** Whether the instance is a member, and the group has no {@code sync_group_tracking_weight}. */
     boolean ignoresWeightsOf(String instance) {
-        return !weighs && has(instance);
+        return !usesWeights && has(instance);
     }
 
     /** {@link TrackBlocks#clearWeights}. */
@@ -128,7 +128,7 @@ final class GroupSection {
 
     void write(HoconWriter writer) {
         writer.comment(label() + ", " + diagnostics.where(at));
-        diagnostics.comment(writer, omissions);
+        diagnostics.commentOmissions(writer, omissions);
         writer.open(name, new Source(at, label()));
         if (!members.isEmpty()) {
             writer.putList("members", members);

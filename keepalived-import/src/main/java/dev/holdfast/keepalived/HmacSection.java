@@ -10,7 +10,7 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
 
-/** The {@code auth_hmac} of an instance. What stands in it may be a secret, so no value is ever shown. */
+/** The {@code auth_hmac} of an instance. It may contain a secret, so no value is ever shown. */
 final class HmacSection {
     private static final String FILE = "file:";
 
@@ -71,7 +71,7 @@ final class HmacSection {
         diagnostics.putOnce(keys, words.getFirst(), new Item(rendered, at));
     }
 
-    /** Whether keepalived would sign: without an active key it leaves adverts as they are, and so must this host. */
+    /** Whether keepalived would sign: without an active key it does not, so this host must not either. */
     boolean isComplete() {
         if (settings.containsKey("active-key")) {
             return true;

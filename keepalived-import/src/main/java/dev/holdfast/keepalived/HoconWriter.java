@@ -8,7 +8,7 @@ import java.util.Set;
 import java.util.function.Consumer;
 import java.util.regex.Pattern;
 
-/** Writes HOCON for people, two blanks a level, and remembers which line of keepalived.conf each key comes from. */
+/** Writes readable HOCON, indented by two spaces, and remembers which line of keepalived.conf each key comes from. */
 final class HoconWriter {
     private static final int WIDTH = 100;
     private static final Pattern BARE = Pattern.compile("[A-Za-z][A-Za-z0-9_-]*");
@@ -20,7 +20,7 @@ final class HoconWriter {
     private final List<String> path = new ArrayList<>();
     private final Map<String, Source> sources = new LinkedHashMap<>();
 
-    /** A list's item and where it comes from. */
+    /** A value in HOCON syntax, and the line that it comes from. */
     record Item(String rendered, Source source) {}
 
     void comment(String text) {

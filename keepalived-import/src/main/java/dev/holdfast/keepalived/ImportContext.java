@@ -12,7 +12,7 @@ import java.util.function.BiFunction;
  * @param files how to read what it includes; empty: nothing can be included
  * @param configId the name that {@code @id} lines are compared with
  * @param scriptUser who runs scripts if the file names nobody; empty: the agent's own user
- * @param cannotRun why the host can't run a program as a user; empty if it can, or if no host is meant
+ * @param cannotRun why the host can't run a program as a user; empty if it can, or if the host is not checked
  * @param environment what {@code ${_ENV NAME}} stands for
  */
 public record ImportContext(
@@ -22,7 +22,7 @@ public record ImportContext(
         BiFunction<String, Optional<String>, Optional<String>> cannotRun,
         Map<String, String> environment) {
     /** keepalived's default script user, if it exists on the host. */
-    public static final String USUAL_SCRIPT_USER = "keepalived_script";
+    public static final String DEFAULT_SCRIPT_USER = "keepalived_script";
 
     public ImportContext {
         environment = Map.copyOf(environment);

@@ -33,7 +33,7 @@ final class IncludeFiles {
     private final Diagnostics diagnostics;
     private final WorkLimit limit;
     private final BiConsumer<String, String> reader;
-    private final Deque<Path> reading = new ArrayDeque<>();
+    private final Deque<Path> includeStack = new ArrayDeque<>();
     private int files;
 
     /**
@@ -118,15 +118,15 @@ final class IncludeFiles {
 
     private void include(Position at, String keyword, Path path, ImportContext.FileText texts) {
         Path real = path.toAbsolutePath().normalize();
-        if (reading.isEmpty()) {
-            reading.push(Path.of(file).toAbsolutePath().normalize());
+        if (includeStack.isEmpty()) {
+            includeStack.push(Path.of(file).toAbsolutePath().normalize());
         }
-        if (reading.contains(real)) {
+        if (includeStack.contains(real)) {
             diagnostics.fault(
                     FaultReason.MALFORMED, at, keyword, path.toString(), "a file that does not lead back to itself");
             return;
         }
-        if (reading.size() > MAX_DEPTH || ++files > MAX_FILES) {
+        if (includeStack.size() > MAX_DEPTH || ++files > MAX_FILES) {
             diagnostics.fault(
                     FaultReason.OUT_OF_RANGE,
                     at,
@@ -135,13 +135,13 @@ final class IncludeFiles {
                     "at most " + MAX_DEPTH + " files inside each other and " + MAX_FILES + " in all");
             return;
         }
-        reading.push(real);
+        includeStack.push(real);
         try {
             reader.accept(path.toString(), texts.read(path));
         } catch (ConfigException e) {
             diagnostics.faults().addAll(e.faults());
         } finally {
-            reading.pop();
+            includeStack.pop();
         }
     }
 
@@ -169,7 +169,7 @@ final class IncludeFiles {
                 complete.add(text);
                 continue;
             }
-            // The innermost braces first; what is outside is taken apart in the next rounds.
+            // The innermost braces first; later rounds expand the outer ones.
             List<String> parts = List.of(text.substring(begin + 1, close).split(",", -1));
             for (String part : parts.reversed()) {
                 if (!limit.spend(text.length())) {
@@ -190,7 +190,7 @@ final class IncludeFiles {
             }
             List<Path> next = new ArrayList<>();
             for (Path path : found) {
-                if (!limit.spend(WorkLimit.FILE)) {
+                if (!limit.spend(WorkLimit.FILE_COST)) {
                     return List.of();
                 }
                 if (isPattern(segment)) {
@@ -216,7 +216,7 @@ final class IncludeFiles {
             PathMatcher matcher = FileSystems.getDefault()
                     .getPathMatcher("glob:" + segment.replace("{", "\\{").replace("}", "\\}"));
             for (Path entry : entries) {
-                if (!limit.spend(WorkLimit.FILE)) {
+                if (!limit.spend(WorkLimit.FILE_COST)) {
                     return List.of();
                 }
                 Path name = entry.getFileName();

@@ -57,7 +57,7 @@ final class InstanceSection {
     private final VirtualMacSection virtualMac;
 
     /**
-     * @param vmacPrefix what the names of virtual MACs start with, if it is not the usual
+     * @param vmacPrefix the {@code vmac_prefix} for interface names, if set
      * @param scriptUser the default user of hooks
      * @param definitions what can be tracked
      */
@@ -107,7 +107,7 @@ final class InstanceSection {
             return;
         }
         switch (keyword) {
-            case "interface" -> set("interface", values.defined(statement, label));
+            case "interface" -> set("interface", values.interfaceName(statement, label));
             case "virtual_router_id" -> set("virtual-router-id", values.number(statement, label));
             case "priority" -> set("priority", values.number(statement, label));
             case "version" -> values.number(statement, label).ifPresent(this::version);
@@ -145,7 +145,7 @@ final class InstanceSection {
         }
     }
 
-    /** keepalived keeps the first that it accepts, and looks at the addresses above the line. */
+    /** keepalived keeps the first valid version, and checks it against the addresses above this line. */
     private void version(Item version) {
         Item before = settings.get("version");
         String why = addresses.isIpv6() && version.rendered().equals("2")
@@ -154,7 +154,7 @@ final class InstanceSection {
                         ? ""
                         : before.rendered() + " is set above";
         if (!why.isEmpty()) {
-            diagnostics.meaning(version.source(), version.rendered() + " is ignored, as in keepalived: " + why);
+            diagnostics.warnSurprise(version.source(), version.rendered() + " is ignored, as in keepalived: " + why);
             return;
         }
         settings.put("version", version);
@@ -167,7 +167,7 @@ final class InstanceSection {
 
     private void state(String state, Source source) {
         if (!state.equals("MASTER") && !state.equals("BACKUP")) {
-            diagnostics.meaning(
+            diagnostics.warnSurprise(
                     source, state + " means BACKUP, as in keepalived, which accepts only MASTER and BACKUP");
         }
         // Once it is MASTER, keepalived ignores a BACKUP below.
@@ -181,8 +181,8 @@ final class InstanceSection {
         return state != null && state.rendered().equals("master");
     }
 
-    /** Its addresses, as warnings name them. */
-    private String held() {
+    /** Its addresses, as text for warnings. */
+    private String addressesText() {
         List<String> all =
                 Stream.concat(addresses.addresses(), excluded.addresses()).toList();
         return switch (all.size()) {
@@ -216,15 +216,15 @@ final class InstanceSection {
         repeated(authentication != null, source);
         authentication = source;
         for (Statement entry : values.block(statement, label)) {
-            String inner = label + ": " + entry.keyword();
+            String entryLabel = label + ": " + entry.keyword();
             switch (entry.keyword()) {
                 case "auth_type" -> {
-                    repeated(authType.isPresent(), new Source(entry.at(), inner));
-                    authType = values.verbatim(entry, inner);
+                    repeated(authType.isPresent(), new Source(entry.at(), entryLabel));
+                    authType = values.verbatim(entry, entryLabel);
                 }
                 case "auth_pass" ->
-                    values.verbatim(entry, inner).ifPresent(text -> {
-                        Source at = new Source(entry.at(), inner);
+                    values.verbatim(entry, entryLabel).ifPresent(text -> {
+                        Source at = new Source(entry.at(), entryLabel);
                         repeated(password != null, at);
                         password = new Item(HoconWriter.quote(text), at);
                     });
@@ -253,52 +253,52 @@ final class InstanceSection {
     /**
      * Writes the instance.
      *
-     * @param generalVersion the version of an instance that names none
+     * @param globalVersion the version of an instance that names none
      * @param globalProtocol the protocol options of {@code global_defs}
      * @param garpGroups intervals between announcements, by interface
      */
-    void write(HoconWriter writer, String generalVersion, ProtocolOptions globalProtocol, List<GarpGroup> garpGroups) {
+    void write(HoconWriter writer, String globalVersion, ProtocolOptions globalProtocol, List<GarpGroup> garpGroups) {
         boolean ipv6 = addresses.isIpv6();
         Item ownVersion = ipv6 ? versionOverIpv6(protocol.isStrict(globalProtocol)) : settings.get("version");
-        boolean three = ownVersion == null
-                ? ipv6 || generalVersion.equals("3")
+        boolean isV3 = ownVersion == null
+                ? ipv6 || globalVersion.equals("3")
                 : ownVersion.rendered().equals("3");
-        interval(three);
-        requireInterfaceAndAddress(three);
+        roundInterval(isV3);
+        requireInterfaceAndAddress(isV3);
         if (hmac != null && !hmac.isComplete()) {
             hmac = null;
         }
-        masterWithoutPriority();
+        defaultMasterPriority();
         boolean strict = protocol.isStrict(globalProtocol);
         if (strict) {
-            obeyStrict(globalProtocol);
+            applyStrictMode(globalProtocol);
         }
-        masterWithoutPreempt();
-        boolean authenticated = !strict && authenticated(three);
+        ignoreNopreemptOfMaster();
+        boolean authenticated = !strict && authenticated(isV3);
         if (authenticated) {
-            protocol.notStrict(globalProtocol)
+            protocol.globalStrictOff(globalProtocol)
                     .ifPresent(item -> diagnostics.fault(
                             FaultReason.CONFLICT,
                             item.source().position(),
                             item.source().label(),
                             "off",
                             "no such line: keepalived up to 2.2.8 reads it as on and ignores the password of " + label()
-                                    + ", so that two hosts would hold " + held()));
+                                    + ", so that two hosts would hold " + addressesText()));
         }
 
         writer.comment(label() + ", " + diagnostics.where(at));
-        diagnostics.comment(writer, omissions);
+        diagnostics.commentOmissions(writer, omissions);
         writer.open(name, new Source(at, label()));
         writer.putAll(KEYS, settings);
         Item own = settings.get("interface");
         String device = own == null ? null : own.rendered();
-        addresses.placeOn(device);
-        excluded.placeOn(device);
-        excluded.leaveOut(addresses);
+        addresses.dropOwnDevice(device);
+        excluded.dropOwnDevice(device);
+        excluded.removeDuplicates(addresses);
         addresses.overflowInto(excluded);
         writer.putList("addresses", addresses.items());
         if (addresses.isEmpty() && excluded.isEmpty()) {
-            diagnostics.meaning(new Source(at, label()), "holds no address, as in keepalived; a hook may move one");
+            diagnostics.warnSurprise(new Source(at, label()), "holds no address, as in keepalived; a hook may move one");
         }
         if (!excluded.isEmpty()) {
             writer.putList("excluded-addresses", excluded.items());
@@ -315,7 +315,7 @@ final class InstanceSection {
                 writer,
                 ipv6 ? IpFamily.IPV6 : IpFamily.IPV4,
                 Stream.concat(addresses.addresses(), excluded.addresses()).toList(),
-                hmac != null || protocol.hearsPeersOnly(globalProtocol));
+                hmac != null || protocol.acceptsPeersOnly(globalProtocol));
         Item router = settings.get("virtual-router-id");
         virtualMac.write(writer, router == null ? "" : router.rendered(), ipv6);
         if (hmac != null) {
@@ -333,15 +333,15 @@ final class InstanceSection {
         }
         garp.write(writer);
         if (device != null) {
-            tracks.leaveOut(device);
+            tracks.removeOwnInterface(device);
         }
-        tracks.write(writer, held());
+        tracks.write(writer, addressesText());
         hooks.write(writer);
         writer.close();
     }
 
     /** keepalived can run without these. The loader refuses both too, but does not say why. */
-    private void requireInterfaceAndAddress(boolean three) {
+    private void requireInterfaceAndAddress(boolean isV3) {
         if (transport.hasPeers() && !settings.containsKey("interface")) {
             diagnostics.fault(
                     FaultReason.MISSING,
@@ -349,9 +349,9 @@ final class InstanceSection {
                     label() + ": interface",
                     "",
                     "the interface on which the peers' adverts arrive. Holdfast listens on only one;"
-                            + " with a wrong guess, two hosts would hold " + held());
+                            + " with a wrong guess, two hosts would hold " + addressesText());
         }
-        if (three && addresses.isEmpty()) {
+        if (isV3 && addresses.isEmpty()) {
             diagnostics.fault(
                     FaultReason.MISSING,
                     at,
@@ -369,7 +369,7 @@ final class InstanceSection {
         }
         settings.remove("version");
         if (strict) {
-            diagnostics.meaning(
+            diagnostics.warnSurprise(
                     version.source(), "2 means 3, as in keepalived: strict mode has no version 2 over IPv6");
         } else {
             diagnostics.fault(
@@ -377,49 +377,49 @@ final class InstanceSection {
                     version.source().position(),
                     version.source().label(),
                     "2",
-                    "3. Only keepalived speaks version 2 over IPv6, and two hosts would hold " + held()
+                    "3. Only keepalived speaks version 2 over IPv6, and two hosts would hold " + addressesText()
                             + "; change it on all hosts first");
         }
         return null;
     }
 
-    private void masterWithoutPriority() {
+    private void defaultMasterPriority() {
         Item state = settings.get("initial-state");
         if (state != null && isMaster() && !settings.containsKey("priority")) {
             settings.put("priority", new Item("255", state.source()));
-            diagnostics.meaning(
+            diagnostics.warnSurprise(
                     state.source(),
-                    "without a priority MASTER means 255, as in keepalived: this host takes " + held()
+                    "without a priority MASTER means 255, as in keepalived: this host takes " + addressesText()
                             + " from any other, and no check with a weight changes that");
         }
     }
 
-    private void masterWithoutPreempt() {
+    private void ignoreNopreemptOfMaster() {
         Item preempt = settings.get("preempt");
         if (isMaster() && preempt != null && preempt.rendered().equals("false")) {
             settings.remove("preempt");
-            diagnostics.meaning(
+            diagnostics.warnSurprise(
                     preempt.source(),
-                    "has no effect with state MASTER, as in keepalived: this host takes " + held()
+                    "has no effect with state MASTER, as in keepalived: this host takes " + addressesText()
                             + " back when it returns; to leave it where it is, write state BACKUP on all hosts");
         }
     }
 
     /** Rounds the interval as keepalived does: to whole seconds in version 2, to hundredths in version 3. */
-    private void interval(boolean three) {
+    private void roundInterval(boolean isV3) {
         if (advertInterval == null || advertSource == null) {
             return;
         }
-        long step = three ? 10_000_000L : 1_000_000_000L;
+        long step = isV3 ? 10_000_000L : 1_000_000_000L;
         long nanos = advertInterval.toNanos();
-        long most = three ? 40_950_000_000L : Long.MAX_VALUE;
-        long rounded = Math.min(Math.max(1, (nanos + step / 2) / step) * step, most);
+        long maxNanos = isV3 ? 40_950_000_000L : Long.MAX_VALUE;
+        long rounded = Math.min(Math.max(1, (nanos + step / 2) / step) * step, maxNanos);
         if (rounded != nanos) {
             diagnostics.warn(
                     WarningReason.ROUNDED,
                     advertSource.position(),
                     advertSource.label(),
-                    "VRRPv" + (three ? "3 has hundredths of seconds, up to 40.95" : "2 has whole seconds")
+                    "VRRPv" + (isV3 ? "3 has hundredths of seconds, up to 40.95" : "2 has whole seconds")
                             + "; rounded to "
                             + ValueParser.time(Duration.ofNanos(rounded), advertSource)
                                     .rendered());
@@ -428,8 +428,8 @@ final class InstanceSection {
     }
 
     /** Resets the settings that keepalived forbids in strict mode. */
-    private void obeyStrict(ProtocolOptions globalProtocol) {
-        protocol.obeyStrict(globalProtocol, new Source(at, label()));
+    private void applyStrictMode(ProtocolOptions globalProtocol) {
+        protocol.applyStrictMode(globalProtocol, new Source(at, label()));
         if (authentication != null && hmac == null) {
             diagnostics.notCarried(authentication, "strict mode has no authentication, and keepalived ignores it too");
         }
@@ -448,7 +448,7 @@ final class InstanceSection {
         }
     }
 
-    private boolean authenticated(boolean three) {
+    private boolean authenticated(boolean isV3) {
         if (authentication == null) {
             return false;
         }
@@ -456,7 +456,7 @@ final class InstanceSection {
             diagnostics.notCarried(authentication, "auth_hmac takes its place, as in keepalived");
             return false;
         }
-        if (three) {
+        if (isV3) {
             diagnostics.notCarried(authentication, "VRRPv3 has no authentication, and keepalived ignores it too");
             return false;
         }
@@ -468,11 +468,11 @@ final class InstanceSection {
                     authentication.label() + ": auth_type",
                     type,
                     "PASS. Holdfast does not support AH: keepalived would reject its adverts, and two hosts would hold "
-                            + held() + "; change it on all hosts first");
+                            + addressesText() + "; change it on all hosts first");
             return false;
         }
         if (!type.equals("PASS") || password == null) {
-            diagnostics.meaning(
+            diagnostics.warnSurprise(
                     authentication,
                     "adverts are not authenticated, as in keepalived, without auth_type PASS and an auth_pass");
             return false;

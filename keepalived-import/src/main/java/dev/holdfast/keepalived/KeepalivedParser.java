@@ -11,8 +11,8 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reads the form of a keepalived.conf from the lines that {@link Preprocessor} left: one statement a line, blocks in braces on
- * the same or the next line, quotes. Knows no keyword but those whose values are quoted in another way.
+ * Parses the lines from {@link Preprocessor}: one statement per line, blocks in braces on the same or the next line,
+ * quotes. It asks {@link Keywords} which keywords open a block or take a command.
  */
 final class KeepalivedParser {
     private static final int MAX_DEPTH = 32;
@@ -79,7 +79,7 @@ final class KeepalivedParser {
         }
         open.descendingIterator().forEachRemaining(node -> {
             if (node != root) {
-                ignored(node.at, node.keyword, "has no } and ends with the file, as in keepalived");
+                warn(node.at, node.keyword, "has no } and ends with the file, as in keepalived");
             }
         });
     }
@@ -95,7 +95,7 @@ final class KeepalivedParser {
         char quote = NONE;
         for (int i = 0; i < line.length(); i++) {
             char c = line.charAt(i);
-            // Scripts are quoted as in a shell, with escapes; all other values know double quotes alone.
+            // Scripts are quoted as in a shell, with escapes; all other values use only double quotes.
             boolean script =
                     !words.isEmpty() && Keywords.takesCommand(words.getFirst().text());
             if (c == '\\' && i + 1 < line.length() && script) {
@@ -139,7 +139,7 @@ final class KeepalivedParser {
         } else {
             String keyword = words.stream().map(Word::text).findFirst().orElse("");
             boolean command = Keywords.takesCommand(keyword);
-            ignored(
+            warn(
                     at,
                     Keywords.isKnown(keyword) ? keyword : "",
                     (command ? "is ignored" : "the text after the last quote is left out")
@@ -184,7 +184,7 @@ final class KeepalivedParser {
         return node;
     }
 
-    /** What follows a keyword that takes a block is in the block. */
+    /** Opens the block of a keyword whose opening brace is missing. */
     private void openWithoutBrace() {
         List<Node> siblings = current();
         if (siblings.isEmpty() || siblings.getLast().block != null) {
@@ -192,7 +192,7 @@ final class KeepalivedParser {
         }
         Node last = siblings.getLast();
         if (Keywords.opensBlock(open.getFirst().keyword, last.keyword)) {
-            ignored(last.at, last.keyword, "has no {, and what follows is read as if it had one, as in keepalived");
+            warn(last.at, last.keyword, "has no {, and what follows is read as if it had one, as in keepalived");
             last.openBlock();
             open.push(last);
         }
@@ -205,16 +205,16 @@ final class KeepalivedParser {
         } else {
             List<Node> siblings = current();
             if (siblings.isEmpty() || siblings.getLast().block != null) {
-                ignored(at, "{", "follows no keyword and is ignored, as in keepalived");
+                warn(at, "{", "follows no keyword and is ignored, as in keepalived");
                 return;
             }
             owner = siblings.getLast();
         }
         Node outer = open.getFirst();
-        if (Keywords.home(outer.keyword)
+        if (Keywords.blockOf(outer.keyword)
                 .filter(block -> Keywords.find(block, owner.keyword).isEmpty())
                 .isPresent()) {
-            ignored(
+            warn(
                     owner.at,
                     outer.keyword + ": " + owner.keyword,
                     "is unknown there, so its } ends " + outer.keyword
@@ -222,10 +222,10 @@ final class KeepalivedParser {
             return;
         }
         // Not in global_defs: there a stray { makes keepalived skip the blocks below.
-        if (Keywords.home(outer.keyword).isPresent()
+        if (Keywords.blockOf(outer.keyword).isPresent()
                 && !outer.keyword.equals("global_defs")
                 && !Keywords.opensBlock(outer.keyword, owner.keyword)) {
-            ignored(
+            warn(
                     owner.at,
                     outer.keyword + ": " + owner.keyword,
                     "takes no block; the { is ignored, as in keepalived");
@@ -237,7 +237,7 @@ final class KeepalivedParser {
 
     private void closeBlock(Position at) {
         if (open.peek() == root) {
-            ignored(at, "}", "is one too many and is ignored, as in keepalived");
+            warn(at, "}", "is one too many and is ignored, as in keepalived");
         } else {
             open.pop();
         }
@@ -247,8 +247,8 @@ final class KeepalivedParser {
         return open.getFirst().openBlock();
     }
 
-    private void ignored(Position at, String label, String text) {
-        diagnostics.meaning(new Source(at, label), text);
+    private void warn(Position at, String label, String text) {
+        diagnostics.warnSurprise(new Source(at, label), text);
     }
 
     // The line itself is never shown: it may hold a password.
@@ -259,10 +259,10 @@ final class KeepalivedParser {
     /**
      * Reads one escape of a quoted command.
      *
-     * @param text where it stands
-     * @param backslash where it begins; something follows
-     * @param into what it stands for is appended
-     * @return where the text goes on
+     * @param text the line
+     * @param backslash the index of the backslash, which is not the last character
+     * @param into receives the decoded character
+     * @return the index after the escape
      */
     private static int escape(String text, int backslash, StringBuilder into) {
         int at = backslash + 1;
@@ -286,10 +286,10 @@ final class KeepalivedParser {
         return at + 1;
     }
 
-    private static int digits(String text, int from, int most, int radix) {
+    private static int digits(String text, int from, int maxDigits, int radix) {
         int end = from;
         while (end < text.length()
-                && end < from + most
+                && end < from + maxDigits
                 && text.charAt(end) < 128
                 && Character.digit(text.charAt(end), radix) >= 0) {
             end++;

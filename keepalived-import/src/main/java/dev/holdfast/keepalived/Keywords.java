@@ -21,9 +21,9 @@ import java.util.Set;
 import java.util.TreeSet;
 import java.util.stream.Stream;
 
-/** Every keyword of keepalived 2.4 that has to do with VRRP, and what becomes of it. The table in the documents is made of it. */
+/** Every VRRP keyword of keepalived 2.4, and how it is converted. The table in the documentation is generated from this. */
 public final class Keywords {
-    /** The block that a keyword stands in. */
+    /** The block that contains a keyword. */
     public enum Block {
         /** Outside of all blocks. */
         TOP,
@@ -56,7 +56,7 @@ public final class Keywords {
             this.phrase = phrase;
         }
 
-        /** As the documents say it. */
+        /** The wording in the documentation. */
         public String phrase() {
             return phrase;
         }
@@ -93,7 +93,7 @@ public final class Keywords {
     private static final String NO_TABLE_NAMES = "table names are read from /etc/iproute2";
     private static final String NO_STATIC =
             "move static addresses, routes and rules to the host's network configuration";
-    private static final String GENERAL = "the same without vrrp_, with - for _";
+    private static final String SAME_WITHOUT_PREFIX = "the same without vrrp_, with - for _";
     private static final String SAME = "the same, with - for _";
     private static final String NAMESPACE = "start the agent in the namespace (ip netns exec, NetworkNamespacePath=)";
     private static final String SEVERAL = "several agents on one host each get a --run-dir and a --state-dir";
@@ -102,7 +102,7 @@ public final class Keywords {
             "strict; what it forbids is left out or reset as keepalived does, but the MASTER answers on its addresses";
     private static final String INTERFACES = "the state of interfaces comes from the kernel";
 
-    private static final Set<String> LISTS = Set.of(
+    private static final Set<String> NESTED_BLOCKS = Set.of(
             "authentication",
             "auth_hmac",
             "virtual_ipaddress",
@@ -135,14 +135,14 @@ public final class Keywords {
         carried(all, TOP, "an entry in holdfast.vrrp.groups", "vrrp_sync_group");
         carried(all, TOP, "an entry in holdfast.vrrp.files", "track_file", "vrrp_track_file");
         carried(all, TOP, "an entry in holdfast.vrrp.processes", "vrrp_track_process");
-        left(all, TOP, NO_BFD, "bfd_instance");
-        part(all, TOP, "announce of the instances on its interfaces", "garp_group");
-        left(all, TOP, NO_STATIC, "static_ipaddress", "static_routes", "static_rules", "track_group");
-        left(all, TOP, INTERFACES, "linkbeat_use_polling", "linkbeat_interfaces", "interface_up_down_delays");
-        left(all, TOP, NAMESPACE, "net_namespace", "net_namespace_ipvs", "namespace_with_ipsets");
-        left(all, TOP, SEVERAL, "instance", "use_pid_dir");
-        left(all, TOP, "there is no child process", "child_wait_time");
-        left(all, TOP, LVS, "virtual_server", "virtual_server_group", "SSL");
+        leftOut(all, TOP, NO_BFD, "bfd_instance");
+        partlyCarried(all, TOP, "announce of the instances on its interfaces", "garp_group");
+        leftOut(all, TOP, NO_STATIC, "static_ipaddress", "static_routes", "static_rules", "track_group");
+        leftOut(all, TOP, INTERFACES, "linkbeat_use_polling", "linkbeat_interfaces", "interface_up_down_delays");
+        leftOut(all, TOP, NAMESPACE, "net_namespace", "net_namespace_ipvs", "namespace_with_ipsets");
+        leftOut(all, TOP, SEVERAL, "instance", "use_pid_dir");
+        leftOut(all, TOP, "there is no child process", "child_wait_time");
+        leftOut(all, TOP, LVS, "virtual_server", "virtual_server_group", "SSL");
         globals(all);
         instance(all);
         carried(
@@ -155,7 +155,7 @@ public final class Keywords {
         carried(all, AUTH_HMAC, "the same, with - for _", "active_key", "time_window", "anti_replay", "mode");
         carried(all, VRRP_SCRIPT, "command; without a shell unless it uses one", "script");
         carried(all, VRRP_SCRIPT, "the same", "interval", "timeout", "weight", "rise", "fall");
-        part(all, VRRP_SCRIPT, "user; the user's primary group is used", "user");
+        partlyCarried(all, VRRP_SCRIPT, "user; the user's primary group is used", "user");
         carried(all, VRRP_SCRIPT, "init = down", "init_fail");
         group(all);
         carried(all, TRACK_FILE, "the same", "file", "weight");
@@ -175,8 +175,8 @@ public final class Keywords {
                 "full_command");
         carried(all, GARP_GROUP, "announce.arp-interval, announce.na-interval", "garp_interval", "gna_interval");
         carried(all, GARP_GROUP, "the instances on it", "interface");
-        part(all, GARP_GROUP, "the instances on them; the intervals apply to each interface separately", "interfaces");
-        left(all, TRACK_GROUP, NO_STATIC, "group");
+        partlyCarried(all, GARP_GROUP, "the instances on them; the intervals apply to each interface separately", "interfaces");
+        leftOut(all, TRACK_GROUP, NO_STATIC, "group");
         return List.copyOf(all);
     }
 
@@ -184,7 +184,7 @@ public final class Keywords {
         carried(all, VRRP_SYNC_GROUP, "members", "group");
         carried(all, VRRP_SYNC_GROUP, "track.scripts, with weight and reverse", "track_script");
         carried(all, VRRP_SYNC_GROUP, "track.interfaces, with weight and reverse", "track_interface");
-        part(all, VRRP_SYNC_GROUP, HOOKS, "notify", "notify_master", "notify_backup", "notify_fault", "notify_stop");
+        partlyCarried(all, VRRP_SYNC_GROUP, HOOKS, "notify", "notify_master", "notify_backup", "notify_fault", "notify_stop");
         carried(all, VRRP_SYNC_GROUP, PRIORITY_CHANGES, "notify_priority_changes");
         carried(
                 all,
@@ -194,15 +194,15 @@ public final class Keywords {
                 "global_tracking");
         carried(all, VRRP_SYNC_GROUP, "track.files, with weight and reverse", "track_file");
         carried(all, VRRP_SYNC_GROUP, "track.processes, with weight and reverse", "track_process");
-        left(all, VRRP_SYNC_GROUP, NO_BFD, "track_bfd");
-        left(all, VRRP_SYNC_GROUP, "a group that is removed runs the stop hook", "notify_deleted");
-        left(all, VRRP_SYNC_GROUP, NO_MAIL, "smtp_alert");
+        leftOut(all, VRRP_SYNC_GROUP, NO_BFD, "track_bfd");
+        leftOut(all, VRRP_SYNC_GROUP, "a group that is removed runs the stop hook", "notify_deleted");
+        leftOut(all, VRRP_SYNC_GROUP, NO_MAIL, "smtp_alert");
     }
 
     private static void globals(List<Keyword> all) {
         carried(all, GLOBAL_DEFS, "version", "vrrp_version");
-        part(all, GLOBAL_DEFS, "a comment, because it is often the same on all nodes; set holdfast.node", "router_id");
-        part(
+        partlyCarried(all, GLOBAL_DEFS, "a comment, because it is often the same on all nodes; set holdfast.node", "router_id");
+        partlyCarried(
                 all,
                 GLOBAL_DEFS,
                 "user of all scripts and hooks, without it keepalived_script if there is such a user; the user's primary group is used",
@@ -211,16 +211,16 @@ public final class Keywords {
         carried(all, GLOBAL_DEFS, "announce.arp-interval", "vrrp_garp_interval");
         carried(all, GLOBAL_DEFS, "announce.na-interval", "vrrp_gna_interval");
         carried(all, GLOBAL_DEFS, "announce { repeat = 1, delay = 0s, refresh = 0s }", "vrrp_min_garp");
-        part(all, GLOBAL_DEFS, EXTRA_IF, "vrrp_garp_extra_if", "vrrp_vmac_garp_intvl");
-        carried(all, GLOBAL_DEFS, GENERAL, "vrrp_lower_prio_no_advert", "vrrp_higher_prio_send_advert");
+        partlyCarried(all, GLOBAL_DEFS, EXTRA_IF, "vrrp_garp_extra_if", "vrrp_vmac_garp_intvl");
+        carried(all, GLOBAL_DEFS, SAME_WITHOUT_PREFIX, "vrrp_lower_prio_no_advert", "vrrp_higher_prio_send_advert");
         carried(all, GLOBAL_DEFS, "multicast.ipv4 and multicast.ipv6", "vrrp_mcast_group4", "vrrp_mcast_group6");
-        carried(all, GLOBAL_DEFS, GENERAL, "vrrp_skip_check_adv_addr");
+        carried(all, GLOBAL_DEFS, SAME_WITHOUT_PREFIX, "vrrp_skip_check_adv_addr");
         carried(all, GLOBAL_DEFS, PEERS_ONLY, "vrrp_check_unicast_src");
-        part(all, GLOBAL_DEFS, STRICT, "vrrp_strict");
+        partlyCarried(all, GLOBAL_DEFS, STRICT, "vrrp_strict");
         carried(all, GLOBAL_DEFS, "down-timer-adverts", "vrrp_down_timer_adverts");
-        left(all, GLOBAL_DEFS, "adverts of an equal owner are handled as RFC 9568 says", "vrrp_owner_ignore_adverts");
+        leftOut(all, GLOBAL_DEFS, "adverts of an equal owner are handled as RFC 9568 says", "vrrp_owner_ignore_adverts");
         carried(all, GLOBAL_DEFS, SAME, "v3_checksum_as_v2");
-        left(
+        leftOut(
                 all,
                 GLOBAL_DEFS,
                 NO_FIREWALL,
@@ -230,7 +230,7 @@ public final class Keywords {
                 "nftables_priority",
                 "nftables_ifindex",
                 "nftables_counters");
-        left(
+        leftOut(
                 all,
                 GLOBAL_DEFS,
                 SCHEDULING,
@@ -244,7 +244,7 @@ public final class Keywords {
                 "min_auto_priority_delay",
                 "umask",
                 "set_supplementary_groups");
-        left(
+        leftOut(
                 all,
                 GLOBAL_DEFS,
                 ONE_PROCESS,
@@ -254,7 +254,7 @@ public final class Keywords {
                 "checker_process_name",
                 "lvs_process_name",
                 "bfd_process_name");
-        left(
+        leftOut(
                 all,
                 GLOBAL_DEFS,
                 NO_MAIL,
@@ -269,19 +269,19 @@ public final class Keywords {
                 "no_email_faults",
                 "no_checker_emails");
         carried(all, GLOBAL_DEFS, "vrrp.notify.fifo", "notify_fifo", "vrrp_notify_fifo");
-        left(
+        leftOut(
                 all,
                 GLOBAL_DEFS,
                 "start the FIFO's reader with the service manager",
                 "notify_fifo_script",
                 "vrrp_notify_fifo_script");
-        left(
+        leftOut(
                 all,
                 GLOBAL_DEFS,
                 "the FIFO gets only transitions; a new client of the event socket first gets the current states",
                 "fifo_write_vrrp_states_on_reload");
-        left(all, GLOBAL_DEFS, LVS, "lvs_notify_fifo", "lvs_notify_fifo_script");
-        left(
+        leftOut(all, GLOBAL_DEFS, LVS, "lvs_notify_fifo", "lvs_notify_fifo_script");
+        leftOut(
                 all,
                 GLOBAL_DEFS,
                 NO_SNMP,
@@ -298,7 +298,7 @@ public final class Keywords {
                 "enable_dbus",
                 "dbus_service_name",
                 "dbus_no_interface_name");
-        left(
+        leftOut(
                 all,
                 GLOBAL_DEFS,
                 "the service's unit can run them (ExecStartPre=, ExecStopPost=)",
@@ -306,14 +306,14 @@ public final class Keywords {
                 "startup_script_timeout",
                 "shutdown_script",
                 "shutdown_script_timeout");
-        left(all, GLOBAL_DEFS, "always on: an instance waits in FAULT for its interface", "dynamic_interfaces");
-        left(all, GLOBAL_DEFS, "each instance names its interface", "default_interface");
+        leftOut(all, GLOBAL_DEFS, "always on: an instance waits in FAULT for its interface", "dynamic_interfaces");
+        leftOut(all, GLOBAL_DEFS, "each instance names its interface", "default_interface");
         carried(all, GLOBAL_DEFS, "the start of `virtual-mac.name`", "vmac_prefix");
-        left(all, GLOBAL_DEFS, NO_VMAC_ADDR, "vmac_addr_prefix");
-        left(all, GLOBAL_DEFS, "a virtual MAC joins no group, so it sends no IGMP", "disable_local_igmp");
+        leftOut(all, GLOBAL_DEFS, NO_VMAC_ADDR, "vmac_addr_prefix");
+        leftOut(all, GLOBAL_DEFS, "a virtual MAC joins no group, so it sends no IGMP", "disable_local_igmp");
         carried(all, GLOBAL_DEFS, "script-writers = root", "enable_script_security");
-        left(all, GLOBAL_DEFS, "paths are used as they are written", "use_symlink_paths");
-        left(
+        leftOut(all, GLOBAL_DEFS, "paths are used as they are written", "use_symlink_paths");
+        leftOut(
                 all,
                 GLOBAL_DEFS,
                 BUFFERS,
@@ -327,12 +327,12 @@ public final class Keywords {
                 "vrrp_rx_bufs_multiplier");
         carried(all, GLOBAL_DEFS, PRIORITY_CHANGES, "vrrp_notify_priority_changes");
         carried(all, GLOBAL_DEFS, "startup-delay", "vrrp_startup_delay");
-        left(all, GLOBAL_DEFS, "startup-delay counts from the agent's start", "vrrp_delay_after_boot");
-        left(all, GLOBAL_DEFS, "adverts of other routers are not logged", "log_unknown_vrids");
-        left(all, GLOBAL_DEFS, "the host's name is the seed", "random_seed");
-        left(all, GLOBAL_DEFS, RELOAD, "reload_check_config", "reload_time_file", "reload_repeat", "reload_file");
-        left(all, GLOBAL_DEFS, "a missing file is a warning; includea makes it a fault", "include_check");
-        left(
+        leftOut(all, GLOBAL_DEFS, "startup-delay counts from the agent's start", "vrrp_delay_after_boot");
+        leftOut(all, GLOBAL_DEFS, "adverts of other routers are not logged", "log_unknown_vrids");
+        leftOut(all, GLOBAL_DEFS, "the host's name is the seed", "random_seed");
+        leftOut(all, GLOBAL_DEFS, RELOAD, "reload_check_config", "reload_time_file", "reload_repeat", "reload_file");
+        leftOut(all, GLOBAL_DEFS, "a missing file is a warning; includea makes it a fault", "include_check");
+        leftOut(
                 all,
                 GLOBAL_DEFS,
                 DUMPS,
@@ -343,8 +343,8 @@ public final class Keywords {
                 "state_dump_file",
                 "stats_dump_file",
                 "json_dump_file");
-        left(all, GLOBAL_DEFS, NO_TABLE_NAMES, "iproute_usr_dir", "iproute_etc_dir");
-        left(
+        leftOut(all, GLOBAL_DEFS, NO_TABLE_NAMES, "iproute_usr_dir", "iproute_etc_dir");
+        leftOut(
                 all,
                 GLOBAL_DEFS,
                 LVS,
@@ -368,7 +368,7 @@ public final class Keywords {
                 "lvs_netlink_monitor_rcv_bufs",
                 "lvs_netlink_monitor_rcv_bufs_force",
                 "rs_init_notifies");
-        left(
+        leftOut(
                 all,
                 GLOBAL_DEFS,
                 NO_BFD,
@@ -386,13 +386,13 @@ public final class Keywords {
         carried(all, VRRP_INSTANCE, "advert-interval, rounded as the version needs it", "advert_int");
         carried(all, VRRP_INSTANCE, "preempt", "preempt", "nopreempt");
         carried(all, VRRP_INSTANCE, "preempt-delay", "preempt_delay");
-        part(
+        partlyCarried(
                 all,
                 VRRP_INSTANCE,
                 "addresses, with dev, label, scope, brd, noprefixroute, preferred_lft 0 or forever, and no_track with dev; "
                         + "-nodad is always on; not peer, home, mngtmpaddr and autojoin",
                 "virtual_ipaddress");
-        part(all, VRRP_INSTANCE, "excluded-addresses; options as above", "virtual_ipaddress_excluded");
+        partlyCarried(all, VRRP_INSTANCE, "excluded-addresses; options as above", "virtual_ipaddress_excluded");
         carried(all, VRRP_INSTANCE, "unicast.source; without unicast_peer multicast.source", "unicast_src_ip");
         carried(
                 all,
@@ -402,17 +402,17 @@ public final class Keywords {
         carried(all, VRRP_INSTANCE, "authentication", "authentication");
         carried(all, VRRP_INSTANCE, "track.scripts, with weight and reverse", "track_script");
         carried(all, VRRP_INSTANCE, "track.interfaces, with weight and reverse", "track_interface");
-        part(all, VRRP_INSTANCE, HOOKS, "notify", "notify_master", "notify_backup", "notify_fault", "notify_stop");
-        left(all, VRRP_INSTANCE, "an instance that is removed runs the stop hook", "notify_deleted");
+        partlyCarried(all, VRRP_INSTANCE, HOOKS, "notify", "notify_master", "notify_backup", "notify_fault", "notify_stop");
+        leftOut(all, VRRP_INSTANCE, "an instance that is removed runs the stop hook", "notify_deleted");
         carried(all, VRRP_INSTANCE, SAME, "lower_prio_no_advert", "higher_prio_send_advert", "skip_check_adv_addr");
-        left(all, VRRP_INSTANCE, "there is no such hook", "notify_master_rx_lower_pri");
+        leftOut(all, VRRP_INSTANCE, "there is no such hook", "notify_master_rx_lower_pri");
         carried(all, VRRP_INSTANCE, PRIORITY_CHANGES, "notify_priority_changes");
-        left(all, VRRP_INSTANCE, NO_MAIL, "smtp_alert");
+        leftOut(all, VRRP_INSTANCE, NO_MAIL, "smtp_alert");
         carried(all, VRRP_INSTANCE, "authentication with type = hmac", "auth_hmac");
         carried(all, VRRP_INSTANCE, "track.files, with weight and reverse", "track_file");
         carried(all, VRRP_INSTANCE, "track.processes, with weight and reverse", "track_process");
-        left(all, VRRP_INSTANCE, NO_BFD, "track_bfd");
-        left(
+        leftOut(all, VRRP_INSTANCE, NO_BFD, "track_bfd");
+        leftOut(
                 all,
                 VRRP_INSTANCE,
                 "always on: an instance is in FAULT while its link is down or its source address is gone",
@@ -423,58 +423,58 @@ public final class Keywords {
                 "without a usable peer the file is refused, because keepalived never holds the addresses then",
                 "unicast_fault_no_peer");
         carried(all, VRRP_INSTANCE, "track-interface = false", "dont_track_primary");
-        part(
+        partlyCarried(
                 all,
                 VRRP_INSTANCE,
                 "`virtual-mac`, with its name and MAC; netlink_notify_msg is not needed, and there are no groups",
                 "use_vmac");
         carried(all, VRRP_INSTANCE, "`virtual-mac.transmit = base`", "vmac_xmit_base");
-        left(all, VRRP_INSTANCE, NO_VMAC_ADDR, "use_vmac_addr");
-        left(
+        leftOut(all, VRRP_INSTANCE, NO_VMAC_ADDR, "use_vmac_addr");
+        leftOut(
                 all,
                 VRRP_INSTANCE,
                 "an ipvlan has the interface's own MAC, so the address is on the interface itself to the same effect",
                 "use_ipvlan");
-        left(all, VRRP_INSTANCE, "the interface is enough", "vrf");
+        leftOut(all, VRRP_INSTANCE, "the interface is enough", "vrf");
         carried(all, VRRP_INSTANCE, "multicast.source", "mcast_src_ip");
         carried(all, VRRP_INSTANCE, "multicast.group", "mcast_dst_ip");
         carried(all, VRRP_INSTANCE, "unicast.ttl", "unicast_ttl");
         carried(all, VRRP_INSTANCE, PEERS_ONLY, "check_unicast_src");
         carried(all, VRRP_INSTANCE, "unicast.old-checksum", "old_unicast_checksum");
         carried(all, VRRP_INSTANCE, SAME, "v3_checksum_as_v2");
-        left(all, VRRP_INSTANCE, "the family is that of the first address", "native_ipv6");
-        left(
+        leftOut(all, VRRP_INSTANCE, "the family is that of the first address", "native_ipv6");
+        leftOut(
                 all,
                 VRRP_INSTANCE,
                 "version 2 needs no address in its adverts, and version 3 needs one",
                 "no_virtual_ipaddress");
         carried(all, VRRP_INSTANCE, "promote-secondaries", "promote_secondaries");
-        left(all, VRRP_INSTANCE, INTERFACES, "linkbeat_use_polling");
-        part(
+        leftOut(all, VRRP_INSTANCE, INTERFACES, "linkbeat_use_polling");
+        partlyCarried(
                 all,
                 VRRP_INSTANCE,
                 "routes, with via, nexthop, or, dev, src, table, metric, scope, onlink, mtu, advmss and the route types; a route with vrf, tos or encap is left out; tuning options are dropped with a warning",
                 "virtual_routes");
-        part(
+        partlyCarried(
                 all,
                 VRRP_INSTANCE,
                 "rules, with from, to, table, fwmark, iif, oif and priority; not with goto, ports, uidrange, l3mdev or tos",
                 "virtual_rules");
-        left(
+        leftOut(
                 all,
                 VRRP_INSTANCE,
                 "the MASTER always answers on its addresses, and no firewall rule is made",
                 "accept",
                 "no_accept");
-        part(all, VRRP_INSTANCE, STRICT, "strict_mode");
-        left(all, VRRP_INSTANCE, "all instances use one log level", "debug");
-        left(all, VRRP_INSTANCE, LVS, "lvs_sync_daemon_interface");
+        partlyCarried(all, VRRP_INSTANCE, STRICT, "strict_mode");
+        leftOut(all, VRRP_INSTANCE, "all instances use one log level", "debug");
+        leftOut(all, VRRP_INSTANCE, LVS, "lvs_sync_daemon_interface");
         announcements(all, VRRP_INSTANCE, "");
-        part(all, VRRP_INSTANCE, EXTRA_IF, "garp_extra_if", "vmac_garp_intvl");
+        partlyCarried(all, VRRP_INSTANCE, EXTRA_IF, "garp_extra_if", "vmac_garp_intvl");
         carried(all, VRRP_INSTANCE, "down-timer-adverts", "down_timer_adverts");
-        left(all, VRRP_INSTANCE, FIXED_TIMERS, "timer_expired_backup", "thread_timer_expired");
-        left(all, VRRP_INSTANCE, "adverts of an equal owner are handled as RFC 9568 says", "owner_ignore_adverts");
-        left(all, VRRP_INSTANCE, BUFFERS, "kernel_rx_buf_size");
+        leftOut(all, VRRP_INSTANCE, FIXED_TIMERS, "timer_expired_backup", "thread_timer_expired");
+        leftOut(all, VRRP_INSTANCE, "adverts of an equal owner are handled as RFC 9568 says", "owner_ignore_adverts");
+        leftOut(all, VRRP_INSTANCE, BUFFERS, "kernel_rx_buf_size");
     }
 
     private static void announcements(List<Keyword> all, Block block, String prefix) {
@@ -490,11 +490,11 @@ public final class Keywords {
         add(all, block, Outcome.CARRIED_OVER, note, names);
     }
 
-    private static void part(List<Keyword> all, Block block, String note, String... names) {
+    private static void partlyCarried(List<Keyword> all, Block block, String note, String... names) {
         add(all, block, Outcome.IN_PART, note, names);
     }
 
-    private static void left(List<Keyword> all, Block block, String note, String... names) {
+    private static void leftOut(List<Keyword> all, Block block, String note, String... names) {
         add(all, block, Outcome.LEFT_OUT, note, names);
     }
 
@@ -517,7 +517,7 @@ public final class Keywords {
     }
 
     /** The block that a keyword opens, if its inner keywords are in the table. */
-    static Optional<Block> home(String keyword) {
+    static Optional<Block> blockOf(String keyword) {
         return keyword.equals("vrrp_track_file")
                 ? Optional.of(TRACK_FILE)
                 : Stream.of(Block.values())
@@ -528,9 +528,9 @@ public final class Keywords {
     /** Whether a keyword in a block takes a block itself. */
     static boolean opensBlock(String outer, String keyword) {
         return outer.isEmpty()
-                ? home(keyword).isPresent()
-                : LISTS.contains(keyword)
-                        && home(outer).flatMap(block -> find(block, keyword)).isPresent();
+                ? blockOf(keyword).isPresent()
+                : NESTED_BLOCKS.contains(keyword)
+                        && blockOf(outer).flatMap(block -> find(block, keyword)).isPresent();
     }
 
     /** Whether its value is a command line, with quotes and escapes as in a shell. */
@@ -548,19 +548,19 @@ public final class Keywords {
         if (known.isPresent() && known.get().outcome() == Outcome.LEFT_OUT) {
             return "is left out: " + known.get().note();
         }
-        Set<Block> homes = new TreeSet<>();
+        Set<Block> blocks = new TreeSet<>();
         Set<String> names = new TreeSet<>();
         for (Keyword keyword : TABLE) {
             if (keyword.name().equals(name)) {
-                homes.add(keyword.block());
+                blocks.add(keyword.block());
             }
             if (keyword.block() == block) {
                 names.add(keyword.name());
             }
         }
-        if (!homes.isEmpty()) {
+        if (!blocks.isEmpty()) {
             return "does not belong here and is left out; its place is "
-                    + String.join(" or ", homes.stream().map(Block::title).toList());
+                    + String.join(" or ", blocks.stream().map(Block::title).toList());
         }
         return "is not a known keyword and is left out" + Suggestions.didYouMean(name, names);
     }

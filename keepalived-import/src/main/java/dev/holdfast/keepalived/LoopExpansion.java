@@ -16,16 +16,16 @@ final class LoopExpansion {
             Pattern.compile("~SEQ(x?)\\s*\\(\\s*([A-Za-z_]\\w*)\\s*((?:,\\s*-?\\w{1,10}\\s*){1,3})");
     private static final Pattern LIST = Pattern.compile("~LST\\s*\\((.*)", Pattern.DOTALL);
     private static final Pattern GROUP = Pattern.compile("\\{([^}]*)}|([^,{}]+)");
-    private static final int MOST = 65_536;
+    private static final int MAX_ITERATIONS = 65_536;
 
     private LoopExpansion() {}
 
     /**
-     * The definitions of each turn, such as {@code $NAME=1}; none if it is malformed.
+     * The definitions of each iteration, such as {@code $NAME=1}; none if it is malformed.
      *
      * @param head the line up to the closing bracket, without it
      */
-    static List<List<String>> turns(String head) {
+    static List<List<String>> iterations(String head) {
         Matcher sequence = SEQUENCE.matcher(head);
         if (sequence.matches()) {
             return sequence(
@@ -48,12 +48,12 @@ final class LoopExpansion {
         long end = numbers[numbers.length - 1];
         long start = numbers.length > 1 ? numbers[0] : end < 0 ? -1 : 1;
         long step = numbers.length > 2 ? numbers[1] : end < start ? -1 : 1;
-        boolean leads = step != 0 && (end - start) * Long.signum(step) >= 0;
-        if (!leads || (end - start) / step >= MOST || (hexadecimal && Math.min(start, end) < 0)) {
+        boolean reachesEnd = step != 0 && (end - start) * Long.signum(step) >= 0;
+        if (!reachesEnd || (end - start) / step >= MAX_ITERATIONS || (hexadecimal && Math.min(start, end) < 0)) {
             return List.of();
         }
         return LongStream.rangeClosed(0, (end - start) / step)
-                .map(turn -> start + turn * step)
+                .map(iteration -> start + iteration * step)
                 .mapToObj(value ->
                         List.of("$" + name + "=" + (hexadecimal ? Long.toHexString(value) : Long.toString(value))))
                 .toList();
@@ -66,7 +66,7 @@ final class LoopExpansion {
                 .map(group -> group.group(1) != null ? group.group(1) : group.group(2))
                 .map(group -> Stream.of(group.split(",", -1)).map(String::strip).toList())
                 .toList();
-        if (groups.size() < 2 || groups.size() > MOST) {
+        if (groups.size() < 2 || groups.size() > MAX_ITERATIONS) {
             return List.of();
         }
         List<String> names = groups.getFirst();

@@ -16,13 +16,13 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Makes the lines of a keepalived.conf what they mean: takes comments off, joins what a backslash continues, drops lines for
+ * Prepares the lines of a keepalived.conf: removes comments, joins continued definitions, drops lines for
  * other hosts ({@code @id}), replaces variables and reads included files. Bounded in depth, number and length, so that no file
  * can make it run for ever.
  */
 final class Preprocessor {
-    /** What looking at a line costs besides its length, so that the number of lines is bounded too. */
-    private static final int STEP = 400;
+    /** The cost of a line in addition to its length, so that the number of lines is bounded too. */
+    private static final int LINE_COST = 400;
 
     private static final int MAX_LENGTH = 16_384;
     private static final int MAX_SUBSTITUTIONS = 1_000;
@@ -30,12 +30,12 @@ final class Preprocessor {
     private static final Pattern DEFINITION =
             Pattern.compile("(?:@(\\^?)(\\S*)\\s+)?\\$([A-Za-z_]\\w*)=\\s*(.*)", Pattern.DOTALL);
     // The quantifier is possessive, because backtracking would use stack space for each word.
-    private static final Pattern USE =
+    private static final Pattern VARIABLE_USE =
             Pattern.compile("\\$(?:\\{([A-Za-z_]\\w*)((?:[ \\t]+\\w+)*+)}|([A-Za-z_]\\w*)(?=[\\s,)]|$))");
     private static final Pattern BOUNDS = Pattern.compile("(\\d{1,18})?(?:\\s+(\\d{1,18}))?");
     private static final Pattern INCLUDE = Pattern.compile("include([rmwba]?)\\s+(.*)", Pattern.DOTALL);
-    private static final Pattern REPEATED = Pattern.compile("~(?:SEQx?|LST)\\b.*", Pattern.DOTALL);
-    /** Outside of quotes: a command may well hold such braces. */
+    private static final Pattern LOOP = Pattern.compile("~(?:SEQx?|LST)\\b.*", Pattern.DOTALL);
+    /** Template braces count only before the first quote, because a command may contain them. */
     private static final Pattern TEMPLATE = Pattern.compile("[^\"'#!]*\\{[{%].*", Pattern.DOTALL);
 
     private final String file;
@@ -44,13 +44,13 @@ final class Preprocessor {
     private final Diagnostics diagnostics;
     private final Map<String, Definition> definitions = new HashMap<>();
     private final List<Line> lines = new ArrayList<>();
-    private final SortedSet<Position> forOthers = new TreeSet<>();
+    private final SortedSet<Position> linesForOtherHosts = new TreeSet<>();
     private final SplittableRandom random;
     private boolean seeded;
     private final WorkLimit limit = new WorkLimit();
-    private boolean toldTooMuch;
+    private boolean limitReported;
 
-    /** What a variable stands for; a value over several lines can only stand at the end of a line. */
+    /** The value of a variable. A multi-line value is replaced only at the end of a line. */
     private static final class Definition {
         final List<Line> lines = new ArrayList<>();
         final boolean multiline;
@@ -74,8 +74,8 @@ final class Preprocessor {
     }
 
     /** The lines that were dropped because they are for other hosts. */
-    SortedSet<Position> forOthers() {
-        return forOthers;
+    SortedSet<Position> linesForOtherHosts() {
+        return linesForOtherHosts;
     }
 
     private void file(String name, String text) {
@@ -94,36 +94,36 @@ final class Preprocessor {
                 return;
             }
             if (plain.indexOf('\u00A0') >= 0) {
-                diagnostics.meaning(
+                diagnostics.warnSurprise(
                         new Source(at, ""),
                         "has a no-break space, which keepalived reads as part of the word; use a normal space");
             }
-            boolean goesOn = plain.endsWith("\\");
-            String content = goesOn ? plain.substring(0, plain.length() - 1).stripTrailing() : plain;
+            boolean continues = plain.endsWith("\\");
+            String content = continues ? plain.substring(0, plain.length() - 1).stripTrailing() : plain;
             if (collecting != null) {
                 // An empty line ends a value, one with only a comment does not.
                 if (!plain.isEmpty()) {
                     collecting.lines.add(new Line(at, content));
                 }
-                if (raw[i].isEmpty() || (!plain.isEmpty() && !goesOn)) {
+                if (raw[i].isEmpty() || (!plain.isEmpty() && !continues)) {
                     collecting = null;
                 }
                 continue;
             }
             if (!limit.spend(plain.length())) {
-                tooMuch(at);
+                reportLimit(at);
                 return;
             }
-            if (goesOn && DEFINITION.matcher(content).matches()) {
+            if (continues && DEFINITION.matcher(content).matches()) {
                 collecting = define(at, content, true);
             } else {
                 // Only definitions continue on the next line. Elsewhere the backslash is part of the last word.
-                process(name, new Line(at, goesOn ? content + "\\" : content));
+                process(name, new Line(at, continues ? content + "\\" : content));
             }
         }
     }
 
-    /** Without blanks around it; {@code \#} and {@code \!} are no comments. */
+    /** Also strips whitespace. {@code \#} and {@code \!} do not start a comment. */
     private static String withoutComment(String line) {
         StringBuilder text = new StringBuilder();
         boolean quoted = false;
@@ -156,7 +156,7 @@ final class Preprocessor {
             Line next = work.pop();
             next = expanded(name, next, work);
             if (limit.isSpent()) {
-                tooMuch(line.at());
+                reportLimit(line.at());
                 return;
             }
             if (next == null) {
@@ -167,7 +167,7 @@ final class Preprocessor {
                 includes.include(
                         name, next.at(), include.group(1), include.group(2).strip());
                 if (limit.isSpent()) {
-                    tooMuch(next.at());
+                    reportLimit(next.at());
                 }
                 continue;
             }
@@ -181,11 +181,11 @@ final class Preprocessor {
         }
     }
 
-    private void tooMuch(Position at) {
-        if (toldTooMuch) {
+    private void reportLimit(Position at) {
+        if (limitReported) {
             return;
         }
-        toldTooMuch = true;
+        limitReported = true;
         // A syntax error, because the rest of the file is not usable.
         diagnostics.fault(
                 FaultReason.SYNTAX,
@@ -195,12 +195,12 @@ final class Preprocessor {
                 "variables, patterns and includes that can be followed in a second; does one contain itself?");
     }
 
-    /** One line with its variables replaced; null if nothing is left of it. More lines go on top of the work. */
+    /** One line with its variables replaced; null if nothing is left of it. Pushes further lines onto {@code work}. */
     private @Nullable Line expanded(String name, Line line, Deque<Line> work) {
         Position at = line.at();
         String text = line.text().strip();
         for (int round = 0; round < MAX_SUBSTITUTIONS && text.length() <= MAX_LENGTH; round++) {
-            if (!limit.spend(STEP + text.length())) {
+            if (!limit.spend(LINE_COST + text.length())) {
                 return null;
             }
             if (text.startsWith("@")) {
@@ -217,8 +217,8 @@ final class Preprocessor {
                 define(at, text, false);
                 return null;
             }
-            if (REPEATED.matcher(text).matches()) {
-                repeat(name, at, text, work);
+            if (LOOP.matcher(text).matches()) {
+                expandLoop(name, at, text, work);
                 return null;
             }
             Replacement replacement = replacement(name, at, text);
@@ -226,7 +226,7 @@ final class Preprocessor {
                 return new Line(at, text);
             }
             if (replacement.value.multiline) {
-                if (!limit.spend((long) STEP * replacement.value.lines.size())) {
+                if (!limit.spend((long) LINE_COST * replacement.value.lines.size())) {
                     return null;
                 }
                 replacement.value.lines.reversed().forEach(work::push);
@@ -239,7 +239,7 @@ final class Preprocessor {
                 work.push(before.isBlank() ? first : new Line(at, before + first.text()));
                 return null;
             }
-            text = replacement.in(text).strip();
+            text = replacement.applyTo(text).strip();
         }
         diagnostics.fault(
                 FaultReason.MALFORMED,
@@ -251,34 +251,34 @@ final class Preprocessor {
         return null;
     }
 
-    /** Puts what follows the brackets on top of the work, once for each value. */
-    private void repeat(String name, Position at, String text, Deque<Line> work) {
+    /** Pushes the text after the closing bracket onto {@code work}, once for each value. */
+    private void expandLoop(String name, Position at, String text, Deque<Line> work) {
         int close = text.indexOf(')');
         String head = close < 0 ? "" : text.substring(0, close);
         Replacement use = replacement(name, at, head);
-        while (use != null && !use.value.multiline && limit.spend(STEP + head.length())) {
-            head = use.in(head);
+        while (use != null && !use.value.multiline && limit.spend(LINE_COST + head.length())) {
+            head = use.applyTo(head);
             use = replacement(name, at, head);
         }
-        List<List<String>> turns = LoopExpansion.turns(head);
-        if (turns.isEmpty()) {
-            diagnostics.meaning(
+        List<List<String>> iterations = LoopExpansion.iterations(head);
+        if (iterations.isEmpty()) {
+            diagnostics.warnSurprise(
                     new Source(at, text.substring(0, 4)),
                     "is left out, as in keepalived; it knows ~SEQ(NAME, START, STEP, END) and ~LST(NAME, VALUE, VALUE)");
         }
-        for (List<String> turn : turns.reversed()) {
-            if (!limit.spend((long) STEP * turn.size())) {
+        for (List<String> iteration : iterations.reversed()) {
+            if (!limit.spend((long) LINE_COST * iteration.size())) {
                 return;
             }
             work.push(new Line(at, text.substring(close + 1)));
-            turn.reversed().forEach(definition -> work.push(new Line(at, definition)));
+            iteration.reversed().forEach(definition -> work.push(new Line(at, definition)));
         }
     }
 
     /** A variable's use. */
     private record Replacement(int start, int end, Definition value) {
-        /** The text with the value, which has one line, instead of the variable. */
-        String in(String text) {
+        /** Replaces the variable in the text with its single-line value. */
+        String applyTo(String text) {
             String replaced =
                     value.lines.isEmpty() ? "" : value.lines.getFirst().text();
             return text.substring(0, start) + replaced + text.substring(end);
@@ -286,7 +286,7 @@ final class Preprocessor {
     }
 
     private @Nullable Replacement replacement(String name, Position at, String text) {
-        Matcher use = USE.matcher(text);
+        Matcher use = VARIABLE_USE.matcher(text);
         while (use.find()) {
             String variable = use.group(1) != null ? use.group(1) : use.group(3);
             Definition value = use.group(1) != null
@@ -338,7 +338,7 @@ final class Preprocessor {
                     "",
                     "the number that keepalived picks with this random_seed; with another, two hosts could be MASTER");
         } else {
-            diagnostics.meaning(
+            diagnostics.warnSurprise(
                     new Source(at, "${_RANDOM}"), "depends on the host's name, so a restart does not change it");
         }
         long min = bounds.group(1) == null ? 0 : Long.parseLong(bounds.group(1));
@@ -349,7 +349,7 @@ final class Preprocessor {
     private String environment(Position at, String variable) {
         String value = context.environment().get(variable);
         if (value == null) {
-            diagnostics.meaning(
+            diagnostics.warnSurprise(
                     new Source(at, "${_ENV " + variable + "}"),
                     "is not set here, and so it is empty; a unit sets it with Environment= or EnvironmentFile=");
             return "";
@@ -371,10 +371,10 @@ final class Preprocessor {
         return definition;
     }
 
-    private boolean isForUs(Position at, String not, String id) {
-        boolean ours = id.equals(context.configId()) == not.isEmpty();
+    private boolean isForUs(Position at, String negation, String id) {
+        boolean ours = id.equals(context.configId()) == negation.isEmpty();
         if (!ours) {
-            forOthers.add(at);
+            linesForOtherHosts.add(at);
         }
         return ours;
     }
@@ -400,7 +400,7 @@ final class Preprocessor {
     /**
      * One line of a keepalived.conf or of what it includes.
      *
-     * @param at where it stands
+     * @param at its file and line
      * @param text without comment, condition and variables; no blanks around it
      */
     record Line(Position at, String text) {}

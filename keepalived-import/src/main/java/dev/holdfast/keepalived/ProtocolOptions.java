@@ -15,7 +15,7 @@ final class ProtocolOptions {
     /** A key of {@code unicast}, which is written there. */
     private static final String PEERS_ONLY = "peers-only";
 
-    private static final Map<String, String> GENERAL = Map.of(
+    private static final Map<String, String> OF_GLOBAL_DEFS = Map.of(
             "vrrp_check_unicast_src", PEERS_ONLY,
             "v3_checksum_as_v2", CHECKSUM,
             "vrrp_strict", "strict",
@@ -44,8 +44,8 @@ final class ProtocolOptions {
     }
 
     /** For {@code global_defs}. */
-    static ProtocolOptions general(Diagnostics diagnostics, ValueParser values) {
-        return new ProtocolOptions(diagnostics, values, GENERAL);
+    static ProtocolOptions global(Diagnostics diagnostics, ValueParser values) {
+        return new ProtocolOptions(diagnostics, values, OF_GLOBAL_DEFS);
     }
 
     /** For an instance. */
@@ -65,29 +65,29 @@ final class ProtocolOptions {
     }
 
     /** Whether an instance is strict, by its own setting or the global one. */
-    boolean isStrict(ProtocolOptions general) {
-        return is("strict", general);
+    boolean isStrict(ProtocolOptions global) {
+        return isEnabled("strict", global);
     }
 
     /** The line {@code vrrp_strict off}, if that is why an instance is not strict. */
-    Optional<Item> notStrict(ProtocolOptions general) {
-        return settings.containsKey("strict") ? Optional.empty() : Optional.ofNullable(general.settings.get("strict"));
+    Optional<Item> globalStrictOff(ProtocolOptions global) {
+        return settings.containsKey("strict") ? Optional.empty() : Optional.ofNullable(global.settings.get("strict"));
     }
 
     /** Whether a unicast instance accepts adverts only from its peers. */
-    boolean hearsPeersOnly(ProtocolOptions general) {
-        return is(PEERS_ONLY, general);
+    boolean acceptsPeersOnly(ProtocolOptions global) {
+        return isEnabled(PEERS_ONLY, global);
     }
 
-    private boolean is(String key, ProtocolOptions general) {
-        Item own = settings.getOrDefault(key, general.settings.get(key));
+    private boolean isEnabled(String key, ProtocolOptions global) {
+        Item own = settings.getOrDefault(key, global.settings.get(key));
         return own != null && own.rendered().equals("true");
     }
 
     /** Resets the options that strict mode forbids, as keepalived does. */
-    void obeyStrict(ProtocolOptions general, Source instance) {
-        reset("higher-prio-send-advert", "false", general, instance);
-        reset(DOWN_TIMER, "3", general, instance);
+    void applyStrictMode(ProtocolOptions global, Source instance) {
+        reset("higher-prio-send-advert", "false", global, instance);
+        reset(DOWN_TIMER, "3", global, instance);
         // In keepalived strict mode implies this option.
         settings.put(
                 "lower-prio-no-advert",
@@ -98,10 +98,10 @@ final class ProtocolOptions {
                                 : instance));
     }
 
-    private void reset(String key, String value, ProtocolOptions general, Source instance) {
-        Item said = settings.getOrDefault(key, general.settings.get(key));
-        if (said != null && !said.rendered().equals(value)) {
-            Source source = settings.containsKey(key) ? said.source() : instance;
+    private void reset(String key, String value, ProtocolOptions global, Source instance) {
+        Item configured = settings.getOrDefault(key, global.settings.get(key));
+        if (configured != null && !configured.rendered().equals(value)) {
+            Source source = settings.containsKey(key) ? configured.source() : instance;
             diagnostics.notCarried(
                     source, "strict mode allows no " + key.replace('-', '_') + ", and keepalived resets it too");
             settings.put(key, new Item(value, source));

@@ -8,7 +8,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.function.Function;
 
-/** The lines of {@code virtual_routes} or {@code virtual_rules}: each one becomes a text, or is left out and named. */
+/** The lines of {@code virtual_routes} or {@code virtual_rules}: each one becomes a string, or is left out with a warning. */
 final class RoutingSection {
     /** Options that only tune or label a route. The route works without them. */
     private static final Set<String> DROPPED = Set.of(
@@ -39,8 +39,8 @@ final class RoutingSection {
     private final List<Item> items = new ArrayList<>();
 
     /**
-     * @param kind what one is called, {@code route} or {@code rule}
-     * @param parse reads one, or throws IllegalArgumentException with the reason; what it gives prints itself
+     * @param kind {@code route} or {@code rule}
+     * @param parse parses a line, or throws IllegalArgumentException with the reason; the result's {@code toString} is the output
      */
     RoutingSection(
             Diagnostics diagnostics,
@@ -71,7 +71,7 @@ final class RoutingSection {
 
         for (int i = 0; i < words.size(); i++) {
             String word = words.get(i);
-            boolean valued = i + 1 < words.size();
+            boolean hasValue = i + 1 < words.size();
             if (word.matches("inet6?") && i > 0 && words.get(i - 1).matches("via|gw|or")) {
                 // The address already gives the family.
                 continue;
@@ -82,7 +82,7 @@ final class RoutingSection {
             } else if (word.equals("append")) {
                 diagnostics.notCarried(
                         line.at(), label, "append is not supported: the " + kind + " comes before others");
-            } else if (isDropped(word) && valued) {
+            } else if (isDropped(word) && hasValue) {
                 i += words.get(i + 1).equals("lock") && i + 2 < words.size() ? 2 : 1;
                 diagnostics.notCarried(
                         line.at(),
@@ -90,7 +90,7 @@ final class RoutingSection {
                         "the option " + word + " is not supported; the " + kind + " is made without it");
             } else if (word.equals("lock") && !kept.isEmpty()) {
                 diagnostics.notCarried(line.at(), label, "lock is not supported");
-            } else if (word.matches("table|lookup") && valued) {
+            } else if (word.matches("table|lookup") && hasValue) {
                 i++;
                 kept.addAll(List.of(word, definitions.table(words.get(i))));
             } else {
@@ -121,7 +121,7 @@ final class RoutingSection {
                 "(?:via|gw) (\\S+)(.*?) or (\\S+)(?: or \\S+)*+(.*)", "$2$4 nexthop via $1 nexthop via $3");
     }
 
-    /** A rule that labels its packets with realms still matches the same packets; its other options choose them. */
+    /** Whether an option can be dropped. For a rule, that is only one that does not select packets. */
     private boolean isDropped(String word) {
         return kind.equals("route")
                 ? DROPPED.contains(word)

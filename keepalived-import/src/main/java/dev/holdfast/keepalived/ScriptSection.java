@@ -19,7 +19,7 @@ final class ScriptSection extends TrackerSection {
     /**
      * @param userOf reads the user from a line
      * @param scriptUser the default user
-     * @param ofHost {@link ImportContext#cannotRun}
+     * @param hostCheck {@link ImportContext#cannotRun}
      */
     ScriptSection(
             Diagnostics diagnostics,
@@ -28,7 +28,7 @@ final class ScriptSection extends TrackerSection {
             Statement section,
             BiFunction<Statement, String, Optional<Item>> userOf,
             Optional<Item> scriptUser,
-            BiFunction<String, Optional<String>, Optional<String>> ofHost) {
+            BiFunction<String, Optional<String>, Optional<String>> hostCheck) {
         super(diagnostics, values, Block.VRRP_SCRIPT, name, section, KEYS);
         this.userOf = userOf;
         readAll(section);
@@ -36,24 +36,24 @@ final class ScriptSection extends TrackerSection {
         Optional<String> user = get("user").map(item -> item.rendered().replace("\"", ""));
         this.cannotRun = program.isEmpty()
                 ? Optional.of("it has no line \"script\"")
-                : program.flatMap(found -> ofHost.apply(found, user));
+                : program.flatMap(found -> hostCheck.apply(found, user));
     }
 
     @Override
-    boolean read(Statement statement, String inner, Source source) {
+    boolean read(Statement statement, String statementLabel, Source source) {
         switch (statement.keyword()) {
             case "script" -> {
-                Optional<Item> command = values.script(statement, inner);
+                Optional<Item> command = values.script(statement, statementLabel);
                 set("command", command);
                 program = command.map(
                         _ -> ShellWords.split(statement.arguments().getFirst().text())
                                 .getFirst());
             }
-            case "interval", "timeout" -> set(statement.keyword(), time(statement, inner));
-            case "rise", "fall" -> set(statement.keyword(), values.number(statement, inner));
-            case "weight" -> weigh(statement, inner);
+            case "interval", "timeout" -> set(statement.keyword(), time(statement, statementLabel));
+            case "rise", "fall" -> set(statement.keyword(), values.number(statement, statementLabel));
+            case "weight" -> readWeight(statement, statementLabel);
             case "init_fail" -> set("init", Optional.of(new Item("down", source)));
-            case "user" -> set("user", userOf.apply(statement, inner));
+            case "user" -> set("user", userOf.apply(statement, statementLabel));
             default -> {
                 return false;
             }

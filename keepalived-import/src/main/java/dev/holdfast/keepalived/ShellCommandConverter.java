@@ -48,7 +48,7 @@ final class ShellCommandConverter {
             argv.addAll(List.of(shell, "-c", line));
         } else {
             if (words.getFirst().indexOf('/') < 0) {
-                // keepalived looks such a name up on the path; env does that, whatever the host.
+                // keepalived searches PATH for such a name; env does the same on any host.
                 argv.add("/usr/bin/env");
             }
             argv.addAll(words);

@@ -11,7 +11,7 @@ import org.jspecify.annotations.Nullable;
  * @param at where it begins
  * @param keyword its first word
  * @param arguments the other words
- * @param block what stands between its braces; null without braces
+ * @param block the statements between its braces; null without braces
  */
 record Statement(
         Position at,
@@ -23,7 +23,7 @@ record Statement(
         block = block == null ? null : List.copyOf(block);
     }
 
-    /** What stands between its braces; empty without braces. */
+    /** The statements between its braces; empty without braces. */
     List<Statement> inner() {
         return block == null ? List.of() : block;
     }

@@ -19,7 +19,7 @@ final class TrackBlocks {
     /** One tracked thing. */
     private record Reference(String name, Optional<String> weight, Optional<Boolean> reverse, Source source) {}
 
-    /** One that keepalived does not track. */
+    /** A reference that keepalived ignores. */
     private record Ignored(String name, String why, Source source) {}
 
     TrackBlocks(Diagnostics diagnostics, ValueParser values, TrackerAndRuleLookup definitions) {
@@ -48,8 +48,8 @@ final class TrackBlocks {
     }
 
     /**
-     * Leaves out scripts and files with a weight, which keepalived ignores in some instances. A file's usual weight, 1, means
-     * there that any number but 0 is a fault. Interfaces and processes keep theirs.
+     * Leaves out scripts and files with a weight, which keepalived ignores in some instances. There, a file's default
+     * weight 1 becomes 0: any value except 0 is a fault. Interfaces and processes keep their weights.
      */
     void ignoreWeights(String why) {
         files.replaceAll(file -> weight("track_file", file).equals("1")
@@ -72,7 +72,7 @@ final class TrackBlocks {
             if (weight(keyword, reference).equals("0")) {
                 return reference;
             }
-            diagnostics.meaning(
+            diagnostics.warnSurprise(
                     reference.source(),
                     reference.name() + " has no weight here, as in keepalived, and its failure is a fault: " + why);
             return new Reference(reference.name(), Optional.of("0"), reference.reverse(), reference.source());
@@ -80,11 +80,11 @@ final class TrackBlocks {
     }
 
     private boolean isIgnored(String keyword, Reference reference, String why) {
-        boolean weighs = !weight(keyword, reference).equals("0");
-        if (weighs) {
+        boolean hasWeight = !weight(keyword, reference).equals("0");
+        if (hasWeight) {
             ignored.add(new Ignored(reference.name(), why, reference.source()));
         }
-        return weighs;
+        return hasWeight;
     }
 
     private String weight(String keyword, Reference reference) {
@@ -92,7 +92,7 @@ final class TrackBlocks {
     }
 
     /** Leaves out the instance's own interface: it is always tracked, and keepalived ignores a weight of it. */
-    void leaveOut(String ownInterface) {
+    void removeOwnInterface(String ownInterface) {
         interfaces.removeIf(reference -> {
             boolean own = HoconWriter.string(reference.name()).equals(ownInterface);
             if (own) {
@@ -116,14 +116,14 @@ final class TrackBlocks {
                     ? values.withoutComma(entry.keyword(), entry.at(), label)
                     : ValueParser.name(entry.keyword());
             List<String> words = entry.words();
-            Optional<String> why = definitions.untracked(statement.keyword(), name);
+            Optional<String> why = definitions.whyUntracked(statement.keyword(), name);
             if (why.isPresent()) {
                 ignored.add(new Ignored(name, why.get(), source));
             } else if (!words.isEmpty()
                     && (words.size() == 1 || !words.getFirst().equals("weight"))) {
                 ignored.add(new Ignored(name, "\"" + String.join(" ", words) + "\" after it is not a weight", source));
             } else if (into.stream().anyMatch(other -> other.name().equals(name))) {
-                diagnostics.meaning(source, name + " is listed twice, and the first line is used, as in keepalived");
+                diagnostics.warnSurprise(source, name + " is listed twice, and the first line is used, as in keepalived");
             } else {
                 into.add(new Reference(
                         name,
@@ -134,12 +134,12 @@ final class TrackBlocks {
         }
     }
 
-    /** @param held the addresses of those who track, as warnings name them */
-    void write(HoconWriter writer, String held) {
+    /** @param addressesText the addresses of the instance or group, as text for warnings */
+    void write(HoconWriter writer, String addressesText) {
         for (Ignored reference : ignored) {
-            diagnostics.meaning(
+            diagnostics.warnSurprise(
                     reference.source(),
-                    reference.name() + " can't take " + held + " from this host, as in keepalived: " + reference.why());
+                    reference.name() + " can't take " + addressesText + " from this host, as in keepalived: " + reference.why());
         }
         if (isEmpty()) {
             return;

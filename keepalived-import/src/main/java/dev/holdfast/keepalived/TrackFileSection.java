@@ -21,11 +21,11 @@ final class TrackFileSection extends TrackerSection {
     }
 
     @Override
-    boolean read(Statement statement, String inner, Source source) {
+    boolean read(Statement statement, String statementLabel, Source source) {
         switch (statement.keyword()) {
-            case "file" -> set("file", values.string(statement, inner));
-            case "weight" -> weigh(statement, inner);
-            case "init_file" -> initial(statement, source);
+            case "file" -> set("file", values.string(statement, statementLabel));
+            case "weight" -> readWeight(statement, statementLabel);
+            case "init_file" -> readInitFile(statement, source);
             default -> {
                 return false;
             }
@@ -39,7 +39,7 @@ final class TrackFileSection extends TrackerSection {
     }
 
     /** {@code init_file [VALUE] [overwrite]}; the value is 0 if none is given. */
-    private void initial(Statement statement, Source source) {
+    private void readInitFile(Statement statement, Source source) {
         List<String> words = new ArrayList<>(statement.words());
         if (words.remove("overwrite")) {
             setIfAbsent("overwrite", new Item("true", source));

@@ -33,21 +33,21 @@ final class TrackProcessSection extends TrackerSection {
     }
 
     @Override
-    boolean read(Statement statement, String inner, Source source) {
+    boolean read(Statement statement, String statementLabel, Source source) {
         switch (statement.keyword()) {
-            case "process" -> process(statement, inner, source);
+            case "process" -> process(statement, statementLabel, source);
             case "param_match" ->
                 set(
                         "param-match",
-                        values.word(statement, inner)
+                        values.word(statement, statementLabel)
                                 .map(word -> new Item(HoconWriter.string(word.toLowerCase(Locale.ROOT)), source)));
-            case "quorum" -> set("quorum", values.number(statement, inner));
-            case "quorum_max" -> set("quorum-max", values.number(statement, inner));
-            case "delay" -> set("delay", time(statement, inner));
-            case "fork_delay" -> set("fork-delay", time(statement, inner));
-            case "terminate_delay" -> set("terminate-delay", time(statement, inner));
+            case "quorum" -> set("quorum", values.number(statement, statementLabel));
+            case "quorum_max" -> set("quorum-max", values.number(statement, statementLabel));
+            case "delay" -> set("delay", time(statement, statementLabel));
+            case "fork_delay" -> set("fork-delay", time(statement, statementLabel));
+            case "terminate_delay" -> set("terminate-delay", time(statement, statementLabel));
             case "full_command" -> set("full-command", Optional.of(new Item("true", source)));
-            case "weight" -> weigh(statement, inner);
+            case "weight" -> readWeight(statement, statementLabel);
             default -> {
                 return false;
             }
@@ -55,10 +55,10 @@ final class TrackProcessSection extends TrackerSection {
         return true;
     }
 
-    /** A quoted string is one word, blanks and all. */
-    private void process(Statement statement, String inner, Source source) {
+    /** A quoted string is one word, even with spaces. */
+    private void process(Statement statement, String statementLabel, Source source) {
         if (statement.arguments().isEmpty()) {
-            diagnostics.fault(FaultReason.MISSING, statement.at(), inner, "", "the name of a process");
+            diagnostics.fault(FaultReason.MISSING, statement.at(), statementLabel, "", "the name of a process");
             return;
         }
         String words = statement.arguments().stream()

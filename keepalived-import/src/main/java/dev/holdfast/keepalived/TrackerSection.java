@@ -44,16 +44,16 @@ abstract sealed class TrackerSection permits ScriptSection, TrackFileSection, Tr
     /** To be called once by the constructor of each kind. */
     final void readAll(Statement section) {
         for (Statement statement : section.inner()) {
-            String inner = label + ": " + statement.keyword();
-            if (!read(statement, inner, new Source(statement.at(), inner))) {
-                diagnostics.notCarried(statement.at(), inner, Keywords.explain(block, statement.keyword()));
+            String statementLabel = label + ": " + statement.keyword();
+            if (!read(statement, statementLabel, new Source(statement.at(), statementLabel))) {
+                diagnostics.notCarried(statement.at(), statementLabel, Keywords.explain(block, statement.keyword()));
                 omissions.put(statement.at(), statement.keyword());
             }
         }
     }
 
     /** Reads one keyword; false if it has no counterpart. */
-    abstract boolean read(Statement statement, String inner, Source source);
+    abstract boolean read(Statement statement, String statementLabel, Source source);
 
     /** Why keepalived ignores this tracker; empty if it is used. */
     abstract Optional<String> cannotRun();
@@ -76,14 +76,14 @@ abstract sealed class TrackerSection permits ScriptSection, TrackFileSection, Tr
     }
 
     /** Sets the weight, which {@code reverse} may follow. */
-    final void weigh(Statement statement, String inner) {
-        Source source = new Source(statement.at(), inner);
+    final void readWeight(Statement statement, String statementLabel) {
+        Source source = new Source(statement.at(), statementLabel);
         List<String> words = statement.words();
         if (words.isEmpty()) {
-            values.number(statement, inner);
+            values.number(statement, statementLabel);
             return;
         }
-        // Here keepalived takes any number, and a priority ends at 254.
+        // keepalived accepts any number here; a priority is at most 254 anyway.
         set(
                 "weight",
                 values.weight(words.getFirst(), Integer.MAX_VALUE, source).map(number -> new Item(number, source)));
@@ -92,13 +92,13 @@ abstract sealed class TrackerSection permits ScriptSection, TrackFileSection, Tr
         }
     }
 
-    final Optional<Item> time(Statement statement, String inner) {
-        return values.seconds(statement, inner).map(time -> ValueParser.time(time, new Source(statement.at(), inner)));
+    final Optional<Item> time(Statement statement, String statementLabel) {
+        return values.seconds(statement, statementLabel).map(time -> ValueParser.time(time, new Source(statement.at(), statementLabel)));
     }
 
     final void write(HoconWriter writer) {
         writer.comment(label + ", " + diagnostics.where(at));
-        diagnostics.comment(writer, omissions);
+        diagnostics.commentOmissions(writer, omissions);
         writer.open(name, new Source(at, label));
         writer.putAll(keys, settings);
         writer.close();

@@ -16,12 +16,12 @@ import java.util.Set;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
-/** How an instance's adverts travel: the {@code unicast_} and {@code mcast_} lines. */
+/** An instance's transport: the {@code unicast_} and {@code mcast_} lines. */
 final class TransportOptions {
     private static final Set<String> PEER_OPTIONS = Set.of("min_ttl", "max_ttl");
 
     /** The suffix that keepalived ignores after a host address, usually a prefix length. */
-    private static final Pattern TAIL = Pattern.compile("[-/].*");
+    private static final Pattern ADDRESS_SUFFIX = Pattern.compile("[-/].*");
 
     private final Diagnostics diagnostics;
     private final ValueParser values;
@@ -76,7 +76,7 @@ final class TransportOptions {
         return values.string(statement, label)
                 .map(item -> new Item(
                         HoconWriter.string(
-                                TAIL.matcher(item.rendered().replace("\"", "")).replaceFirst("")),
+                                ADDRESS_SUFFIX.matcher(item.rendered().replace("\"", "")).replaceFirst("")),
                         item.source()));
     }
 
@@ -100,7 +100,7 @@ final class TransportOptions {
                 }
                 limits.put(word, values.withoutComma(words.get(i + 1).text(), entry.at(), label));
             }
-            peers.add(new Peer(TAIL.matcher(entry.keyword()).replaceFirst(""), limits, new Source(entry.at(), label)));
+            peers.add(new Peer(ADDRESS_SUFFIX.matcher(entry.keyword()).replaceFirst(""), limits, new Source(entry.at(), label)));
         }
     }
 
@@ -108,7 +108,7 @@ final class TransportOptions {
         if (isLiteral(peer.address(), family)) {
             return false;
         }
-        diagnostics.meaning(
+        diagnostics.warnSurprise(
                 peer.source(),
                 peer.address() + " gets no adverts, as in keepalived: it is not a literal address of the same family");
         return true;
@@ -123,7 +123,7 @@ final class TransportOptions {
         }
     }
 
-    /** The group if it is one of the link and the family; else it is reported. */
+    /** Returns the group if it is a multicast address of the family (IPv6: link-local); otherwise warns. */
     static Optional<Item> group(Diagnostics diagnostics, Optional<Item> group, IpFamily family) {
         Optional<Item> usable = group.filter(item -> {
             String address = item.rendered().replace("\"", "");
@@ -133,7 +133,7 @@ final class TransportOptions {
         });
         if (usable.isEmpty()) {
             group.ifPresent(
-                    item -> diagnostics.meaning(
+                    item -> diagnostics.warnSurprise(
                             item.source(),
                             item.rendered()
                                     + " is ignored, as in keepalived: it is not a link-local multicast group of this address family"));
@@ -142,12 +142,12 @@ final class TransportOptions {
     }
 
     /**
-     * Writes how adverts travel.
+     * Writes the unicast or multicast block.
      *
      * @param family that of the virtual addresses
-     * @param peersOnly whether only peers are heard, if no limit of a peer says so
+     * @param peersOnly whether to accept adverts only from peers; a peer's TTL limit implies this
      */
-    void write(HoconWriter writer, IpFamily family, List<String> virtual, boolean peersOnly) {
+    void write(HoconWriter writer, IpFamily family, List<String> virtualAddresses, boolean peersOnly) {
         peers.removeIf(peer -> isUnusable(peer, family));
         if (peers.isEmpty() && faultWithoutPeers != null) {
             diagnostics.fault(
@@ -165,7 +165,7 @@ final class TransportOptions {
             unicast = null;
         }
         if (source != null && !isLiteral(source.rendered().replace("\"", ""), family)) {
-            diagnostics.meaning(
+            diagnostics.warnSurprise(
                     source.source(),
                     source.rendered()
                             + " is ignored, as in keepalived: it is not a literal address of the same family");
@@ -176,8 +176,8 @@ final class TransportOptions {
             // A list shared by all hosts includes this host, which needs no advert from itself.
             Set<String> seen = new HashSet<>(source == null ? Set.of() : Set.of(source.rendered()));
             peers.removeIf(peer -> !seen.add(HoconWriter.string(peer.address())));
-            peers.removeIf(peer -> isLocal(peer, virtual));
-            lost(group, "unicast has no group, and keepalived ignores it too");
+            peers.removeIf(peer -> isLocal(peer, virtualAddresses));
+            warnIfSet(group, "unicast has no group, and keepalived ignores it too");
             writer.open("unicast", unicast);
             if (source != null) {
                 writer.put("source", source);
@@ -189,16 +189,16 @@ final class TransportOptions {
             if (oldChecksum != null) {
                 writer.put("old-checksum", oldChecksum);
             }
-            // keepalived hears anybody: hosts that don't list each other still have one MASTER.
+            // keepalived accepts any sender, so hosts that don't list each other still have one MASTER.
             if (!peersOnly && peers.stream().allMatch(peer -> peer.limits().isEmpty())) {
                 writer.put("peers-only", new Item("false", unicast));
             }
             writer.close();
             return;
         }
-        lost(ttl, "without unicast_peer adverts are multicast, with the TTL 255");
+        warnIfSet(ttl, "without unicast_peer adverts are multicast, with the TTL 255");
         if (source != null && source.source().label().endsWith("unicast_src_ip")) {
-            lost(source, "without unicast_peer adverts are multicast, as in keepalived; this is their source");
+            warnIfSet(source, "without unicast_peer adverts are multicast, as in keepalived; this is their source");
         }
         if (source != null || group != null) {
             writer.open("multicast");
@@ -213,19 +213,19 @@ final class TransportOptions {
     }
 
     /** Only the MASTER sends, so adverts to a virtual or loopback address never leave the host. */
-    private boolean isLocal(Peer peer, List<String> virtual) {
+    private boolean isLocal(Peer peer, List<String> virtualAddresses) {
         IpAddress address = IpAddress.parse(peer.address());
         boolean local = address.toInetAddress().isLoopbackAddress()
-                || virtual.stream().map(IpAddress::parse).anyMatch(address::equals);
+                || virtualAddresses.stream().map(IpAddress::parse).anyMatch(address::equals);
         if (local) {
-            diagnostics.meaning(
+            diagnostics.warnSurprise(
                     peer.source(),
                     address + " is the MASTER itself and is ignored; list the other hosts' own addresses");
         }
         return local;
     }
 
-    private void lost(@Nullable Item item, String why) {
+    private void warnIfSet(@Nullable Item item, String why) {
         if (item != null) {
             diagnostics.notCarried(item.source(), why);
         }
@@ -233,7 +233,7 @@ final class TransportOptions {
 
     private Item rendered(Peer peer) {
         Map<String, String> limits = peer.limits();
-        // keepalived looks at a peer's TTL only if it is told to, and sends over IPv6 with a hop limit of 64.
+        // keepalived checks a peer's TTL only if a limit is set, and sends over IPv6 with a hop limit of 64.
         if (limits.isEmpty()) {
             limits = Map.of("min_ttl", "0");
         }

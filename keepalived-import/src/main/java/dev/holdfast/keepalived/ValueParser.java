@@ -23,7 +23,7 @@ final class ValueParser {
     private static final Pattern WHOLE = Pattern.compile("(-?\\d{1,9})(.*)");
     private static final Pattern DECIMAL = Pattern.compile("(-?\\d{1,9}(?:\\.\\d{1,6})?)(.*)");
 
-    private static final Range ANNOUNCEMENTS = new Range("0", "999999999", true, "");
+    private static final Range GARP_RANGE = new Range("0", "999999999", true, "");
 
     /** keepalived's ranges. It replaces or ignores a number outside its range, and never clamps it. */
     private static final Map<String, Range> RANGES = Map.ofEntries(
@@ -33,16 +33,16 @@ final class ValueParser {
             Map.entry("preempt_delay", new Range("0", "1000", false, "0")),
             Map.entry("unicast_ttl", new Range("1", "255", false, "")),
             Map.entry("down_timer_adverts", new Range("1", "100", true, "")),
-            Map.entry("garp_master_delay", ANNOUNCEMENTS),
-            Map.entry("garp_master_repeat", ANNOUNCEMENTS),
-            Map.entry("garp_master_refresh", ANNOUNCEMENTS),
-            Map.entry("garp_master_refresh_repeat", ANNOUNCEMENTS),
-            Map.entry("garp_lower_prio_delay", ANNOUNCEMENTS),
-            Map.entry("garp_lower_prio_repeat", ANNOUNCEMENTS),
+            Map.entry("garp_master_delay", GARP_RANGE),
+            Map.entry("garp_master_repeat", GARP_RANGE),
+            Map.entry("garp_master_refresh", GARP_RANGE),
+            Map.entry("garp_master_refresh_repeat", GARP_RANGE),
+            Map.entry("garp_lower_prio_delay", GARP_RANGE),
+            Map.entry("garp_lower_prio_repeat", GARP_RANGE),
             Map.entry("startup_delay", new Range("0", "4294", true, "")),
             Map.entry("garp_interval", new Range("0", "4294", true, "")),
             Map.entry("gna_interval", new Range("0", "4294", true, "")),
-            // Before 2.3.2 it has no fractions, and takes 0.5 for 1.
+            // Before 2.3.2 keepalived has no fractions here, and reads 0.5 as 1.
             Map.entry("interval", new Range("0.01", "4294", true, "1")),
             Map.entry("timeout", new Range("0.01", "4294", true, "")),
             Map.entry("rise", new Range("1", "999999999", true, "1")),
@@ -52,13 +52,13 @@ final class ValueParser {
     private static final int MAX_NAME = 64;
 
     /**
-     * What keepalived accepts of a number.
+     * The values that keepalived accepts for a number.
      *
      * @param tail whether it ignores text after the digits
      * @param otherwise the replacement for an invalid value; empty if the line is ignored
      */
     private record Range(String min, String max, boolean tail, String otherwise) {
-        String counts(String written, Pattern form) {
+        String effectiveValue(String written, Pattern form) {
             String text = written.replaceFirst("^\\+", "").replaceFirst("^\\.", "0.");
             // Where keepalived ignores a suffix, it reads a word as 0.
             Matcher number = form.matcher(tail && !text.matches("-?\\d.*") ? "0" + text : text);
@@ -78,9 +78,9 @@ final class ValueParser {
         this.diagnostics = diagnostics;
     }
 
-    /** A name as it may stand in log lines and metrics: keepalived knows names with blanks. */
-    static String name(String said) {
-        String name = said.replaceAll("[\\s\\p{Cc}\"'\\\\{}]", "_");
+    /** Makes a name safe for logs and metrics; keepalived allows spaces in names. */
+    static String name(String original) {
+        String name = original.replaceAll("[\\s\\p{Cc}\"'\\\\{}]", "_");
         return name.substring(0, Math.min(name.length(), MAX_NAME));
     }
 
@@ -91,7 +91,7 @@ final class ValueParser {
                 text -> statement.arguments().getFirst().quoted() ? text : withoutComma(text, statement.at(), label));
     }
 
-    /** The one word after a keyword as it stands there. */
+    /** The one word after a keyword, unchanged. */
     Optional<String> verbatim(Statement statement, String label) {
         if (hasBlock(statement, label)) {
             return Optional.empty();
@@ -106,7 +106,7 @@ final class ValueParser {
         return Optional.of(statement.arguments().getFirst().text());
     }
 
-    /** Whether there is a block where none belongs, which is reported. */
+    /** Whether the statement has an unexpected block; reports it as a fault. */
     boolean hasBlock(Statement statement, String label) {
         if (statement.block() == null) {
             return false;
@@ -127,7 +127,7 @@ final class ValueParser {
         return statement.block();
     }
 
-    /** keepalived's {@code [<BOOL>]}: alone it means on; what is neither on nor off is reported. */
+    /** keepalived's {@code [<BOOL>]}: no value means on; an unknown value gets a warning. */
     Optional<Item> flag(Statement statement, String label) {
         Source source = new Source(statement.at(), label);
         if (statement.arguments().isEmpty()) {
@@ -136,7 +136,7 @@ final class ValueParser {
         Optional<String> word = verbatim(statement, label);
         if (word.filter(text -> TRUE.contains(text) || FALSE.contains(text)).isEmpty()) {
             word.ifPresent(
-                    text -> diagnostics.meaning(
+                    text -> diagnostics.warnSurprise(
                             source,
                             text
                                     + " is ignored with its keyword, as in keepalived, which knows true, on, yes, false, off and no"));
@@ -145,7 +145,7 @@ final class ValueParser {
         return word.map(text -> new Item(Boolean.toString(TRUE.contains(text)), source));
     }
 
-    /** Drops a comma that people put after a value, and says so. */
+    /** Drops a trailing comma, with a warning. */
     String withoutComma(String text, Position at, String label) {
         if (text.length() > 1 && text.endsWith(",")) {
             diagnostics.warn(WarningReason.TRAILING_COMMA, at, label, "the comma after the value is dropped");
@@ -160,7 +160,7 @@ final class ValueParser {
     }
 
     /** Reads an interface name. An undefined variable is an error, because that interface would never appear. */
-    Optional<Item> defined(Statement statement, String label) {
+    Optional<Item> interfaceName(Statement statement, String label) {
         Optional<Item> item = string(statement, label);
         if (item.isPresent() && item.get().rendered().startsWith("\"$")) {
             diagnostics.fault(
@@ -175,47 +175,47 @@ final class ValueParser {
     }
 
     /** The number as keepalived reads it; unchanged if the keyword has no range. */
-    private Optional<String> counted(Statement statement, String label, Pattern form) {
+    private Optional<String> effectiveNumber(Statement statement, String label, Pattern form) {
         Range range = RANGES.get(statement.keyword().replaceFirst("^vrrp_", ""));
         return range == null
                 ? word(statement, label)
                 : verbatim(statement, label)
-                        .flatMap(text -> counted(range, text, form, new Source(statement.at(), label)));
+                        .flatMap(text -> effectiveNumber(range, text, form, new Source(statement.at(), label)));
     }
 
-    private Optional<String> counted(Range range, String text, Pattern form, Source source) {
-        String counts = range.counts(text, form);
-        if (!counts.equals(text) && !text.equals("+" + counts)) {
-            diagnostics.meaning(
+    private Optional<String> effectiveNumber(Range range, String text, Pattern form, Source source) {
+        String effective = range.effectiveValue(text, form);
+        if (!effective.equals(text) && !text.equals("+" + effective)) {
+            diagnostics.warnSurprise(
                     source,
-                    text + (counts.isEmpty() ? " is ignored" : " means " + counts)
+                    text + (effective.isEmpty() ? " is ignored" : " means " + effective)
                             + ", as in keepalived, which accepts " + range.min() + " to " + range.max());
         }
-        return Optional.of(counts).filter(number -> !number.isEmpty());
+        return Optional.of(effective).filter(number -> !number.isEmpty());
     }
 
     /**
-     * The number of a weight.
+     * Parses a weight.
      *
-     * @param max the largest that keepalived accepts there; the line counts without one that is larger
+     * @param max the largest that keepalived accepts there; it ignores a larger weight, but not its line
      */
     Optional<String> weight(String text, int max, Source source) {
-        return counted(new Range(String.valueOf(-max), String.valueOf(max), true, ""), text, WHOLE, source)
+        return effectiveNumber(new Range(String.valueOf(-max), String.valueOf(max), true, ""), text, WHOLE, source)
                 .map(number -> String.valueOf(Math.clamp(new BigDecimal(number).longValue(), -MAX_WEIGHT, MAX_WEIGHT)));
     }
 
     Optional<Item> number(Statement statement, String label) {
-        return counted(statement, label, WHOLE).map(text -> new Item(number(text), new Source(statement.at(), label)));
+        return effectiveNumber(statement, label, WHOLE).map(text -> new Item(number(text), new Source(statement.at(), label)));
     }
 
-    /** A whole number bare, anything else as a string that the loader refuses under its own name. */
+    /** Returns a whole number as it is. Quotes anything else, so that the loader refuses it and names the key. */
     static String number(String text) {
         return text.matches("-?(0|[1-9]\\d{0,8})") ? text : HoconWriter.quote(text);
     }
 
     /** A number of seconds, fractions allowed; empty and reported if it is none. */
     Optional<Duration> seconds(Statement statement, String label) {
-        Optional<String> word = counted(statement, label, DECIMAL);
+        Optional<String> word = effectiveNumber(statement, label, DECIMAL);
         if (word.isPresent() && !word.get().matches("\\d{1,7}(\\.\\d{1,6})?")) {
             diagnostics.fault(
                     FaultReason.MALFORMED, statement.at(), label, word.get(), "a number of seconds, such as 1 or 0.1");
@@ -229,14 +229,14 @@ final class ValueParser {
         return new Item(Durations.format(time), source);
     }
 
-    /** The command of {@code script}: its first word, which is all of it if it stands in quotes. */
+    /** The command of {@code script}: its first word, which is the whole command if it is quoted. */
     Optional<Item> script(Statement statement, String label) {
         if (hasBlock(statement, label)) {
             return Optional.empty();
         }
         List<String> words = statement.words();
         if (words.size() > 1) {
-            diagnostics.meaning(
+            diagnostics.warnSurprise(
                     new Source(statement.at(), label),
                     words.getFirst() + " runs without \"" + String.join(" ", words.subList(1, words.size()))
                             + "\", as in keepalived: put the whole command in quotes");
@@ -255,9 +255,9 @@ final class ValueParser {
         String line = statement.arguments().isEmpty()
                 ? ""
                 : statement.arguments().getFirst().text();
-        Optional<String> problem = problem(line);
+        Optional<String> problem = whyHookCannotRun(line);
         if (problem.isPresent()) {
-            diagnostics.meaning(new Source(statement.at(), label), "does not run, as in keepalived: " + problem.get());
+            diagnostics.warnSurprise(new Source(statement.at(), label), "does not run, as in keepalived: " + problem.get());
             return Optional.empty();
         }
         Optional<Item> command = ShellCommandConverter.convert(line, statement.at(), label, diagnostics);
@@ -269,7 +269,7 @@ final class ValueParser {
             return plain;
         }
         if (!statement.arguments().get(1).text().matches("[A-Za-z0-9_][A-Za-z0-9_.-]{0,31}\\$?")) {
-            diagnostics.meaning(
+            diagnostics.warnSurprise(
                     new Source(statement.at(), label),
                     "does not run, as in keepalived: the second word is its user; quote the whole command");
             return Optional.empty();
@@ -280,7 +280,7 @@ final class ValueParser {
     }
 
     /** Why a hook cannot run. */
-    private static Optional<String> problem(String line) {
+    private static Optional<String> whyHookCannotRun(String line) {
         try {
             ShellWords.split(line);
         } catch (IllegalArgumentException e) {
@@ -289,7 +289,7 @@ final class ValueParser {
         return line.matches("[^/\\s'\"<>]+/.*") ? Optional.of("its path does not begin with /") : Optional.empty();
     }
 
-    /** The user of a script, which stands at {@code index} and may have a group behind it. */
+    /** The user of a script: the argument at {@code index}. A group may follow. */
     Item user(Statement statement, int index, String label) {
         if (statement.arguments().size() > index + 1) {
             diagnostics.notCarried(

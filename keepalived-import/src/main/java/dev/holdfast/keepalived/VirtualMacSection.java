@@ -14,12 +14,12 @@ final class VirtualMacSection {
 
     private final Diagnostics diagnostics;
     private final Optional<String> prefix;
-    private @Nullable Source used;
-    private @Nullable Source base;
+    private @Nullable Source useVmac;
+    private @Nullable Source xmitBase;
     private Optional<String> name = Optional.empty();
     private Optional<String> address = Optional.empty();
 
-    /** @param prefix what the names of virtual MACs start with, if it is not the usual */
+    /** @param prefix the {@code vmac_prefix} for interface names, if set */
     VirtualMacSection(Diagnostics diagnostics, Optional<String> prefix) {
         this.diagnostics = diagnostics;
         this.prefix = prefix;
@@ -27,8 +27,8 @@ final class VirtualMacSection {
 
     /** {@code use_vmac [[name] NAME] [MAC] [netlink_notify_msg] [group GROUP]}. */
     void use(Statement statement, Source source) {
-        repeated(used, source);
-        used = source;
+        repeated(useVmac, source);
+        useVmac = source;
         List<Word> words = new ArrayList<>(statement.arguments());
         while (!words.isEmpty()) {
             String word = words.removeFirst().text();
@@ -48,8 +48,8 @@ final class VirtualMacSection {
 
     /** {@code vmac_xmit_base}. */
     void transmitFromBase(Source source) {
-        repeated(base, source);
-        base = source;
+        repeated(xmitBase, source);
+        xmitBase = source;
     }
 
     private void repeated(@Nullable Source before, Source source) {
@@ -59,42 +59,42 @@ final class VirtualMacSection {
     }
 
     /**
-     * Writes it, if there is one.
+     * Writes the virtual MAC, if the instance has one.
      *
-     * @param virtualRouterId as it stands in the file
-     * @param ipv6 whether the instance is one over IPv6
+     * @param virtualRouterId as written in the file
+     * @param ipv6 whether the instance uses IPv6
      */
     void write(HoconWriter writer, String virtualRouterId, boolean ipv6) {
-        Source source = used;
+        Source source = useVmac;
         if (source == null) {
-            if (base != null) {
-                diagnostics.notCarried(base, "has no effect without use_vmac");
+            if (xmitBase != null) {
+                diagnostics.notCarried(xmitBase, "has no effect without use_vmac");
             }
             return;
         }
         Optional<String> link = name.or(() -> prefix.map(start -> prefixed(start, virtualRouterId, ipv6)));
-        if (link.isEmpty() && address.isEmpty() && base == null) {
+        if (link.isEmpty() && address.isEmpty() && xmitBase == null) {
             writer.put(KEY, new Item("true", source));
             return;
         }
         writer.open(KEY, source);
         link.ifPresent(text -> writer.put("name", new Item(HoconWriter.string(text), source)));
         address.ifPresent(text ->
-                writer.put("address", new Item(HoconWriter.quote(full(text, virtualRouterId)), source)));
-        if (base != null) {
-            writer.put("transmit", new Item("base", base));
+                writer.put("address", new Item(HoconWriter.quote(completeMac(text, virtualRouterId)), source)));
+        if (xmitBase != null) {
+            writer.put("transmit", new Item("base", xmitBase));
         }
         writer.close();
     }
 
-    /** Cut at the end of the prefix, as in keepalived. */
+    /** Shortens the prefix if the name would be too long, as in keepalived. */
     private static String prefixed(String prefix, String virtualRouterId, boolean ipv6) {
         String end = (ipv6 ? "6." : ".") + virtualRouterId;
         return prefix.substring(0, Math.max(0, Math.min(prefix.length(), MAX_NAME - end.length()))) + end;
     }
 
     /** Pads one-digit bytes, and appends the virtual router id if there are only five. */
-    private static String full(String address, String virtualRouterId) {
+    private static String completeMac(String address, String virtualRouterId) {
         List<String> bytes = new ArrayList<>();
         for (String digits : address.split(":", 0)) {
             bytes.add(digits.length() == 1 ? "0" + digits : digits);

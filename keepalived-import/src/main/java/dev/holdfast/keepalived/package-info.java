@@ -1,6 +1,6 @@
 /**
- * Reads keepalived.conf and says the same in HOCON. Text to text: it touches no network and no host, and no file but those
- * that are included.
+ * Converts keepalived.conf to HOCON. It changes nothing on the host, and reads only included files and iproute2's table
+ * names.
  */
 @NullMarked
 package dev.holdfast.keepalived;

@@ -50,8 +50,8 @@ final class CertificateAuthority {
     }
 
     /**
-     * {@return a TLS server name derived from the secret} It is sent in clear text, so it is no proof. It only
-     * separates a peer from other users of the same host.
+     * {@return the knock: a TLS server name (SNI) derived from the secret} It is sent in clear text, so it proves
+     * nothing. It only tells a peer from other users of the same host.
      *
      * @param at the target address, so that a name captured at another address is useless here
      */

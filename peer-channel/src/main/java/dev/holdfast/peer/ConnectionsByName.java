@@ -7,9 +7,9 @@ import java.util.Map;
 final class ConnectionsByName {
     private final Map<String, Claim> claims = new HashMap<>();
 
-    private record Claim(PeerTrustManager.Proven peer, PeerClient holder) {}
+    private record Claim(PeerTrustManager.AuthenticatedPeer peer, PeerClient holder) {}
 
-    enum Verdict {
+    enum ClaimResult {
         /** The connection to use. */
         FIRST,
         /** Leads to a peer that is connected already. */
@@ -18,13 +18,13 @@ final class ConnectionsByName {
         TAKEN
     }
 
-    synchronized Verdict claim(PeerTrustManager.Proven peer, PeerClient holder) {
+    synchronized ClaimResult claim(PeerTrustManager.AuthenticatedPeer peer, PeerClient holder) {
         Claim present = claims.get(peer.name());
         if (present == null || present.holder() == holder) {
             claims.put(peer.name(), new Claim(peer, holder));
-            return Verdict.FIRST;
+            return ClaimResult.FIRST;
         }
-        return present.peer().serial().equals(peer.serial()) ? Verdict.ALIAS : Verdict.TAKEN;
+        return present.peer().serial().equals(peer.serial()) ? ClaimResult.ALIAS : ClaimResult.TAKEN;
     }
 
     synchronized void release(PeerClient holder) {

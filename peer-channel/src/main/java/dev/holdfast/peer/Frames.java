@@ -54,7 +54,7 @@ final class Frames {
         }
     }
 
-    /** Writes a frame at once, as one record where it fits. */
+    /** Writes a frame at once, as one TLS record if it fits. */
     static void write(OutputStream out, Frame frame, int maxBytes) throws IOException {
         byte[] body = frame.body().getBytes(StandardCharsets.UTF_8);
         if (body.length > maxBytes) {

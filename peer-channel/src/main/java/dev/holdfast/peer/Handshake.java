@@ -22,23 +22,23 @@ record Handshake(TlsIdentity identity, PinnedAgentKeys keys, SocketDeadlines dea
     private static final int TLS_HANDSHAKE = 0x16;
     private static final int TLS_MAJOR = 3;
     private static final int RECORD_HEADER = 5;
-    private static final int MOST_OF_RECORD = 4096;
+    private static final int MAX_RECORD_BYTES = 4096;
     private static final int GREETING = 0;
-    private static final Duration FAREWELL = Duration.ofMillis(300);
+    private static final Duration DRAIN_TIMEOUT = Duration.ofMillis(300);
 
     /** Limits the handshake rate. */
     interface Gate {
         /**
          * Waits until the handshake may continue.
          *
-         * @param knocked whether it seems to have the secret
+         * @param knocked whether the client sent the {@linkplain CertificateAuthority#knock knock}
          */
         void pass(boolean knocked) throws IOException, InterruptedException;
     }
 
     /** As the server. Closes the socket on failure. */
     PeerConnection accept(Socket raw, Gate gate) throws RefusedException {
-        return guarded(raw, null, () -> {
+        return withDeadline(raw, null, () -> {
             raw.setTcpNoDelay(true);
             // Read before TLS starts, to detect plain HTTP and to delay clients without the knock.
             byte[] hello = firstRecord(raw.getInputStream());
@@ -46,11 +46,11 @@ record Handshake(TlsIdentity identity, PinnedAgentKeys keys, SocketDeadlines dea
             SSLSocket tls = (SSLSocket)
                     identity.context().getSocketFactory().createSocket(raw, new ByteArrayInputStream(hello), true);
             SSLParameters parameters = tls.getSSLParameters();
-            PeerConnection link = shakeHands(raw, tls, parameters);
-            boolean anothers = keys.isAnothers(link.peer());
+            PeerConnection link = tlsHandshake(raw, tls, parameters);
+            boolean pinnedToOtherKey = keys.isPinnedToOtherKey(link.peer());
             // Tell the client why it is refused.
-            link.write(new Frames.Frame(GREETING, anothers ? PeerRefusal.KEY_CHANGED.label() : ""), limits.handshake());
-            if (anothers) {
+            link.write(new Frames.Frame(GREETING, pinnedToOtherKey ? PeerRefusal.KEY_CHANGED.label() : ""), limits.handshake());
+            if (pinnedToOtherKey) {
                 throw keyChanged(link.peer());
             }
             return link;
@@ -66,7 +66,7 @@ record Handshake(TlsIdentity identity, PinnedAgentKeys keys, SocketDeadlines dea
         if (header[0] != TLS_HANDSHAKE || header[1] != TLS_MAJOR) {
             throw new RefusedException(PeerRefusal.NOT_TLS, "");
         }
-        int length = Math.min(MOST_OF_RECORD, ((header[3] & 0xFF) << 8) | (header[4] & 0xFF));
+        int length = Math.min(MAX_RECORD_BYTES, ((header[3] & 0xFF) << 8) | (header[4] & 0xFF));
         byte[] record = Arrays.copyOf(header, RECORD_HEADER + length);
         int read = in.readNBytes(record, RECORD_HEADER, length);
         return Arrays.copyOf(record, RECORD_HEADER + read);
@@ -75,14 +75,14 @@ record Handshake(TlsIdentity identity, PinnedAgentKeys keys, SocketDeadlines dea
     /** As the client. */
     PeerConnection connect(InetSocketAddress address) throws RefusedException {
         Socket raw = new Socket();
-        return guarded(raw, address, () -> {
+        return withDeadline(raw, address, () -> {
             raw.setTcpNoDelay(true);
             SSLSocket tls = (SSLSocket) identity.context()
                     .getSocketFactory()
                     .createSocket(raw, address.getAddress().getHostAddress(), address.getPort(), true);
             SSLParameters parameters = tls.getSSLParameters();
             parameters.setServerNames(List.of(identity.knock(address.getAddress())));
-            PeerConnection link = shakeHands(raw, tls, parameters);
+            PeerConnection link = tlsHandshake(raw, tls, parameters);
             Frames.Frame greeting = link.read();
             if (greeting.number() != GREETING) {
                 throw new RefusedException(PeerRefusal.MALFORMED, "no greeting");
@@ -96,13 +96,13 @@ record Handshake(TlsIdentity identity, PinnedAgentKeys keys, SocketDeadlines dea
         });
     }
 
-    private PeerConnection shakeHands(Socket raw, SSLSocket tls, SSLParameters parameters)
+    private PeerConnection tlsHandshake(Socket raw, SSLSocket tls, SSLParameters parameters)
             throws IOException, PeerTrustManager.DistrustException {
         parameters.setProtocols(new String[] {PROTOCOL});
         parameters.setNeedClientAuth(true);
         tls.setSSLParameters(parameters);
         tls.startHandshake();
-        PeerTrustManager.Proven peer = identity.trust().prove(tls.getSession().getPeerCertificates());
+        PeerTrustManager.AuthenticatedPeer peer = identity.trust().authenticate(tls.getSession().getPeerCertificates());
         if (identity.isSelf(peer)) {
             throw new RefusedException(PeerRefusal.SELF, "");
         }
@@ -112,16 +112,16 @@ record Handshake(TlsIdentity identity, PinnedAgentKeys keys, SocketDeadlines dea
         return new PeerConnection(raw, tls, peer, deadlines, limits);
     }
 
-    RefusedException keyChanged(PeerTrustManager.Proven peer) {
+    RefusedException keyChanged(PeerTrustManager.AuthenticatedPeer peer) {
         return new RefusedException(
                 PeerRefusal.KEY_CHANGED, "it claims to be " + peer.name() + "; " + keys.remedy(peer.name()));
     }
 
     private interface Steps {
-        PeerConnection take() throws IOException, PeerTrustManager.DistrustException, InterruptedException;
+        PeerConnection run() throws IOException, PeerTrustManager.DistrustException, InterruptedException;
     }
 
-    private PeerConnection guarded(Socket raw, @Nullable InetSocketAddress address, Steps steps)
+    private PeerConnection withDeadline(Socket raw, @Nullable InetSocketAddress address, Steps steps)
             throws RefusedException {
         @Nullable PeerConnection link = null;
         try (var deadline = deadlines.start(raw, limits.handshake())) {
@@ -129,7 +129,7 @@ record Handshake(TlsIdentity identity, PinnedAgentKeys keys, SocketDeadlines dea
                 if (address != null) {
                     connect(raw, address);
                 }
-                link = steps.take();
+                link = steps.run();
                 return link;
             } catch (IOException | PeerTrustManager.DistrustException e) {
                 RefusedException refused = deadline.expired()
@@ -137,7 +137,7 @@ record Handshake(TlsIdentity identity, PinnedAgentKeys keys, SocketDeadlines dea
                                 PeerRefusal.TOO_SLOW,
                                 "no handshake within " + limits.handshake().toSeconds() + " s")
                         : refused(e);
-                sayFarewell(raw, refused);
+                drainInput(raw, refused);
                 throw refused;
             } catch (InterruptedException e) {
                 Thread.currentThread().interrupt();
@@ -159,13 +159,13 @@ record Handshake(TlsIdentity identity, PinnedAgentKeys keys, SocketDeadlines dea
     }
 
     /** Drains the input. Unread bytes cause a reset, which could overtake the TLS alert. */
-    private static void sayFarewell(Socket raw, RefusedException refused) {
+    private static void drainInput(Socket raw, RefusedException refused) {
         if (refused.refusal() != PeerRefusal.WRONG_SECRET || raw.isClosed()) {
             return;
         }
         try {
             raw.shutdownOutput();
-            raw.setSoTimeout((int) FAREWELL.toMillis());
+            raw.setSoTimeout((int) DRAIN_TIMEOUT.toMillis());
             var _ = raw.getInputStream().readNBytes(16 * 1024);
         } catch (IOException e) {
             // Already disconnected.
@@ -183,8 +183,7 @@ record Handshake(TlsIdentity identity, PinnedAgentKeys keys, SocketDeadlines dea
         }
         String message = message(e);
         if (e instanceof SSLException) {
-            // The alerts bad_certificate, certificate_unknown and so on: our certificate was rejected, or none was
-            // sent.
+            // Alerts such as bad_certificate or certificate_unknown: ours was rejected, or none was sent.
             return new RefusedException(
                     message.contains("ertificate") ? PeerRefusal.WRONG_SECRET : PeerRefusal.HANDSHAKE_FAILED, message);
         }

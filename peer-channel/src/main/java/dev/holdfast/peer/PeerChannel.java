@@ -34,7 +34,7 @@ public final class PeerChannel implements AutoCloseable {
      *
      * @param name what the others call this agent: 1..253 letters, digits, dots, - and _
      * @param listen a literal address and a port; 0 takes any
-     * @param secrets at least one: the first is shown to others, each is accepted from them
+     * @param secrets at least one: the first signs this agent's certificate; peers may use any of them
      * @param keys identify the agents
      * @param handler answers requests
      * @param counters counts refusals
@@ -51,7 +51,7 @@ public final class PeerChannel implements AutoCloseable {
             throws GeneralSecurityException {
         this.log = new RefusalLog(counters);
         this.handshake = new Handshake(new TlsIdentity(name, secrets, keys), keys, deadlines, limits);
-        this.server = new PeerServer(listen, handshake, handler, log, this::isExpected, this::arrived);
+        this.server = new PeerServer(listen, handshake, handler, log, this::isExpected, this::onPeerConnected);
     }
 
     /** Starts listening, and retries on failure; see {@link #fault()}. */
@@ -98,7 +98,7 @@ public final class PeerChannel implements AutoCloseable {
     }
 
     private PeerClient client(InetSocketAddress address) {
-        PeerClient client = new PeerClient(address, handshake, names, log, this::released);
+        PeerClient client = new PeerClient(address, handshake, names, log, this::onReleased);
         client.start();
         return client;
     }
@@ -115,9 +115,9 @@ public final class PeerChannel implements AutoCloseable {
      * Asks a peer and waits for the answer.
      *
      * @param name as its certificate names it
-     * @param within how long at most
+     * @param timeout the longest time to wait
      */
-    public ChannelResponse ask(String name, String request, Duration within) {
+    public ChannelResponse ask(String name, String request, Duration timeout) {
         PeerClient known = null;
         synchronized (this) {
             for (PeerClient client : clients.values()) {
@@ -128,11 +128,11 @@ public final class PeerChannel implements AutoCloseable {
         }
         return known == null
                 ? new ChannelResponse.None(PeerRefusal.UNREACHABLE, "no address of " + name + " is known")
-                : known.ask(request, within);
+                : known.ask(request, timeout);
     }
 
     /** Connects back at once to a peer that has just connected. */
-    private synchronized void arrived(InetSocketAddress from) {
+    private synchronized void onPeerConnected(InetSocketAddress from) {
         for (PeerClient client : clients.values()) {
             if (client.address().getAddress().equals(from.getAddress()) && !client.isConnected()) {
                 client.wake();
@@ -141,7 +141,7 @@ public final class PeerChannel implements AutoCloseable {
     }
 
     /** Another address of the same peer may still lead to it. */
-    private synchronized void released(PeerClient released) {
+    private synchronized void onReleased(PeerClient released) {
         clients.values().stream()
                 .filter(client -> client != released && Objects.equals(client.name(), released.name()))
                 .forEach(PeerClient::wake);

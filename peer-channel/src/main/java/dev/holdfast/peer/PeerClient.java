@@ -23,8 +23,8 @@ import org.slf4j.LoggerFactory;
 final class PeerClient implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(PeerChannel.class);
 
-    /** Requests without an answer yet; more means that the other does not keep up. */
-    private static final int MOST_PENDING = 32;
+    /** Requests without an answer yet; more means that the peer does not keep up. */
+    private static final int MAX_PENDING = 32;
 
     private final InetSocketAddress address;
     private final Handshake handshake;
@@ -109,7 +109,7 @@ final class PeerClient implements AutoCloseable {
             if (closed) {
                 return;
             }
-            PeerTrustManager.Proven peer = link.peer();
+            PeerTrustManager.AuthenticatedPeer peer = link.peer();
             switch (names.claim(peer, this)) {
                 case TAKEN ->
                     throw new RefusedException(
@@ -121,21 +121,21 @@ final class PeerClient implements AutoCloseable {
                     pauseNanos = limits.idle().toNanos();
                 }
                 case FIRST -> {
-                    if (handshake.keys().isAnothers(peer)) {
+                    if (handshake.keys().isPinnedToOtherKey(peer)) {
                         names.release(this);
                         throw handshake.keyChanged(peer);
                     }
-                    handshake.keys().learn(peer);
-                    converse(link);
+                    handshake.keys().pin(peer);
+                    runSession(link);
                 }
             }
         }
     }
 
-    private void converse(PeerConnection link) {
-        Session mine = new Session(link, new ConcurrentHashMap<>());
-        // First: with the name and no failure, the state already says "connected".
-        session = mine;
+    private void runSession(PeerConnection link) {
+        Session current = new Session(link, new ConcurrentHashMap<>());
+        // Set the session first: with a name and no failure, state() already reports "connected".
+        session = current;
         name = link.peer().name();
         failure = null;
         pauseNanos = limits.retryMin().toNanos();
@@ -144,9 +144,9 @@ final class PeerClient implements AutoCloseable {
         try {
             while (!closed) {
                 Frames.Frame answer = link.read();
-                CompletableFuture<String> asked = mine.pending().remove(answer.number());
-                if (asked != null) {
-                    asked.complete(answer.body());
+                CompletableFuture<String> pendingAnswer = current.pending().remove(answer.number());
+                if (pendingAnswer != null) {
+                    pendingAnswer.complete(answer.body());
                 }
             }
         } catch (RefusedException e) {
@@ -158,8 +158,8 @@ final class PeerClient implements AutoCloseable {
         failure = end;
         session = null;
         names.release(this);
-        for (CompletableFuture<String> asked : mine.pending().values()) {
-            asked.completeExceptionally(end);
+        for (CompletableFuture<String> pendingAnswer : current.pending().values()) {
+            pendingAnswer.completeExceptionally(end);
         }
         if (!closed) {
             LOG.warn("Peers: no longer connected to {}: {}", name, Handshake.message(end));
@@ -187,43 +187,43 @@ final class PeerClient implements AutoCloseable {
         }
     }
 
-    ChannelResponse ask(String request, Duration within) {
-        Session mine = session;
-        if (mine == null) {
+    ChannelResponse ask(String request, Duration timeout) {
+        Session current = session;
+        if (current == null) {
             PeerState state = state();
             return new ChannelResponse.None(
                     state.refusal() == null ? PeerRefusal.UNREACHABLE : state.refusal(), state.detail());
         }
-        if (mine.pending().size() >= MOST_PENDING) {
-            return new ChannelResponse.None(PeerRefusal.TOO_MANY, MOST_PENDING + " requests wait for an answer");
+        if (current.pending().size() >= MAX_PENDING) {
+            return new ChannelResponse.None(PeerRefusal.TOO_MANY, MAX_PENDING + " requests wait for an answer");
         }
         int number = numbers.incrementAndGet();
         CompletableFuture<String> answer = new CompletableFuture<>();
-        mine.pending().put(number, answer);
+        current.pending().put(number, answer);
         long start = System.nanoTime();
         try {
-            mine.link().write(new Frames.Frame(number, request), within);
-            if (!mine.equals(session)) {
+            current.link().write(new Frames.Frame(number, request), timeout);
+            if (!current.equals(session)) {
                 return new ChannelResponse.None(PeerRefusal.CUT_OFF, "the connection has just ended");
             }
-            Duration left = within.minusNanos(System.nanoTime() - start);
-            return new ChannelResponse.Answer(answer.get(Math.max(0, left.toNanos()), TimeUnit.NANOSECONDS));
+            Duration remaining = timeout.minusNanos(System.nanoTime() - start);
+            return new ChannelResponse.Answer(answer.get(Math.max(0, remaining.toNanos()), TimeUnit.NANOSECONDS));
         } catch (TimeoutException e) {
-            if (mine.link().silence().compareTo(limits.silence()) >= 0) {
+            if (current.link().silence().compareTo(limits.silence()) >= 0) {
                 // The host or the route is down. The kernel would need 15 minutes to notice.
-                mine.link().close();
+                current.link().close();
             }
-            return new ChannelResponse.None(PeerRefusal.TOO_SLOW, "no answer within " + within.toMillis() + " ms");
+            return new ChannelResponse.None(PeerRefusal.TOO_SLOW, "no answer within " + timeout.toMillis() + " ms");
         } catch (RefusedException e) {
             return new ChannelResponse.None(e.refusal(), Handshake.message(e));
         } catch (IOException | ExecutionException e) {
-            mine.link().close();
+            current.link().close();
             return new ChannelResponse.None(PeerRefusal.CUT_OFF, "the connection ended");
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
             return new ChannelResponse.None(PeerRefusal.CUT_OFF, "interrupted");
         } finally {
-            mine.pending().remove(number);
+            current.pending().remove(number);
         }
     }
 
@@ -231,9 +231,9 @@ final class PeerClient implements AutoCloseable {
     public void close() {
         closed = true;
         wake();
-        Session mine = session;
-        if (mine != null) {
-            mine.link().close();
+        Session current = session;
+        if (current != null) {
+            current.link().close();
         }
         names.release(this);
     }

@@ -13,16 +13,16 @@ import javax.net.ssl.SSLSocket;
 /** An authenticated connection. One thread reads, any may write. */
 final class PeerConnection implements AutoCloseable {
     private final Socket raw;
-    private final PeerTrustManager.Proven peer;
+    private final PeerTrustManager.AuthenticatedPeer peer;
     private final InputStream in;
     private final OutputStream out;
     private final SocketDeadlines deadlines;
     private final PeerLimits limits;
-    private final ReentrantLock writing = new ReentrantLock();
+    private final ReentrantLock writeLock = new ReentrantLock();
     private volatile long lastByteNanos = System.nanoTime();
 
     PeerConnection(
-            Socket raw, SSLSocket tls, PeerTrustManager.Proven peer, SocketDeadlines deadlines, PeerLimits limits)
+            Socket raw, SSLSocket tls, PeerTrustManager.AuthenticatedPeer peer, SocketDeadlines deadlines, PeerLimits limits)
             throws IOException {
         this.raw = raw;
         this.peer = peer;
@@ -32,7 +32,7 @@ final class PeerConnection implements AutoCloseable {
         this.limits = limits;
     }
 
-    PeerTrustManager.Proven peer() {
+    PeerTrustManager.AuthenticatedPeer peer() {
         return peer;
     }
 
@@ -44,40 +44,40 @@ final class PeerConnection implements AutoCloseable {
     /**
      * Reads a frame. The idle limit applies to its first byte, the request limit to the rest.
      *
-     * @throws EOFException if the other has closed the connection
+     * @throws EOFException if the peer has closed the connection
      */
     Frames.Frame read() throws IOException {
         int first;
         try (var idle = deadlines.start(raw, limits.idle())) {
-            first = translated(idle, in::read);
+            first = reportingTimeout(idle, in::read);
         }
         if (first < 0) {
             throw new EOFException("closed by the other side");
         }
         lastByteNanos = System.nanoTime();
         try (var rest = deadlines.start(raw, limits.request())) {
-            return translated(rest, () -> Frames.read(first, in, limits.frameBytes()));
+            return reportingTimeout(rest, () -> Frames.read(first, in, limits.frameBytes()));
         }
     }
 
     /** Writes a frame, and closes the connection if that is not done in time. */
     void write(Frames.Frame frame, Duration limit) throws IOException, InterruptedException {
         long start = System.nanoTime();
-        if (!writing.tryLock(limit.toNanos(), TimeUnit.NANOSECONDS)) {
+        if (!writeLock.tryLock(limit.toNanos(), TimeUnit.NANOSECONDS)) {
             throw new RefusedException(PeerRefusal.TOO_SLOW, "an earlier message is still being sent");
         }
         try (var deadline = deadlines.start(raw, limit.minusNanos(System.nanoTime() - start))) {
-            translated(deadline, () -> {
+            reportingTimeout(deadline, () -> {
                 Frames.write(out, frame, limits.frameBytes());
                 return true;
             });
         } finally {
-            writing.unlock();
+            writeLock.unlock();
         }
     }
 
     /** Ends the connection when the limit passes, unless the deadline is closed before. */
-    SocketDeadlines.Deadline within(Duration limit) {
+    SocketDeadlines.Deadline startDeadline(Duration limit) {
         return deadlines.start(raw, limit);
     }
 
@@ -85,7 +85,7 @@ final class PeerConnection implements AutoCloseable {
         T run() throws IOException;
     }
 
-    private static <T> T translated(SocketDeadlines.Deadline deadline, Step<T> step) throws IOException {
+    private static <T> T reportingTimeout(SocketDeadlines.Deadline deadline, Step<T> step) throws IOException {
         try {
             return step.run();
         } catch (IOException e) {

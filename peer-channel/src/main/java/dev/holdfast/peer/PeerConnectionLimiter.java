@@ -9,7 +9,7 @@ import java.util.concurrent.ThreadLocalRandom;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Limits connections. Unauthenticated ones wait in a pool ({@code Room}): one for each expected peer address, and one
+ * Limits connections. Unauthenticated ones wait in a pool: one for each expected peer address, and one
  * for all other addresses. A connection that sends the {@linkplain CertificateAuthority#knock knock} moves on to a second pool. A
  * full pool drops a random connection. So a flood does not lock out a peer, which leaves the first pool quickly.
  *
@@ -19,15 +19,15 @@ final class PeerConnectionLimiter {
     private final PeerLimits limits;
 
     /** Two for each address that was ever expected. */
-    private final Map<Door, Room> rooms = new HashMap<>();
+    private final Map<PoolKey, Pool> pools = new HashMap<>();
 
-    private final Map<InetAddress, Integer> provenByAddress = new HashMap<>();
+    private final Map<InetAddress, Integer> authenticatedByAddress = new HashMap<>();
 
     /** @param expected the peer address; null for all other addresses */
-    private record Door(@Nullable InetAddress expected, boolean knocked) {}
+    private record PoolKey(@Nullable InetAddress expected, boolean knocked) {}
 
-    private static final class Room {
-        private final List<Place> places = new ArrayList<>();
+    private static final class Pool {
+        private final List<Slot> slots = new ArrayList<>();
         private long nextTurnNanos = System.nanoTime();
     }
 
@@ -36,67 +36,67 @@ final class PeerConnectionLimiter {
     }
 
     /**
-     * {@return a place for an unauthenticated connection}
+     * {@return a slot for an unauthenticated connection}
      *
      * @param expected whether a peer is expected at the address
-     * @param turnOut ends the connection, if it has to make room for another
+     * @param evict ends the connection, if it has to make room for another
      */
-    Place enter(InetAddress address, boolean expected, Runnable turnOut) {
-        Place place = new Place(address, expected ? address : null, turnOut);
-        place.go(false);
-        return place;
+    Slot enter(InetAddress address, boolean expected, Runnable evict) {
+        Slot slot = new Slot(address, expected ? address : null, evict);
+        slot.moveToPool(false);
+        return slot;
     }
 
     synchronized int connections() {
-        return proven()
-                + rooms.values().stream().mapToInt(room -> room.places.size()).sum();
+        return authenticatedCount()
+                + pools.values().stream().mapToInt(pool -> pool.slots.size()).sum();
     }
 
-    private int proven() {
-        return provenByAddress.values().stream().mapToInt(Integer::intValue).sum();
+    private int authenticatedCount() {
+        return authenticatedByAddress.values().stream().mapToInt(Integer::intValue).sum();
     }
 
     /** A connection that counts until it is closed. */
-    final class Place implements AutoCloseable {
+    final class Slot implements AutoCloseable {
         private final InetAddress address;
         private final @Nullable InetAddress expected;
-        private final Runnable turnOut;
-        private @Nullable Room room;
-        private boolean proven;
+        private final Runnable evict;
+        private @Nullable Pool pool;
+        private boolean authenticated;
 
-        private Place(InetAddress address, @Nullable InetAddress expected, Runnable turnOut) {
+        private Slot(InetAddress address, @Nullable InetAddress expected, Runnable evict) {
             this.address = address;
             this.expected = expected;
-            this.turnOut = turnOut;
+            this.evict = evict;
         }
 
-        private void go(boolean knocked) {
-            @Nullable Place victim = null;
+        private void moveToPool(boolean knocked) {
+            @Nullable Slot victim = null;
             synchronized (PeerConnectionLimiter.this) {
-                leaveRoom();
-                Room next = rooms.computeIfAbsent(new Door(expected, knocked), _ -> new Room());
-                if (next.places.size() >= limits.handshakes()) {
-                    victim = next.places.remove(ThreadLocalRandom.current().nextInt(next.places.size()));
-                    victim.room = null;
+                leavePool();
+                Pool next = pools.computeIfAbsent(new PoolKey(expected, knocked), _ -> new Pool());
+                if (next.slots.size() >= limits.handshakes()) {
+                    victim = next.slots.remove(ThreadLocalRandom.current().nextInt(next.slots.size()));
+                    victim.pool = null;
                 }
-                next.places.add(this);
-                room = next;
+                next.slots.add(this);
+                pool = next;
             }
             if (victim != null) {
-                victim.turnOut.run();
+                victim.evict.run();
             }
         }
 
         /** Moves the connection to the pool for likely peers. */
         void knock() {
-            if (isThere()) {
-                go(true);
+            if (isInPool()) {
+                moveToPool(true);
             }
         }
 
-        private boolean isThere() {
+        private boolean isInPool() {
             synchronized (PeerConnectionLimiter.this) {
-                return room != null;
+                return pool != null;
             }
         }
 
@@ -109,48 +109,48 @@ final class PeerConnectionLimiter {
 
         private boolean takeTurn() throws RefusedException {
             synchronized (PeerConnectionLimiter.this) {
-                if (room == null) {
+                if (pool == null) {
                     throw new RefusedException(PeerRefusal.CUT_OFF, "dropped for a newer connection");
                 }
                 long now = System.nanoTime();
-                if (now - room.nextTurnNanos < 0) {
+                if (now - pool.nextTurnNanos < 0) {
                     return false;
                 }
-                room.nextTurnNanos = now + limits.handshakeInterval().toNanos();
+                pool.nextTurnNanos = now + limits.handshakeInterval().toNanos();
                 return true;
             }
         }
 
         /** Marks the connection as authenticated; {@return false if it was dropped or a limit is reached} */
-        boolean prove() {
+        boolean markAuthenticated() {
             synchronized (PeerConnectionLimiter.this) {
-                if (room == null
-                        || proven() >= limits.connections()
-                        || provenByAddress.getOrDefault(address, 0) >= limits.connectionsPerAddress()) {
+                if (pool == null
+                        || authenticatedCount() >= limits.connections()
+                        || authenticatedByAddress.getOrDefault(address, 0) >= limits.connectionsPerAddress()) {
                     return false;
                 }
-                leaveRoom();
-                provenByAddress.merge(address, 1, Integer::sum);
-                proven = true;
+                leavePool();
+                authenticatedByAddress.merge(address, 1, Integer::sum);
+                authenticated = true;
                 return true;
             }
         }
 
-        private void leaveRoom() {
-            if (room != null) {
-                room.places.remove(this);
-                room = null;
+        private void leavePool() {
+            if (pool != null) {
+                pool.slots.remove(this);
+                pool = null;
             }
         }
 
         @Override
         public void close() {
             synchronized (PeerConnectionLimiter.this) {
-                leaveRoom();
-                if (proven) {
-                    provenByAddress.computeIfPresent(address, (_, count) -> count == 1 ? null : count - 1);
+                leavePool();
+                if (authenticated) {
+                    authenticatedByAddress.computeIfPresent(address, (_, count) -> count == 1 ? null : count - 1);
                 }
-                proven = false;
+                authenticated = false;
             }
         }
     }

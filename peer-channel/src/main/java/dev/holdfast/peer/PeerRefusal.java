@@ -20,7 +20,7 @@ public enum PeerRefusal {
     KEY_CHANGED("the agent of that name had another key before"),
     /** Handshake, request or answer did not come in time. */
     TOO_SLOW("it was too slow"),
-    /** The limit of connections, in all or from one address, or of open requests is reached. */
+    /** Too many connections, in total or from one address, or too many open requests. */
     TOO_MANY("there are too many connections or requests already"),
     /** A frame longer than the limit. */
     TOO_LARGE("the message is too large"),

@@ -22,7 +22,7 @@ final class PeerServer implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(PeerChannel.class);
     private static final Duration RETRY = Duration.ofSeconds(2);
     private static final int BACKLOG = 64;
-    private static final long MAKING_ROOM_NANOS = 1_000_000;
+    private static final long EVICTION_PAUSE_NANOS = 1_000_000;
 
     private final InetSocketAddress listen;
     private final Handshake handshake;
@@ -30,8 +30,8 @@ final class PeerServer implements AutoCloseable {
     private final PeerChannel.PeerHandler handler;
     private final RefusalLog log;
     private final Predicate<InetAddress> expected;
-    private final Consumer<InetSocketAddress> arrivals;
-    private final PeerConnectionLimiter admission;
+    private final Consumer<InetSocketAddress> onPeerConnected;
+    private final PeerConnectionLimiter limiter;
     private final Set<Socket> sockets = ConcurrentHashMap.newKeySet();
     private final Semaphore closing = new Semaphore(0);
     private volatile boolean closed;
@@ -40,7 +40,7 @@ final class PeerServer implements AutoCloseable {
 
     /**
      * @param expected whether a peer may be at an address
-     * @param arrivals receives the address of each peer that connects
+     * @param onPeerConnected receives the address of each peer that connects
      */
     PeerServer(
             InetSocketAddress listen,
@@ -48,15 +48,15 @@ final class PeerServer implements AutoCloseable {
             PeerChannel.PeerHandler handler,
             RefusalLog log,
             Predicate<InetAddress> expected,
-            Consumer<InetSocketAddress> arrivals) {
+            Consumer<InetSocketAddress> onPeerConnected) {
         this.listen = listen;
         this.handshake = handshake;
         this.limits = handshake.limits();
         this.handler = handler;
         this.log = log;
         this.expected = expected;
-        this.arrivals = arrivals;
-        this.admission = new PeerConnectionLimiter(limits);
+        this.onPeerConnected = onPeerConnected;
+        this.limiter = new PeerConnectionLimiter(limits);
     }
 
     void start() {
@@ -76,7 +76,7 @@ final class PeerServer implements AutoCloseable {
     }
 
     int connections() {
-        return admission.connections();
+        return limiter.connections();
     }
 
     private void open() {
@@ -86,11 +86,11 @@ final class PeerServer implements AutoCloseable {
             fault = "";
             LOG.info("Peers: listening at {}", text(listen));
         } catch (IOException e) {
-            String now = "cannot listen at " + text(listen) + ": " + Handshake.message(e);
-            if (!now.equals(fault)) {
-                LOG.warn("Peers: {}; trying again", now);
+            String reason = "cannot listen at " + text(listen) + ": " + Handshake.message(e);
+            if (!reason.equals(fault)) {
+                LOG.warn("Peers: {}; trying again", reason);
             }
-            fault = now;
+            fault = reason;
         }
     }
 
@@ -127,32 +127,32 @@ final class PeerServer implements AutoCloseable {
 
     private void admit(Socket raw) {
         InetAddress from = raw.getInetAddress();
-        PeerConnectionLimiter.Place place = admission.enter(from, expected.test(from), () -> {
+        PeerConnectionLimiter.Slot slot = limiter.enter(from, expected.test(from), () -> {
             log.refused(PeerRefusal.TOO_MANY, text(raw), "");
             reset(raw);
             // Let the remaining connections make progress.
-            LockSupport.parkNanos(MAKING_ROOM_NANOS);
+            LockSupport.parkNanos(EVICTION_PAUSE_NANOS);
         });
         sockets.add(raw);
-        Thread.ofVirtual().name("peer-" + text(raw)).start(() -> serve(raw, place));
+        Thread.ofVirtual().name("peer-" + text(raw)).start(() -> serve(raw, slot));
         if (closed) {
             SocketDeadlines.close(raw);
         }
     }
 
-    private void serve(Socket raw, PeerConnectionLimiter.Place place) {
-        try (place;
+    private void serve(Socket raw, PeerConnectionLimiter.Slot slot) {
+        try (slot;
                 raw) {
             PeerConnection link = handshake.accept(raw, knocked -> {
                 if (knocked) {
-                    place.knock();
+                    slot.knock();
                 }
-                place.awaitTurn();
+                slot.awaitTurn();
             });
-            if (!place.prove()) {
+            if (!slot.markAuthenticated()) {
                 throw new RefusedException(PeerRefusal.TOO_MANY, "");
             }
-            arrivals.accept((InetSocketAddress) raw.getRemoteSocketAddress());
+            onPeerConnected.accept((InetSocketAddress) raw.getRemoteSocketAddress());
             answer(link);
         } catch (RefusedException e) {
             if (!closed) {
@@ -178,7 +178,7 @@ final class PeerServer implements AutoCloseable {
                 return;
             }
             // Another key may have been pinned for this name since the handshake.
-            if (handshake.keys().isAnothers(link.peer())) {
+            if (handshake.keys().isPinnedToOtherKey(link.peer())) {
                 throw handshake.keyChanged(link.peer());
             }
             open.acquire();
@@ -193,7 +193,7 @@ final class PeerServer implements AutoCloseable {
     }
 
     private void answer(PeerConnection link, Frames.Frame request) {
-        try (var _ = link.within(limits.request())) {
+        try (var _ = link.startDeadline(limits.request())) {
             String body = handler.answer(link.peer().name(), request.body());
             link.write(new Frames.Frame(request.number(), body), limits.request());
         } catch (IOException e) {

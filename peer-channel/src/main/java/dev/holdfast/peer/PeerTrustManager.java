@@ -33,7 +33,7 @@ final class PeerTrustManager extends X509ExtendedTrustManager {
      * @param serial of its certificate, new at each start
      * @param keepsKey whether its key survives a restart
      */
-    record Proven(String name, PublicKey key, BigInteger serial, boolean keepsKey) {}
+    record AuthenticatedPeer(String name, PublicKey key, BigInteger serial, boolean keepsKey) {}
 
     /** Distinguishes our refusals from other TLS errors. */
     static final class DistrustException extends CertificateException {
@@ -51,25 +51,25 @@ final class PeerTrustManager extends X509ExtendedTrustManager {
         }
     }
 
-    Proven prove(Certificate @Nullable [] chain) throws DistrustException {
+    AuthenticatedPeer authenticate(Certificate @Nullable [] chain) throws DistrustException {
         if (chain == null || chain.length != 1 || !(chain[0] instanceof X509Certificate certificate)) {
             throw new DistrustException(PeerRefusal.WRONG_SECRET);
         }
-        if (authorities.stream().noneMatch(authority -> signed(certificate, authority))) {
+        if (authorities.stream().noneMatch(authority -> isSignedBy(certificate, authority))) {
             throw new DistrustException(PeerRefusal.WRONG_SECRET);
         }
         var subject = SUBJECT.matcher(certificate.getSubjectX500Principal().getName());
         if (!subject.matches()) {
             throw new DistrustException(PeerRefusal.BAD_NAME);
         }
-        return new Proven(
+        return new AuthenticatedPeer(
                 subject.group(1),
                 certificate.getPublicKey(),
                 certificate.getSerialNumber(),
-                certificate.getIssuerX500Principal().getName().equals(TlsIdentity.KEEPS_KEY));
+                certificate.getIssuerX500Principal().getName().equals(TlsIdentity.PERSISTENT_KEY_ISSUER));
     }
 
-    private static boolean signed(X509Certificate certificate, PublicKey authority) {
+    private static boolean isSignedBy(X509Certificate certificate, PublicKey authority) {
         try {
             certificate.verify(authority);
             return true;
@@ -80,32 +80,32 @@ final class PeerTrustManager extends X509ExtendedTrustManager {
 
     @Override
     public void checkClientTrusted(X509Certificate[] chain, String type, Socket socket) throws CertificateException {
-        prove(chain);
+        authenticate(chain);
     }
 
     @Override
     public void checkServerTrusted(X509Certificate[] chain, String type, Socket socket) throws CertificateException {
-        prove(chain);
+        authenticate(chain);
     }
 
     @Override
     public void checkClientTrusted(X509Certificate[] chain, String type, SSLEngine engine) throws CertificateException {
-        prove(chain);
+        authenticate(chain);
     }
 
     @Override
     public void checkServerTrusted(X509Certificate[] chain, String type, SSLEngine engine) throws CertificateException {
-        prove(chain);
+        authenticate(chain);
     }
 
     @Override
     public void checkClientTrusted(X509Certificate[] chain, String type) throws CertificateException {
-        prove(chain);
+        authenticate(chain);
     }
 
     @Override
     public void checkServerTrusted(X509Certificate[] chain, String type) throws CertificateException {
-        prove(chain);
+        authenticate(chain);
     }
 
     @Override

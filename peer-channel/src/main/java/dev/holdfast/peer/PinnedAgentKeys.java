@@ -34,16 +34,16 @@ import org.slf4j.LoggerFactory;
  */
 public final class PinnedAgentKeys {
     private static final Logger LOG = LoggerFactory.getLogger(PeerChannel.class);
-    private static final String OWN = "own.key";
+    private static final String OWN_KEY_FILE = "own.key";
 
     /** Limits the stored keys: anybody with the secret could invent names. */
-    private static final int MOST = 256;
+    private static final int MAX_KEYS = 256;
 
-    /** Length of a P-256 public key as text. */
+    /** Length of a P-256 public key in Base64, with the newline. */
     private static final int KEY_LENGTH = 125;
 
     /** The read limit for a key file, in bytes. */
-    private static final int LONGEST = 4096;
+    private static final int MAX_FILE_BYTES = 4096;
 
     private final @Nullable Path folder;
     private final Map<String, String> known = new HashMap<>();
@@ -54,15 +54,15 @@ public final class PinnedAgentKeys {
     }
 
     /** @param kept whether the key survives a restart */
-    record Own(KeyPair pair, boolean kept) {}
+    record OwnKey(KeyPair pair, boolean kept) {}
 
     /** {@return this agent's own key, made at its first start} */
-    synchronized Own own() throws GeneralSecurityException {
+    synchronized OwnKey own() throws GeneralSecurityException {
         boolean replace = true;
         try {
-            KeyPair kept = folder == null ? null : read(folder.resolve(OWN));
+            KeyPair kept = folder == null ? null : read(folder.resolve(OWN_KEY_FILE));
             if (kept != null) {
-                return new Own(kept, true);
+                return new OwnKey(kept, true);
             }
         } catch (IOException e) {
             // The other agents know this one by that key, and the next start may be able to read it.
@@ -76,11 +76,11 @@ public final class PinnedAgentKeys {
         KeyPairGenerator generator = KeyPairGenerator.getInstance("EC");
         generator.initialize(CertificateAuthority.parameters());
         KeyPair fresh = generator.generateKeyPair();
-        return new Own(
+        return new OwnKey(
                 fresh,
                 replace
                         && write(
-                                OWN,
+                                OWN_KEY_FILE,
                                 text(fresh.getPrivate().getEncoded())
                                         + text(fresh.getPublic().getEncoded())));
     }
@@ -100,18 +100,18 @@ public final class PinnedAgentKeys {
                 factory.generatePrivate(new PKCS8EncodedKeySpec(decoder.decode(lines.get(0)))));
     }
 
-    /** {@return whether that name belongs to another key} */
-    synchronized boolean isAnothers(PeerTrustManager.Proven peer) {
+    /** {@return whether the peer's name is pinned to another key} */
+    synchronized boolean isPinnedToOtherKey(PeerTrustManager.AuthenticatedPeer peer) {
         String key = text(peer.key().getEncoded());
-        String owner = known.get(peer.name());
-        if (owner == null || !owner.equals(key)) {
+        String pinned = known.get(peer.name());
+        if (pinned == null || !pinned.equals(key)) {
             // Perhaps an operator has removed the file meanwhile.
-            owner = owner(peer.name(), owner);
+            pinned = loadPinnedKey(peer.name(), pinned);
         }
-        return owner != null && !owner.equals(key);
+        return pinned != null && !pinned.equals(key);
     }
 
-    private @Nullable String owner(String name, @Nullable String remembered) {
+    private @Nullable String loadPinnedKey(String name, @Nullable String remembered) {
         if (folder == null) {
             return remembered;
         }
@@ -139,13 +139,13 @@ public final class PinnedAgentKeys {
             throw new IOException(file + " is not a regular file");
         }
         try (InputStream in = Files.newInputStream(file)) {
-            return new String(in.readNBytes(LONGEST), StandardCharsets.UTF_8);
+            return new String(in.readNBytes(MAX_FILE_BYTES), StandardCharsets.UTF_8);
         }
     }
 
     /** Pins the key of an agent that answered at an expected address. */
-    synchronized void learn(PeerTrustManager.Proven peer) {
-        if (peer.keepsKey() && !known.containsKey(peer.name()) && known.size() < MOST && count() < MOST) {
+    synchronized void pin(PeerTrustManager.AuthenticatedPeer peer) {
+        if (peer.keepsKey() && !known.containsKey(peer.name()) && known.size() < MAX_KEYS && count() < MAX_KEYS) {
             String key = text(peer.key().getEncoded());
             if (write(file(peer.name()), key)) {
                 known.put(peer.name(), key);

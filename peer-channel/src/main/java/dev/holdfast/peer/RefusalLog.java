@@ -10,7 +10,7 @@ import org.slf4j.LoggerFactory;
 /** Counts every refusal, and logs each kind once a minute at most, so that a client can't fill the disk. */
 public final class RefusalLog {
     private static final Logger LOG = LoggerFactory.getLogger(PeerChannel.class);
-    private static final long PAUSE_NANOS = 60_000_000_000L;
+    private static final long LOG_INTERVAL_NANOS = 60_000_000_000L;
 
     private final PeerCounters counters;
     private final Map<PeerRefusal, Long> lastNanos = new EnumMap<>(PeerRefusal.class);
@@ -25,7 +25,7 @@ public final class RefusalLog {
         synchronized (lastNanos) {
             long now = System.nanoTime();
             Long last = lastNanos.get(refusal);
-            if (last != null && now - last < PAUSE_NANOS) {
+            if (last != null && now - last < LOG_INTERVAL_NANOS) {
                 return;
             }
             lastNanos.put(refusal, now);

@@ -26,16 +26,16 @@ import org.bouncycastle.cert.jcajce.JcaX509v3CertificateBuilder;
 import org.bouncycastle.operator.OperatorCreationException;
 import org.bouncycastle.operator.jcajce.JcaContentSignerBuilder;
 
-/** This agent on the channel: its key, a certificate made at its start, and whom it trusts. */
+/** This agent's TLS setup: its key, a certificate created at start, and the trusted authorities. */
 final class TlsIdentity {
     /** This issuer name means that the agent's key survives a restart. The signature identifies the real issuer. */
-    static final String KEEPS_KEY = "CN=holdfast kept key";
+    static final String PERSISTENT_KEY_ISSUER = "CN=holdfast kept key";
 
     private static final String ISSUER = "CN=holdfast";
     private static final String ALIAS = "agent";
     private static final int SERIAL_BITS = 127;
 
-    /** Longer than a session ticket may live (RFC 8446, 4.6.1), so none are given out: each connection proves the secret. */
+    /** Longer than a session ticket may live (RFC 8446, 4.6.1), so none are issued: each connection proves the secret. */
     private static final int NO_TICKETS_SECONDS = 8 * 24 * 3600;
 
     private final String name;
@@ -52,7 +52,7 @@ final class TlsIdentity {
         for (ClusterSecret secret : secrets) {
             authorities.add(CertificateAuthority.of(secret));
         }
-        PinnedAgentKeys.Own own = keys.own();
+        PinnedAgentKeys.OwnKey own = keys.own();
         this.trust = new PeerTrustManager(
                 authorities.stream().map(KeyPair::getPublic).toList());
         X509Certificate certificate = certificate(own, authorities.getFirst().getPrivate());
@@ -63,10 +63,10 @@ final class TlsIdentity {
     }
 
     /** Never expires, because clocks may be wrong. Each process creates a new one. */
-    private X509Certificate certificate(PinnedAgentKeys.Own own, PrivateKey authority) throws GeneralSecurityException {
+    private X509Certificate certificate(PinnedAgentKeys.OwnKey own, PrivateKey authority) throws GeneralSecurityException {
         try {
             var holder = new JcaX509v3CertificateBuilder(
-                            new X500Name(own.kept() ? KEEPS_KEY : ISSUER),
+                            new X500Name(own.kept() ? PERSISTENT_KEY_ISSUER : ISSUER),
                             serial,
                             Date.from(Instant.EPOCH),
                             Date.from(Instant.parse("9999-12-31T23:59:59Z")),
@@ -90,9 +90,9 @@ final class TlsIdentity {
     }
 
     /** {@return whether a message contains the knock of one of our secrets} */
-    boolean hasKnock(byte[] message, InetAddress here) {
+    boolean hasKnock(byte[] message, InetAddress localAddress) {
         String text = new String(message, StandardCharsets.ISO_8859_1);
-        return secrets.stream().anyMatch(secret -> text.contains(CertificateAuthority.knock(secret, here)));
+        return secrets.stream().anyMatch(secret -> text.contains(CertificateAuthority.knock(secret, localAddress)));
     }
 
     PeerTrustManager trust() {
@@ -104,7 +104,7 @@ final class TlsIdentity {
     }
 
     /** {@return whether the certificate belongs to this process} A cloned host has the same key. */
-    boolean isSelf(PeerTrustManager.Proven peer) {
+    boolean isSelf(PeerTrustManager.AuthenticatedPeer peer) {
         return peer.serial().equals(serial);
     }
 

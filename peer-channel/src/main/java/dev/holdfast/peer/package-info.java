@@ -1,6 +1,6 @@
 /**
  * A small authenticated channel between programs that share a secret: mutual TLS 1.3, one persistent connection to each
- * peer, requests and answers as byte strings. It does not interpret them.
+ * peer, requests and answers as UTF-8 text. It does not interpret them.
  */
 @NullMarked
 package dev.holdfast.peer;

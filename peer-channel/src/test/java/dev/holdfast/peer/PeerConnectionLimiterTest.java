@@ -2,7 +2,7 @@ package dev.holdfast.peer;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.holdfast.peer.PeerConnectionLimiter.Place;
+import dev.holdfast.peer.PeerConnectionLimiter.Slot;
 import java.net.InetAddress;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -18,12 +18,12 @@ class PeerConnectionLimiterTest {
     private final PeerConnectionLimiter admission = new PeerConnectionLimiter(PeerLimits.DEFAULT);
     private final AtomicInteger turnedOut = new AtomicInteger();
 
-    private Place enter(InetAddress address, boolean expected) {
+    private Slot enter(InetAddress address, boolean expected) {
         return admission.enter(address, expected, turnedOut::incrementAndGet);
     }
 
-    private List<Place> strangers() {
-        List<Place> places = new ArrayList<>();
+    private List<Slot> strangers() {
+        List<Slot> places = new ArrayList<>();
         for (int i = 0; i < 1000; i++) {
             places.add(enter(InetAddress.ofLiteral("192.0.2." + i % 250), false));
         }
@@ -32,13 +32,13 @@ class PeerConnectionLimiterTest {
 
     @Test
     void strangersFromAnywhereAreBoundedAndKeepNoPeerOut() {
-        List<Place> strangers = strangers();
+        List<Slot> strangers = strangers();
         assertThat(admission.connections()).isEqualTo(PeerLimits.DEFAULT.handshakes());
         assertThat(turnedOut).hasValue(1000 - PeerLimits.DEFAULT.handshakes());
-        Place peer = enter(PEER, true);
+        Slot peer = enter(PEER, true);
         assertThat(turnedOut).hasValue(1000 - PeerLimits.DEFAULT.handshakes());
-        assertThat(peer.prove()).isTrue();
-        strangers.forEach(Place::close);
+        assertThat(peer.markAuthenticated()).isTrue();
+        strangers.forEach(Slot::close);
         peer.close();
         assertThat(admission.connections()).isZero();
     }
@@ -48,7 +48,7 @@ class PeerConnectionLimiterTest {
     void whoeverFillsThePlacesOfAPeersAddressDoesNotKeepItOut() {
         int in = 0;
         for (int round = 0; round < 1000; round++) {
-            Place peer = enter(PEER, true);
+            Slot peer = enter(PEER, true);
             for (int i = 0; i < 8; i++) {
                 enter(PEER, true);
             }
@@ -56,7 +56,7 @@ class PeerConnectionLimiterTest {
             for (int i = 0; i < 1000; i++) {
                 enter(PEER, true);
             }
-            if (peer.prove()) {
+            if (peer.markAuthenticated()) {
                 in++;
                 peer.close();
             }
@@ -67,23 +67,23 @@ class PeerConnectionLimiterTest {
 
     @Test
     void oneAddressHasFewPlacesForThoseThatHaveProvenThemselves() {
-        List<Place> places = new ArrayList<>();
+        List<Slot> places = new ArrayList<>();
         for (int i = 0; i < PeerLimits.DEFAULT.connectionsPerAddress(); i++) {
-            Place place = enter(PEER, true);
-            assertThat(place.prove()).isTrue();
+            Slot place = enter(PEER, true);
+            assertThat(place.markAuthenticated()).isTrue();
             places.add(place);
         }
-        Place more = enter(PEER, true);
-        assertThat(more.prove()).isFalse();
+        Slot more = enter(PEER, true);
+        assertThat(more.markAuthenticated()).isFalse();
         places.getFirst().close();
-        assertThat(more.prove()).isTrue();
+        assertThat(more.markAuthenticated()).isTrue();
     }
 
     @Test
     void whoeverHasProvenItselfTakesNoStrangersPlaceAndIsBoundedToo() {
         int proven = 0;
         for (int i = 0; i < 1000; i++) {
-            if (!enter(InetAddress.ofLiteral("198.51.100." + i % 250), false).prove()) {
+            if (!enter(InetAddress.ofLiteral("198.51.100." + i % 250), false).markAuthenticated()) {
                 break;
             }
             proven++;
@@ -96,7 +96,7 @@ class PeerConnectionLimiterTest {
     void anAddressHasItsHandshakesOneAfterTheOtherAndHoldsUpNoOther() throws Exception {
         long start = System.nanoTime();
         for (int i = 0; i < 5; i++) {
-            try (Place place = enter(PEER, true)) {
+            try (Slot place = enter(PEER, true)) {
                 place.awaitTurn();
             }
         }
@@ -112,9 +112,9 @@ class PeerConnectionLimiterTest {
                 new PeerLimits(128, 8, 32, Duration.ofHours(1), 4, 1024, any, any, any, any, any, any));
         slow.enter(PEER, true, () -> {}).awaitTurn();
         slow.enter(InetAddress.ofLiteral("192.0.2.1"), false, () -> {}).awaitTurn();
-        Place peer = slow.enter(PEER, true, () -> {});
+        Slot peer = slow.enter(PEER, true, () -> {});
         peer.knock();
         peer.awaitTurn();
-        assertThat(peer.prove()).isTrue();
+        assertThat(peer.markAuthenticated()).isTrue();
     }
 }

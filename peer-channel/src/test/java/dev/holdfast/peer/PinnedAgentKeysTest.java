@@ -148,7 +148,7 @@ class PinnedAgentKeysTest {
 
     @Test
     void itsOwnKeyIsForNobodyElse() throws Exception {
-        PinnedAgentKeys.Own own = new PinnedAgentKeys(folder).own();
+        PinnedAgentKeys.OwnKey own = new PinnedAgentKeys(folder).own();
         assertThat(PosixFilePermissions.toString(Files.getPosixFilePermissions(folder.resolve("own.key"))))
                 .isEqualTo("rw-------");
         assertThat(own.kept()).isTrue();

@@ -21,19 +21,19 @@ import java.util.concurrent.Executor;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/** Gathers the input for a {@link BrokenNodeDiagnosis}, and logs each new one. Healer thread only. */
+/** Gathers the input for a {@link BrokenNodeDiagnosis}, and logs each new diagnosis. Healer thread only. */
 final class BrokenNodeWatcher {
 
     private static final Duration ASK_EVERY = Duration.ofSeconds(30);
-    /** An engine that is about to lead looks like a worker for most of a minute. */
-    private static final Duration SETTLED = Duration.ofMinutes(2);
+    /** After a force, an engine can look like a worker for most of a minute before it leads. */
+    private static final Duration FORCE_SETTLE_TIME = Duration.ofMinutes(2);
 
     /** A node that starts allocates a new file for raft's log. */
     private static final long RAFT_FILE_BYTES = 64_000_000;
 
-    private final HealDependencies ports;
+    private final HealDependencies dependencies;
     private final EngineWatcher engine;
-    private final RestoredBackupDetector backup;
+    private final RestoredBackupDetector backupDetector;
     private final Executor executor;
     private @Nullable BrokenNodeDiagnosis latest;
     /** Reports fetched over plain HTTP while there is a diagnosis. */
@@ -41,9 +41,9 @@ final class BrokenNodeWatcher {
 
     private @Nullable Long askedNanos;
 
-    BrokenNodeWatcher(HealDependencies ports, EngineWatcher engine, StateFolder folder, Executor executor) {
-        this.backup = new RestoredBackupDetector(ports.gateway(), engine, folder);
-        this.ports = ports;
+    BrokenNodeWatcher(HealDependencies dependencies, EngineWatcher engine, StateFolder folder, Executor executor) {
+        this.backupDetector = new RestoredBackupDetector(dependencies.gateway(), engine, folder);
+        this.dependencies = dependencies;
         this.engine = engine;
         this.executor = executor;
     }
@@ -60,10 +60,10 @@ final class BrokenNodeWatcher {
      * @param vips addresses that move between hosts
      * @param attempts forces so far
      */
-    void polled(SwarmSnapshot seen, Set<InetAddress> vips, ForceAttempts attempts) {
-        backup.noteLogEnd(seen);
+    void polled(SwarmSnapshot snapshot, Set<InetAddress> vips, ForceAttempts attempts) {
+        backupDetector.saveLastIndex(snapshot);
         BrokenNodeDiagnosis before = latest;
-        BrokenNodeDiagnosis now = BrokenNodeDiagnosis.of(seen, known(seen, vips, attempts));
+        BrokenNodeDiagnosis now = BrokenNodeDiagnosis.of(snapshot, nodeFacts(snapshot, vips, attempts));
         latest = now;
         if (now == null) {
             reports = List.of();
@@ -74,58 +74,58 @@ final class BrokenNodeWatcher {
             LOG.warn("Swarm: {} [{}]; to fix it: {}", now.text(), now.reason().label(), String.join("; ", now.steps()));
         }
         Long asked = askedNanos;
-        if (asked == null || seen.observedNanos() - asked >= ASK_EVERY.toNanos()) {
-            askedNanos = seen.observedNanos();
+        if (asked == null || snapshot.observedNanos() - asked >= ASK_EVERY.toNanos()) {
+            askedNanos = snapshot.observedNanos();
             List<Manager> others = engine.managers();
-            executor.execute(() -> reports = ports.statuses().ask(others));
+            executor.execute(() -> reports = dependencies.statuses().ask(others));
         }
     }
 
-    private BrokenNodeDiagnosis.Known known(SwarmSnapshot seen, Set<InetAddress> vips, ForceAttempts attempts) {
+    private BrokenNodeDiagnosis.NodeFacts nodeFacts(SwarmSnapshot snapshot, Set<InetAddress> vips, ForceAttempts attempts) {
         List<Manager> managers = engine.managers();
         String id = engine.nodeId();
         Manager self =
                 managers.stream().filter(m -> m.id().equals(id)).findFirst().orElse(null);
         List<Manager> others = managers.stream().filter(m -> !m.id().equals(id)).toList();
-        return new BrokenNodeDiagnosis.Known(
+        return new BrokenNodeDiagnosis.NodeFacts(
                 self,
                 others,
-                leading(seen),
-                moved(seen, self, vips),
-                backup.missing(seen),
-                wasForcedInVain(seen, attempts.last()),
-                ports.gateway().freeBytes() < RAFT_FILE_BYTES,
+                agentThatSeesLeader(snapshot),
+                addressChange(snapshot, self, vips),
+                backupDetector.missing(snapshot),
+                hasLastForceFailed(snapshot, attempts.last()),
+                dependencies.gateway().freeBytes() < RAFT_FILE_BYTES,
                 engine.dataFolder());
     }
 
-    private boolean wasForcedInVain(SwarmSnapshot seen, ForceAttempts.@Nullable Call last) {
+    private boolean hasLastForceFailed(SwarmSnapshot snapshot, ForceAttempts.@Nullable Call last) {
         if (last == null || last.result() != ForceResult.FAILURE || last.atNanos() - engine.leaderlessSince() < 0) {
             return false;
         }
-        // A node in no Swarm whose copy is gone has left on purpose.
-        return seen.state() == SwarmState.INACTIVE
-                ? ports.gateway().lastIndex() > 0
-                : seen.observedNanos() - engine.stateSince() >= SETTLED.toNanos();
+        // An inactive node without raft data has left on purpose.
+        return snapshot.state() == SwarmState.INACTIVE
+                ? dependencies.gateway().lastIndex() > 0
+                : snapshot.observedNanos() - engine.stateSince() >= FORCE_SETTLE_TIME.toNanos();
     }
 
-    private BrokenNodeDiagnosis.@Nullable Moved moved(
-            SwarmSnapshot seen, @Nullable Manager self, Set<InetAddress> vips) {
+    private BrokenNodeDiagnosis.@Nullable AddressChange addressChange(
+            SwarmSnapshot snapshot, @Nullable Manager self, Set<InetAddress> vips) {
         Endpoint raft = self == null ? null : self.endpoint();
-        InetAddress known = AdvertiseAddress.literal(raft == null ? seen.nodeAddress() : raft.host());
+        InetAddress known = AdvertiseAddress.literal(raft == null ? snapshot.nodeAddress() : raft.host());
         if (known == null || vips.contains(known)) {
             return null;
         }
-        LocalAddresses.Source now = ports.addresses().insteadOf(known);
-        return now == null ? null : new BrokenNodeDiagnosis.Moved(known, now);
+        LocalAddresses.Source now = dependencies.addresses().replacementFor(known);
+        return now == null ? null : new BrokenNodeDiagnosis.AddressChange(known, now);
     }
 
     /** {@return the name of another agent that sees a leader of this cluster, or empty} */
-    private String leading(SwarmSnapshot seen) {
-        if (seen.state() == SwarmState.HAS_LEADER) {
+    private String agentThatSeesLeader(SwarmSnapshot snapshot) {
+        if (snapshot.state() == SwarmState.HAS_LEADER) {
             return "";
         }
         return Stream.concat(
-                        ports.peers().heardWithin(SwarmSnapshot.MAX_AGE, seen.observedNanos()).stream(),
+                        dependencies.peers().heardWithin(SwarmSnapshot.MAX_AGE, snapshot.observedNanos()).stream(),
                         reports.stream())
                 .filter(report -> report.state() == SwarmState.HAS_LEADER && engine.isSameCluster(report))
                 .map(AgentReport::agent)

@@ -25,58 +25,58 @@ import org.jspecify.annotations.Nullable;
 /** Executes what {@link CurePolicy} decides, and starts the services that a force left stopped. Healer thread only. */
 final class CureRunner {
 
-    /** Tries for one service. */
-    private static final int MOST_STARTS = 3;
+    /** Start attempts per service. */
+    private static final int MAX_START_ATTEMPTS = 3;
 
-    private final Map<String, Integer> starts = new HashMap<>();
-    private final HealDependencies ports;
+    private final Map<String, Integer> startAttempts = new HashMap<>();
+    private final HealDependencies dependencies;
     private final ServiceWatcher services;
     private final Journal journal;
     private @Nullable ServiceHealth handled;
     private Plan plan = Plan.allWell();
 
-    CureRunner(HealDependencies ports, ServiceWatcher services, Journal journal) {
-        this.ports = ports;
+    CureRunner(HealDependencies dependencies, ServiceWatcher services, Journal journal) {
+        this.dependencies = dependencies;
         this.services = services;
         this.journal = journal;
     }
 
-    /** @param configLasts the checks take up to half a minute, in which an operator may have changed the policy */
+    /** @param configUnchanged asked before each call: an operator may change the policy during the checks (up to 30 s) */
     @SuppressWarnings("ReferenceEquality")
-    void run(@Nullable SwarmSnapshot seen, HealConfig heal, BooleanSupplier configLasts) {
+    void run(@Nullable SwarmSnapshot snapshot, HealConfig heal, BooleanSupplier configUnchanged) {
         ServiceHealth health = services.health();
-        // Each result is used once: it does not show yet what was done about it.
-        if (seen == null || health == null || health == handled) {
+        // Use each result only once: it does not show the effect of the fix yet.
+        if (snapshot == null || health == null || health == handled) {
             return;
         }
         handled = health;
-        if (startStopped(seen, heal, configLasts)) {
+        if (startStopped(snapshot, heal, configUnchanged)) {
             return;
         }
         Plan before = plan;
         plan = CurePolicy.decide(
                 health,
-                seen,
+                snapshot,
                 heal.mode(),
                 !heal.restartEngine().isEmpty(),
-                this::begunLately,
-                id -> ports.services().restartRisk(id).text(),
-                ports.clock().nanos());
+                this::countInLastHour,
+                id -> dependencies.services().restartRisk(id).text(),
+                dependencies.clock().nanos());
         // A firewall may block only one direction, which this host does not notice.
         if (plan instanceof Plan.Act act
                 && act.action() == Action.REFRESH_SERVICE
-                && ports.statuses().reportsBlockedGossip()) {
+                && dependencies.statuses().reportsBlockedGossip()) {
             plan = new Plan.Refuse(Reason.NO_CURE, act.detail());
         }
         Journal.logChange("services", before, plan);
-        if (plan instanceof Plan.Act act && !act.dryRun() && configLasts.getAsBoolean()) {
+        if (plan instanceof Plan.Act act && !act.dryRun() && configUnchanged.getAsBoolean()) {
             ApiReply<String> reply = journal.perform(act, () -> switch (act.action()) {
                 case RESTART_ENGINE ->
-                    services.restartEngine(() -> ports.commands().apply(heal.restartEngine()));
-                case RESTART_TASK -> ports.services().stop(act.subject());
-                default -> ports.services().refresh(act.subject());
+                    services.restartEngine(() -> dependencies.commands().apply(heal.restartEngine()));
+                case RESTART_TASK -> dependencies.services().stop(act.subject());
+                default -> dependencies.services().refresh(act.subject());
             });
-            // A refused call has changed nothing, so the fault stays and the hourly limit bounds the tries.
+            // A refused call has changed nothing, so the fault stays. The hourly limit bounds the retries.
             if (!(reply instanceof ApiReply.Refused<String>)) {
                 services.cured(act.subject());
             }
@@ -84,22 +84,22 @@ final class CureRunner {
     }
 
     /** {@return whether it has called the engine} */
-    private boolean startStopped(SwarmSnapshot seen, HealConfig heal, BooleanSupplier configLasts) {
+    private boolean startStopped(SwarmSnapshot snapshot, HealConfig heal, BooleanSupplier configUnchanged) {
         List<SwarmService> stopped = services.toStart();
-        starts.keySet().retainAll(stopped.stream().map(SwarmService::id).toList());
+        startAttempts.keySet().retainAll(stopped.stream().map(SwarmService::id).toList());
         // Swarm may start the new task on any node that is not down, also on one without the data.
-        boolean alone = seen.nodes().stream()
+        boolean alone = snapshot.nodes().stream()
                 .allMatch(
-                        node -> node.id().equals(seen.nodeId()) || node.state().equals("down"));
+                        node -> node.id().equals(snapshot.nodeId()) || node.state().equals("down"));
         boolean called = false;
         for (SwarmService service : stopped) {
             if (heal.mode() != HealMode.OBSERVE
-                    && (alone || ports.services().dataRisk(service.id()).text().isEmpty())
-                    && configLasts.getAsBoolean()
-                    && starts.merge(service.id(), 1, Integer::sum) <= MOST_STARTS) {
+                    && (alone || dependencies.services().dataRisk(service.id()).text().isEmpty())
+                    && configUnchanged.getAsBoolean()
+                    && startAttempts.merge(service.id(), 1, Integer::sum) <= MAX_START_ATTEMPTS) {
                 Plan.Act act = new Plan.Act(
                         Action.START_SERVICE, service.id(), Reason.STOPPED_BY_FORCE, service.name(), false);
-                journal.perform(act, () -> ports.services().refresh(service.id()));
+                journal.perform(act, () -> dependencies.services().refresh(service.id()));
                 called = true;
             }
         }
@@ -110,9 +110,9 @@ final class CureRunner {
         return plan;
     }
 
-    private int begunLately(Action action) {
+    private int countInLastHour(Action action) {
         try {
-            return journal.begun(action, Duration.ofHours(1));
+            return journal.countCalls(action, Duration.ofHours(1));
         } catch (IOException e) {
             LOG.warn("Swarm: cannot read the journal: {}", e.toString());
             return Integer.MAX_VALUE;

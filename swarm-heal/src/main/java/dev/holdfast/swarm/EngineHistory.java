@@ -11,7 +11,7 @@ import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 
 /**
- * Saves the last node id and the engine's data folder in {@code ever-in-swarm}. The file shows that this host has been
+ * Saves the last node id and the engine's data folder in {@code everInSwarm-in-swarm}. The file shows that this host has been
  * in a Swarm.
  */
 final class EngineHistory {
@@ -19,9 +19,9 @@ final class EngineHistory {
     static final String FILE = "ever-in-swarm";
 
     private final StateFolder store;
-    private boolean ever;
+    private boolean everInSwarm;
     private String saved = "";
-    private boolean failed;
+    private boolean saveFailureLogged;
 
     EngineHistory(StateFolder store) {
         this.store = store;
@@ -29,7 +29,7 @@ final class EngineHistory {
             byte[] content = store.read(FILE);
             saved = content == null ? "" : new String(content, StandardCharsets.UTF_8);
             // Older agents wrote only the known managers.
-            this.ever = !saved.isEmpty() || store.size(KnownManagers.FILE) > 0;
+            this.everInSwarm = !saved.isEmpty() || store.size(KnownManagers.FILE) > 0;
         } catch (IOException e) {
             LOG.warn("Swarm: cannot read whether this node was in a Swarm: {}", e.toString());
         }
@@ -40,25 +40,25 @@ final class EngineHistory {
      *
      * @param folder as {@link SwarmGateway#dataFolder}
      */
-    void note(SwarmSnapshot seen, String folder) {
-        String now = seen.nodeId() + "\n" + folder + "\n";
-        if (now.equals(saved) || (seen.nodeId().isEmpty() && (ever || seen.state() != SwarmState.LOCKED))) {
+    void update(SwarmSnapshot snapshot, String folder) {
+        String updated = snapshot.nodeId() + "\n" + folder + "\n";
+        if (updated.equals(saved) || (snapshot.nodeId().isEmpty() && (everInSwarm || snapshot.state() != SwarmState.LOCKED))) {
             return;
         }
-        ever = true;
+        everInSwarm = true;
         try {
-            store.replace(FILE, now.getBytes(StandardCharsets.UTF_8));
-            saved = now;
+            store.replace(FILE, updated.getBytes(StandardCharsets.UTF_8));
+            saved = updated;
         } catch (IOException e) {
-            if (!failed) {
+            if (!saveFailureLogged) {
                 LOG.warn("Swarm: cannot save that this node is in a Swarm: {}", e.toString());
             }
-            failed = true;
+            saveFailureLogged = true;
         }
     }
 
-    boolean ever() {
-        return ever;
+    boolean everInSwarm() {
+        return everInSwarm;
     }
 
     /** {@return the last reported data folder of the engine, or the default} */

@@ -35,15 +35,15 @@ import org.jspecify.annotations.Nullable;
  */
 final class EngineWatcher {
     /** After this time a slow router no longer explains a missing address. */
-    private static final Duration LATEST_ADDRESS = Duration.ofMinutes(30);
+    private static final Duration MAX_ADDRESS_WAIT = Duration.ofMinutes(30);
 
-    /** Two agents may notice one event this far apart. */
-    private static final Duration SAME_LOSS = SwarmSnapshot.MAX_AGE.multipliedBy(2);
+    /** Two agents may notice the same loss of the leader this far apart. */
+    private static final Duration SAME_LOSS_TOLERANCE = SwarmSnapshot.MAX_AGE.multipliedBy(2);
 
-    private final HealDependencies ports;
+    private final HealDependencies dependencies;
     private final HealClock clock;
     private final StateFolder store;
-    private final EngineHistory past;
+    private final EngineHistory history;
     private final StateVersionTracker versions;
     private final HealListener listener;
     private final long startedNanos;
@@ -57,26 +57,26 @@ final class EngineWatcher {
     private KnownManagers known = KnownManagers.NONE;
     private boolean knownIsSaved = true;
     private boolean leaderSeen;
-    private boolean ledLast;
+    private boolean wasLastLeader;
     private long leaderlessSince;
     private long waitingSince;
     private @Nullable Long pendingSince;
     private boolean wasStopped;
 
-    EngineWatcher(HealDependencies ports, StateFolder store, StateVersionTracker versions, HealListener listener) {
-        this.ports = ports;
-        this.clock = ports.clock();
+    EngineWatcher(HealDependencies dependencies, StateFolder store, StateVersionTracker versions, HealListener listener) {
+        this.dependencies = dependencies;
+        this.clock = dependencies.clock();
         this.store = store;
-        this.past = new EngineHistory(store);
+        this.history = new EngineHistory(store);
         this.versions = versions;
         this.startedNanos = clock.nanos();
         this.leaderlessSince = startedNanos;
         this.waitingSince = startedNanos;
-        this.uptimeAtStart = ports.uptime().sinceBoot();
+        this.uptimeAtStart = dependencies.uptime().sinceBoot();
         this.listener = listener;
     }
 
-    /** Reads who the managers were before this run. */
+    /** Loads the managers that an earlier run saved. */
     void load() {
         try {
             known = KnownManagers.read(store, KnownManagers.FILE);
@@ -87,44 +87,43 @@ final class EngineWatcher {
 
     SwarmSnapshot poll() {
         long started = clock.nanos();
-        EngineReplies observation = ports.gateway().observe();
+        EngineReplies observation = dependencies.gateway().observe();
         if (Thread.currentThread().isInterrupted()) {
             throw new CancellationException("the agent stopped during a poll");
         }
-        SwarmSnapshot seen = SwarmClassifier.classify(observation, clock.nanos());
+        SwarmSnapshot current = SwarmClassifier.classify(observation, clock.nanos());
         SwarmSnapshot before = snapshot;
-        boolean changed = before == null || before.state() != seen.state() || before.fault() != seen.fault();
+        boolean changed = before == null || before.state() != current.state() || before.fault() != current.fault();
         Instant wall = clock.now();
-        // A gap in polling is a break too: a leader may have come and gone meanwhile. The monotonic clock stops while a
-        // host is suspended.
-        boolean isBreak = before == null
+        // A gap in polling also restarts the timer: a leader may have come and gone. The monotonic clock stops during a suspend.
+        boolean restartsTimer = before == null
                 || changed
-                || before.isStale(seen.observedNanos())
+                || before.isStale(current.observedNanos())
                 || Duration.between(polledAt, wall).compareTo(SwarmSnapshot.MAX_AGE) > 0
-                || !seen.nodeId().equals(before.nodeId());
-        if (isBreak) {
-            breakHere(seen.observedNanos());
+                || !current.nodeId().equals(before.nodeId());
+        if (restartsTimer) {
+            restartStateTimer(current.observedNanos());
         }
         polledAt = wall;
-        snapshot = seen;
-        past.note(seen, ports.gateway().dataFolder());
-        SwarmHealer.Poll poll = new SwarmHealer.Poll(seen, stateSince, past.ever());
+        snapshot = current;
+        history.update(current, dependencies.gateway().dataFolder());
+        SwarmHealer.Poll poll = new SwarmHealer.Poll(current, stateSince, history.everInSwarm());
         latest = poll;
         HealRecorder.runSafely(() -> listener.polled(poll));
-        versions.polled(seen, started, ports.peers());
-        watchBoot(observation, seen);
-        if (seen.state() == SwarmState.HAS_LEADER) {
+        versions.polled(current, started, dependencies.peers());
+        watchBoot(observation, current);
+        if (current.state() == SwarmState.HAS_LEADER) {
             leaderSeen = true;
-            ledLast = seen.selfIsLeader();
-            leaderlessSince = seen.observedNanos();
+            wasLastLeader = current.selfIsLeader();
+            leaderlessSince = current.observedNanos();
             waitingSince = leaderlessSince;
-            remember(seen);
+            remember(current);
         }
         if (changed) {
-            LOG.info("Swarm: {} ({})", seen.state(), seen.detail());
-            HealRecorder.runSafely(() -> listener.stateChanged(seen));
+            LOG.info("Swarm: {} ({})", current.state(), current.detail());
+            HealRecorder.runSafely(() -> listener.stateChanged(current));
         }
-        return seen;
+        return current;
     }
 
     /** Polls; {@return whether this node leads the Swarm} */
@@ -136,19 +135,19 @@ final class EngineWatcher {
      * The engine says {@code pending} after a start without a quorum, until it has seen a leader. A time-out keeps the
      * timer; a stopped engine resets it.
      */
-    private void watchBoot(EngineReplies observation, SwarmSnapshot seen) {
+    private void watchBoot(EngineReplies observation, SwarmSnapshot current) {
 
         if (observation.info() instanceof ApiReply.Ok<EngineInfo>(EngineInfo info)) {
-            // A node that restarts itself meanwhile says "error" from then on.
+            // If the node restarts itself while it is pending, the engine reports "error" from then on.
             boolean starting = info.localNodeState().equalsIgnoreCase("pending")
                     || (info.localNodeState().equalsIgnoreCase("error") && (wasStopped || pendingSince != null));
             wasStopped = false;
-            if (seen.state() == SwarmState.HAS_LEADER || !starting) {
+            if (current.state() == SwarmState.HAS_LEADER || !starting) {
                 pendingSince = null;
             } else if (pendingSince == null || isWithoutAddress(info)) {
-                pendingSince = seen.observedNanos();
+                pendingSince = current.observedNanos();
             }
-        } else if (seen.fault() == ConnectionFault.NOT_RUNNING) {
+        } else if (current.fault() == ConnectionFault.NOT_RUNNING) {
             pendingSince = null;
             wasStopped = true;
         }
@@ -159,13 +158,13 @@ final class EngineWatcher {
         InetAddress own = AdvertiseAddress.literal(info.nodeAddress());
         return own != null
                 && !own.isAnyLocalAddress()
-                && clock.nanos() - startedNanos < LATEST_ADDRESS.toNanos()
-                && !ports.addresses().current().contains(own);
+                && clock.nanos() - startedNanos < MAX_ADDRESS_WAIT.toNanos()
+                && !dependencies.addresses().current().contains(own);
     }
 
     /**
-     * Until when the other managers may still be booting too: {@code grace} after this host's boot, if this agent began
-     * within that time; and {@code grace} after the first poll of an engine that has started without a quorum.
+     * The end of the boot grace, during which the other managers may still be booting. It is the later of: {@code grace} after this host's boot,
+     * unless a leader was seen since; and {@code grace} after the first poll of an engine that started without a quorum.
      *
      * @return null if there is no sign of a recent start
      */
@@ -183,29 +182,29 @@ final class EngineWatcher {
     }
 
     /** Restarts the timer of the current state. */
-    void breakHere(long nanos) {
+    void restartStateTimer(long nanos) {
         stateSince = nanos;
         stateSinceWall = clock.now();
     }
 
-    /** Restarts the hold and the patience, but not the time that the status shows. Until now, the others could not come back. */
+    /** Restarts the hold and patience timers after this host was cut off. The time shown in the status stays. */
     void reconnected() {
         stateSince = clock.nanos();
         waitingSince = stateSince;
     }
 
-    /** The engine is not watched any more. */
+    /** Drops the snapshot when the engine is no longer watched. */
     void forget() {
         snapshot = null;
     }
 
-    private void remember(SwarmSnapshot seen) {
-        KnownManagers current = new KnownManagers(seen.nodeId(), seen.cluster(), seen.managers());
-        if (current.managers().isEmpty() || (knownIsSaved && current.sameAs(known))) {
+    private void remember(SwarmSnapshot current) {
+        KnownManagers reported = new KnownManagers(current.nodeId(), current.cluster(), current.managers());
+        if (reported.managers().isEmpty() || (knownIsSaved && reported.sameAs(known))) {
             return;
         }
-        known = current;
-        knownIsSaved = store.keep(KnownManagers.FILE, current.content(clock.now()));
+        known = reported;
+        knownIsSaved = store.trySave(KnownManagers.FILE, reported.content(clock.now()));
     }
 
     @Nullable
@@ -224,28 +223,28 @@ final class EngineWatcher {
         return latest;
     }
 
-    /** {@return when a leader was last seen, or the start of this run} Whatever came between: elections, an engine that hung. */
+    /** {@return when a leader was last seen, or the start of this run} Elections and engine hangs do not reset it. */
     long leaderlessSince() {
         return leaderlessSince;
     }
 
-    /** {@return the same, or when this host was last cut off, if that is later} */
+    /** {@return {@link #leaderlessSince}, or when this host was last cut off if that is later} */
     long waitingSince() {
         return waitingSince;
     }
 
-    /** {@return whether the copy of a stopped engine only seems newer, because its agent polled later or this one has restarted} */
-    boolean mayHaveCopyOf(AgentReport stopped) {
-        Duration alone = Duration.ofNanos(clock.nanos() - leaderlessSince).minusMillis(stopped.stateMillis());
+    /** {@return whether a stopped engine's state may only seem newer, because its agent polled later or this agent has restarted} */
+    boolean mayBeAsNewAs(AgentReport stopped) {
+        Duration leaderlessBeforeStop = Duration.ofNanos(clock.nanos() - leaderlessSince).minusMillis(stopped.stateMillis());
         // A node's version is the index of the entry before the one that changed it. A leader's log may end with
         // entries that nobody else has.
-        return (leaderSeen && alone.compareTo(SAME_LOSS) <= 0)
-                || (!ledLast && ports.gateway().lastIndex() > stopped.lineage().index());
+        return (leaderSeen && leaderlessBeforeStop.compareTo(SAME_LOSS_TOLERANCE) <= 0)
+                || (!wasLastLeader && dependencies.gateway().lastIndex() > stopped.lineage().index());
     }
 
     /** {@return where the engine keeps its data, also while it is down} */
     String dataFolder() {
-        return past.dataFolder();
+        return history.dataFolder();
     }
 
     long stateSince() {
@@ -271,7 +270,7 @@ final class EngineWatcher {
         return snapshot != null && known.nodeId().equals(snapshot.nodeId()) ? known.cluster() : null;
     }
 
-    /** {@return the port for data between nodes, 0 if it is the usual one} */
+    /** {@return the UDP port of the overlay traffic, 0 if unknown} */
     int dataPathPort() {
         ClusterFacts cluster = cluster();
         return cluster == null ? 0 : cluster.dataPathPort();
@@ -292,10 +291,10 @@ final class EngineWatcher {
     }
 
     /** {@return the managers as last listed by a leader of this node's swarm, or as the engine lists them} */
-    KnownManagers managersBefore(SwarmSnapshot seen) {
-        return known.managersFor(seen.nodeId()).size() > 1
+    KnownManagers managersBefore(SwarmSnapshot current) {
+        return known.managersFor(current.nodeId()).size() > 1
                 ? known
-                : new KnownManagers(seen.nodeId(), seen.cluster(), seen.managers());
+                : new KnownManagers(current.nodeId(), current.cluster(), current.managers());
     }
 
     /** {@return the node's raft port, or the default if unknown} */
@@ -320,11 +319,11 @@ final class EngineWatcher {
         if (snapshot == null) {
             return "";
         }
-        boolean speechless = snapshot.state() == SwarmState.BROKEN || snapshot.state() == SwarmState.DOCKER_DOWN;
-        return snapshot.nodeId().isEmpty() && speechless ? known.nodeId() : snapshot.nodeId();
+        boolean idUnavailable = snapshot.state() == SwarmState.BROKEN || snapshot.state() == SwarmState.DOCKER_DOWN;
+        return snapshot.nodeId().isEmpty() && idUnavailable ? known.nodeId() : snapshot.nodeId();
     }
 
-    /** {@return the managers for display: those of the leader, or of the last one, or the engine's own} */
+    /** {@return the managers for display: the current leader's list, else the last leader's, else the engine's own} */
     List<Manager> managers() {
         if (snapshot == null) {
             return List.of();

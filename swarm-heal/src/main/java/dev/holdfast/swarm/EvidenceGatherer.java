@@ -34,7 +34,7 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Asks managers, witnesses and the other agents, all at once. Remembers who answered when, so that sightings cover the
+ * Probes managers, witnesses and the other agents in parallel. Remembers who answered when, so that sightings cover the
  * whole hold. Healer thread only.
  */
 final class EvidenceGatherer {
@@ -42,16 +42,16 @@ final class EvidenceGatherer {
     /** Longer than another agent's own probe takes. */
     static final Duration REACH_WITHIN = Duration.ofSeconds(2);
 
-    /** Longer than a lost packet causes, shorter than any real outage. */
-    static final Duration AWAY = Duration.ofSeconds(5);
+    /** Longer than the gap from a lost packet, shorter than any real outage. */
+    static final Duration MIN_OUTAGE = Duration.ofSeconds(5);
 
     /**
      * A host that answered in some way counts as alive for this long: over a bad link one answer in a hundred may
      * arrive.
      */
-    private static final Duration HIDDEN_LASTS = Duration.ofSeconds(30);
+    private static final Duration HIDDEN_EXPIRY = Duration.ofSeconds(30);
 
-    /** The result of probing one manager; {@code asked} are the agents that try it too. */
+    /** The running probes of one manager; {@code asked} holds those by other agents. */
     private record Probe(
             CompletableFuture<ManagerProbe.Outcome> direct, Map<String, CompletableFuture<PeerReply>> asked) {}
 
@@ -60,16 +60,16 @@ final class EvidenceGatherer {
     private record Route(Endpoint manager, LocalAddresses.@Nullable Source source) {}
 
     /** The probes read it on their own threads. */
-    private final Set<Route> usualRoutes = ConcurrentHashMap.newKeySet();
+    private final Set<Route> workingRoutes = ConcurrentHashMap.newKeySet();
 
     private @Nullable Long learnedNanos;
-    private final HealDependencies ports;
+    private final HealDependencies dependencies;
     private final Executor executor;
     private final Map<Endpoint, Evidence.Sighting> sightings = new HashMap<>();
     /** Since when each manager has been silent. */
     private final Map<Endpoint, Long> silentSince = new HashMap<>();
 
-    /** When the host of a silent port answered last. */
+    /** Managers whose raft port is silent while their host answers, with the time of the last answer. */
     private final Map<Endpoint, Long> hidden = new HashMap<>();
 
     private @Nullable Evidence latest;
@@ -77,8 +77,8 @@ final class EvidenceGatherer {
     /** Since when a witness has not answered on the Swarm's network. */
     private @Nullable Long cutOffNanos;
 
-    EvidenceGatherer(HealDependencies ports, Executor executor) {
-        this.ports = ports;
+    EvidenceGatherer(HealDependencies dependencies, Executor executor) {
+        this.dependencies = dependencies;
         this.executor = executor;
     }
 
@@ -102,18 +102,18 @@ final class EvidenceGatherer {
     }
 
     /**
-     * Asks everybody once, within about two seconds.
+     * Runs all probes once, within about two seconds.
      *
      * @param swarmAddress the address by which the Swarm knows this node, null if it is not known
-     * @param agents these probe the managers too, as SWIM does; one yes is a sighting
-     * @return whether this host was cut off until now, so that the silence of the managers has proved nothing
+     * @param agents these probe the managers too, as in the SWIM protocol; one success counts as an answer
+     * @return whether this host was cut off until now, so that the managers' silence proved nothing
      */
     boolean gather(
             RaftMembership membership,
             List<Witness> witnesses,
             @Nullable InetAddress swarmAddress,
             List<String> agents) {
-        long started = ports.clock().nanos();
+        long started = dependencies.clock().nanos();
         List<Endpoint> endpoints = membership.others().stream()
                 .map(Manager::endpoint)
                 .filter(Objects::nonNull)
@@ -122,57 +122,57 @@ final class EvidenceGatherer {
         Map<Endpoint, Probe> probes = new HashMap<>();
         endpoints.forEach(e -> probes.put(e, probe(e, witnesses.isEmpty() ? null : swarmAddress, agents)));
         List<CompletableFuture<WitnessProbe.Answer>> answers = witnesses.stream()
-                .map(w -> start(() -> ports.witnesses().ask(w, swarmAddress)))
+                .map(w -> start(() -> dependencies.witnesses().ask(w, swarmAddress)))
                 .toList();
         sightings.keySet().retainAll(endpoints);
         silentSince.keySet().retainAll(endpoints);
         hidden.keySet().retainAll(endpoints);
-        probes.forEach((endpoint, probe) -> take(endpoint, probe, started));
-        hidden.values().removeIf(answered -> started - answered >= HIDDEN_LASTS.toNanos());
-        List<WitnessProbe.Answer> heard = answers.stream()
+        probes.forEach((endpoint, probe) -> recordResult(endpoint, probe, started));
+        hidden.values().removeIf(answered -> started - answered >= HIDDEN_EXPIRY.toNanos());
+        List<WitnessProbe.Answer> witnessAnswers = answers.stream()
                 .map(EvidenceGatherer::await)
                 .filter(Objects::nonNull)
                 .toList();
-        latest = new Evidence(started, sightings, hidden.keySet(), heard);
+        latest = new Evidence(started, sightings, hidden.keySet(), witnessAnswers);
         Long since = cutOffNanos;
-        boolean cutOff = heard.stream().anyMatch(answer -> answer.outcome() != WitnessProbe.Outcome.ANSWERED);
+        boolean cutOff = witnessAnswers.stream().anyMatch(answer -> answer.outcome() != WitnessProbe.Outcome.ANSWERED);
         cutOffNanos = cutOff ? Objects.requireNonNullElse(since, started) : null;
-        return !cutOff && since != null && started - since >= AWAY.toNanos();
+        return !cutOff && since != null && started - since >= MIN_OUTAGE.toNanos();
     }
 
     private Probe probe(Endpoint endpoint, @Nullable InetAddress own, List<String> agents) {
-        Peers peers = ports.peers();
+        Peers peers = dependencies.peers();
         Map<String, CompletableFuture<PeerReply>> asked = new LinkedHashMap<>();
         agents.forEach(agent ->
                 asked.put(agent, start(() -> peers.ask(agent, new PeerRequest.Reach(endpoint), REACH_WITHIN))));
         return new Probe(start(() -> ask(endpoint, own)), asked);
     }
 
-    /** A witness proves only that the Swarm's interface works. Silence on another way, such as a bridge or a VPN, proves nothing. */
+    /** A witness proves only that the Swarm's interface works. Silence on another route, such as a bridge or a VPN, proves nothing. */
     private ManagerProbe.Outcome ask(Endpoint manager, @Nullable InetAddress own) {
-        ManagerProbe.Outcome outcome = ports.managers().ask(manager);
+        ManagerProbe.Outcome outcome = dependencies.managers().ask(manager);
         return outcome == ManagerProbe.Outcome.SILENT && unprovenRoute(manager, own) != null
                 ? ManagerProbe.Outcome.HIDDEN
                 : outcome;
     }
 
     /**
-     * Learns what is normal while there is a leader: the other addresses of the managers' agents, and the managers that answer over another interface than the Swarm's.
+     * While there is a leader, learns the other addresses of the managers' agents, and which managers answer over a non-Swarm interface.
      */
-    void learn(@Nullable SwarmSnapshot seen) {
-        if (seen == null
-                || seen.state() != SwarmState.HAS_LEADER
-                || (learnedNanos != null && seen.observedNanos() - learnedNanos < LEARN_EVERY.toNanos())) {
+    void learn(@Nullable SwarmSnapshot snapshot) {
+        if (snapshot == null
+                || snapshot.state() != SwarmState.HAS_LEADER
+                || (learnedNanos != null && snapshot.observedNanos() - learnedNanos < LEARN_EVERY.toNanos())) {
             return;
         }
-        learnedNanos = seen.observedNanos();
-        executor.execute(() -> ports.statuses().ask(seen.managers()));
-        for (Manager manager : seen.reachedManagers()) {
+        learnedNanos = snapshot.observedNanos();
+        executor.execute(() -> dependencies.statuses().ask(snapshot.managers()));
+        for (Manager manager : snapshot.reachedManagers()) {
             Endpoint endpoint = manager.endpoint();
             Route route =
-                    endpoint == null ? null : unprovenRoute(endpoint, AdvertiseAddress.literal(seen.nodeAddress()));
-            if (route != null && ports.managers().answers(route.manager())) {
-                usualRoutes.add(route);
+                    endpoint == null ? null : unprovenRoute(endpoint, AdvertiseAddress.literal(snapshot.nodeAddress()));
+            if (route != null && dependencies.managers().answers(route.manager())) {
+                workingRoutes.add(route);
             }
         }
     }
@@ -180,14 +180,14 @@ final class EvidenceGatherer {
     /** {@return the route to a manager if it leaves the Swarm's interface and has never worked; otherwise null} */
     private @Nullable Route unprovenRoute(Endpoint manager, @Nullable InetAddress own) {
         InetAddress address = AdvertiseAddress.literal(manager.host());
-        if (own == null || address == null || !ports.addresses().isDiverted(address, own)) {
+        if (own == null || address == null || !dependencies.addresses().lacksRouteVia(address, own)) {
             return null;
         }
-        Route route = new Route(manager, ports.addresses().towards(address));
-        return usualRoutes.contains(route) ? null : route;
+        Route route = new Route(manager, dependencies.addresses().sourceFor(address));
+        return workingRoutes.contains(route) ? null : route;
     }
 
-    private void take(Endpoint endpoint, Probe probe, long started) {
+    private void recordResult(Endpoint endpoint, Probe probe, long started) {
         ManagerProbe.Outcome direct = await(probe.direct());
         if (direct == ManagerProbe.Outcome.HIDDEN) {
             hidden.put(endpoint, started);
@@ -214,14 +214,14 @@ final class EvidenceGatherer {
     private void answered(Endpoint endpoint, long now, String reporter) {
         hidden.remove(endpoint);
         Long silent = silentSince.remove(endpoint);
-        Long back = silent != null && now - silent >= AWAY.toNanos()
+        Long back = silent != null && now - silent >= MIN_OUTAGE.toNanos()
                 ? Long.valueOf(now)
                 : sightings.getOrDefault(endpoint, Evidence.Sighting.NEVER).backNanos();
         sightings.put(endpoint, new Evidence.Sighting(true, now, back, reporter));
     }
 
-    private <T> CompletableFuture<T> start(Supplier<T> question) {
-        return CompletableFuture.supplyAsync(question, executor);
+    private <T> CompletableFuture<T> start(Supplier<T> task) {
+        return CompletableFuture.supplyAsync(task, executor);
     }
 
     private static <T> @Nullable T await(CompletableFuture<T> answer) {

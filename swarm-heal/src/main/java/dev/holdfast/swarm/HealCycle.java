@@ -68,19 +68,19 @@ final class HealCycle {
      *
      * @param config the configuration of this round
      * @param masterSinceNanos null if this host is neither MASTER nor was asked to heal by one
-     * @param configLasts whether the configuration, with an operator's policy, is still this one; asked right before a
+     * @param configLasts whether the configuration, including an operator's policy, is unchanged; asked right before a
      *     call
-     * @param lasts whether all of this still holds; asked right before a force
+     * @param lasts whether the configuration and the MASTER term are unchanged; asked right before a force
      */
     record Authority(
             SwarmConfig config, @Nullable Long masterSinceNanos, BooleanSupplier configLasts, BooleanSupplier lasts) {}
 
-    private final HealDependencies ports;
+    private final HealDependencies dependencies;
     private final HealClock clock;
     private final StateFolder folder;
     private final Executor executor;
     /** Updates the status before the slow force call. */
-    private final Runnable acting;
+    private final Runnable beforeForce;
 
     private final HealRecorder recorder;
     private final EngineWatcher engine;
@@ -90,63 +90,63 @@ final class HealCycle {
     private final Proposer proposer;
     private final ServiceWatcher services;
     private final BrokenNodeWatcher diagnoses;
-    private final OverlayNetworkRecovery revival;
+    private final OverlayNetworkRecovery overlayRecovery;
     private final Journal journal;
     private final CureRunner cures;
     private Outage outage;
-    /** What stopped the last force right before the call, and when another one may be tried. */
-    private @Nullable Plan stopped;
+    /** Why the last force was cancelled right before the call; null if it was not. */
+    private @Nullable Plan cancelReason;
 
     private long retryNanos;
 
     HealCycle(
-            HealDependencies ports,
+            HealDependencies dependencies,
             Journal journal,
             HealRecorder recorder,
             EngineWatcher engine,
             PeerCoordinator peers,
             PromiseStore promises,
             Executor executor,
-            Runnable acting) {
-        this.ports = ports;
-        this.clock = ports.clock();
+            Runnable beforeForce) {
+        this.dependencies = dependencies;
+        this.clock = dependencies.clock();
         this.folder = journal.folder();
         this.executor = executor;
-        this.acting = acting;
+        this.beforeForce = beforeForce;
         this.recorder = recorder;
         this.engine = engine;
-        this.evidence = new EvidenceGatherer(ports, executor);
+        this.evidence = new EvidenceGatherer(dependencies, executor);
         this.peers = peers;
         this.promises = promises;
-        this.proposer = new Proposer(ports.peers(), promises, clock, ports.random(), executor);
-        this.services = new ServiceWatcher(ports.services(), ports.peers(), ports.managers(), folder, clock, executor);
-        this.diagnoses = new BrokenNodeWatcher(ports, engine, folder, executor);
-        this.revival = new OverlayNetworkRecovery(ports, engine, folder, journal);
+        this.proposer = new Proposer(dependencies.peers(), promises, clock, dependencies.random(), executor);
+        this.services = new ServiceWatcher(dependencies.services(), dependencies.peers(), dependencies.managers(), folder, clock, executor);
+        this.diagnoses = new BrokenNodeWatcher(dependencies, engine, folder, executor);
+        this.overlayRecovery = new OverlayNetworkRecovery(dependencies, engine, folder, journal);
         this.journal = journal;
-        this.cures = new CureRunner(ports, services, journal);
+        this.cures = new CureRunner(dependencies, services, journal);
         this.outage = Outage.unknown(clock.nanos(), 0);
     }
 
     /** Runs one round; {@return the resulting plan} */
-    Plan run(Authority mine) {
-        if (!mine.config().enabled()) {
+    Plan run(Authority authority) {
+        if (!authority.config().enabled()) {
             engine.forget();
-            return Conditions.decide(situation(mine));
+            return Conditions.decide(situation(authority));
         }
-        load(mine.config());
-        SwarmSnapshot seen = poll(mine);
-        revival.finish();
-        ask(mine);
-        Plan plan = Conditions.decide(situation(mine));
+        load(authority.config());
+        SwarmSnapshot snapshot = poll(authority);
+        overlayRecovery.finish();
+        probeIfLeaderless(authority);
+        Plan plan = Conditions.decide(situation(authority));
         if (plan instanceof Plan.Act act && !act.dryRun()) {
-            HealOutcome outcome = stopped != null && retryNanos - clock.nanos() > 0
-                    ? HealOutcome.refused(stopped)
-                    : force(mine, act, false);
-            plan = outcome.result() == null ? outcome.plan() : Conditions.decide(situation(mine));
+            HealOutcome outcome = cancelReason != null && retryNanos - clock.nanos() > 0
+                    ? HealOutcome.refused(cancelReason)
+                    : force(authority, act, false);
+            plan = outcome.result() == null ? outcome.plan() : Conditions.decide(situation(authority));
         }
         proposer.release();
-        services.refreshRunningHere(seen.state());
-        cures.run(engine.snapshot(), mine.config().heal(), mine.configLasts());
+        services.refreshRunningHere(snapshot.state());
+        cures.run(engine.snapshot(), authority.config().heal(), authority.configLasts());
         return plan;
     }
 
@@ -156,29 +156,29 @@ final class HealCycle {
     private void load(SwarmConfig config) {
         if (recorder.loadOnce(config.heal().backoffMax())) {
             engine.load();
-            revival.resume();
+            overlayRecovery.resume();
         }
     }
 
-    private SwarmSnapshot poll(Authority mine) {
-        SwarmSnapshot seen = engine.poll();
-        recorder.finish(seen);
-        services.polled(seen);
-        diagnoses.polled(seen, mine.config().vips(), recorder.attempts());
+    private SwarmSnapshot poll(Authority authority) {
+        SwarmSnapshot snapshot = engine.poll();
+        recorder.finish(snapshot);
+        services.polled(snapshot);
+        diagnoses.polled(snapshot, authority.config().vips(), recorder.attempts());
 
-        return seen;
+        return snapshot;
     }
 
     /** Polls and probes for an operator, even if not MASTER. Several rounds tolerate a lost packet. */
-    Situation examine(Authority mine, int rounds) {
-        load(mine.config());
-        poll(mine);
+    Situation examine(Authority authority, int rounds) {
+        load(authority.config());
+        poll(authority);
         for (int i = 0; i < rounds && (i == 0 || clock.pause()); i++) {
-            gather(mine, false);
+            gather(authority, false);
         }
         // A leader may have been elected meanwhile.
-        poll(mine);
-        return situation(mine);
+        poll(authority);
+        return situation(authority);
     }
 
     // ---- ask the others
@@ -187,11 +187,11 @@ final class HealCycle {
      * Probes in every round without a leader, so that sightings cover the whole hold. It starts during the election, to
      * notice managers that return later because this host was cut off.
      */
-    private void ask(Authority mine) {
+    private void probeIfLeaderless(Authority authority) {
         evidence.learn(engine.snapshot());
-        SwarmState state = mine.masterSinceNanos() == null ? null : engine.state();
+        SwarmState state = authority.masterSinceNanos() == null ? null : engine.state();
         switch (state) {
-            case NO_LEADER -> gather(mine, mine.config().heal().mode() != HealMode.OBSERVE);
+            case NO_LEADER -> gather(authority, authority.config().heal().mode() != HealMode.OBSERVE);
             case ELECTING -> {
                 evidence.gather(engine.membership(), List.of(), null, peers.present());
                 peers.forget();
@@ -203,45 +203,45 @@ final class HealCycle {
         }
     }
 
-    /** @param asking whether the agent with the newer copy is asked to heal */
-    private void probe(Authority mine, boolean asking) {
-        HealConfig heal = mine.config().heal();
+    /** @param requestHeal whether to ask the agent with the newer copy to heal */
+    private void probe(Authority authority, boolean requestHeal) {
+        HealConfig heal = authority.config().heal();
         RaftMembership membership = engine.membership();
-        CompletableFuture<List<AgentReport>> open = CompletableFuture.supplyAsync(
-                        () -> ports.statuses().ask(membership.others()), executor)
+        CompletableFuture<List<AgentReport>> httpReports = CompletableFuture.supplyAsync(
+                        () -> dependencies.statuses().ask(membership.others()), executor)
                 .exceptionally(_ -> List.of());
-        SwarmSnapshot seen = engine.snapshot();
+        SwarmSnapshot snapshot = engine.snapshot();
         boolean wasCutOff = evidence.gather(
                 membership,
                 heal.mode() == HealMode.EAGER ? List.of() : heal.effectiveWitnesses(),
-                seen == null ? null : AdvertiseAddress.literal(seen.nodeAddress()),
+                snapshot == null ? null : AdvertiseAddress.literal(snapshot.nodeAddress()),
                 peers.present());
         if (wasCutOff) {
             // Another host may be forcing right now, with its port closed.
             engine.reconnected();
         }
-        peers.consult(heal, asking, open.join());
+        peers.consult(heal, requestHeal, httpReports.join());
     }
 
     /** Probes, and finds out which services still run. */
-    private void gather(Authority mine, boolean asking) {
-        probe(mine, asking);
-        SwarmSnapshot seen = engine.snapshot();
+    private void gather(Authority authority, boolean requestHeal) {
+        probe(authority, requestHeal);
+        SwarmSnapshot snapshot = engine.snapshot();
         long since = engine.waitingSince();
-        long hold = mine.config().heal().hold().toNanos();
-        outage = seen == null
+        long hold = authority.config().heal().hold().toNanos();
+        outage = snapshot == null
                 ? Outage.unknown(since, 0)
-                : services.outage(seen, peers.services(), expectedBack(engine.leaderlessSince()), since, hold);
+                : services.outage(snapshot, peers.services(), expectedBack(engine.leaderlessSince()), since, hold);
     }
 
     /** {@return the managers whose agents announced a temporary absence: the reason by node id} */
     private Map<String, String> expectedBack(long lostNanos) {
-        Map<String, String> agents = ports.peers().expectedBack(lostNanos);
+        Map<String, String> agents = dependencies.peers().expectedBack(lostNanos);
         Map<String, String> expected = new HashMap<>();
         for (Manager manager : engine.membership().others()) {
-            Endpoint there = manager.endpoint();
-            String why = there == null ? null : agents.get(ports.peers().beside(there));
-            why = why != null ? why : ports.statuses().expectedBack(manager, lostNanos);
+            Endpoint endpoint = manager.endpoint();
+            String why = endpoint == null ? null : agents.get(dependencies.peers().agentAt(endpoint));
+            why = why != null ? why : dependencies.statuses().expectedBack(manager, lostNanos);
             if (why != null) {
                 expected.put(manager.id(), why);
             }
@@ -250,16 +250,16 @@ final class HealCycle {
     }
 
     /** {@return all that is known, for the conditions} */
-    Situation situation(Authority mine) {
-        SwarmConfig config = mine.config();
-        SwarmSnapshot seen = engine.snapshot();
+    Situation situation(Authority authority) {
+        SwarmConfig config = authority.config();
+        SwarmSnapshot snapshot = engine.snapshot();
         Set<InetAddress> local =
-                engine.state() == SwarmState.NO_LEADER ? ports.addresses().current() : Set.of();
+                engine.state() == SwarmState.NO_LEADER ? dependencies.addresses().current() : Set.of();
         return new Situation(
                 config.enabled(),
                 config.heal(),
-                mine.masterSinceNanos(),
-                seen,
+                authority.masterSinceNanos(),
+                snapshot,
                 diagnoses.latest(),
                 engine.stateSince(),
                 engine.graceUntil(config.heal().bootGrace()),
@@ -269,7 +269,7 @@ final class HealCycle {
                 peers.latest(),
                 outage,
                 AdvertiseAddress.choose(
-                        config.advertiseAddress(), seen == null ? "" : seen.nodeAddress(), local, config.vips()),
+                        config.advertiseAddress(), snapshot == null ? "" : snapshot.nodeAddress(), local, config.vips()),
                 recorder.attempts(),
                 clock.nanos());
     }
@@ -279,20 +279,20 @@ final class HealCycle {
     /**
      * Forces a new cluster.
      *
-     * @param ordered whether an operator's order replaces the precautions and the others' promises
+     * @param ordered whether an operator's order replaces the overridable conditions and the other agents' promises
      */
-    HealOutcome force(Authority mine, Plan.Act decided, boolean ordered) {
-        SwarmSnapshot seen = engine.snapshot();
-        if (!recorder.isLoaded() || seen == null) {
+    HealOutcome force(Authority authority, Plan.Act decided, boolean ordered) {
+        SwarmSnapshot snapshot = engine.snapshot();
+        if (!recorder.isLoaded() || snapshot == null) {
             return HealOutcome.refused(new Plan.Refuse(Reason.STATE_NOT_SAVED, "the journal cannot be read"));
         }
-        boolean promised = mine.config().heal().mode() == HealMode.QUORUM && !ordered;
-        Plan denied = promised ? proposer.ask(peers.view(seen.nodeId()), engine.membership()) : null;
+        boolean needsPromises = authority.config().heal().mode() == HealMode.QUORUM && !ordered;
+        Plan denied = needsPromises ? proposer.ask(peers.view(snapshot.nodeId()), engine.membership()) : null;
         if (denied != null) {
             return HealOutcome.refused(denied);
         }
         // Write first: a slow disk must not delay the call after the final poll.
-        KnownManagers before = engine.managersBefore(seen);
+        KnownManagers before = engine.managersBefore(snapshot);
         String id = UUID.randomUUID().toString();
         try {
             folder.save(KnownManagers.FILE_BEFORE_HEAL, before.content(clock.now()));
@@ -303,68 +303,68 @@ final class HealCycle {
             return HealOutcome.refused(new Plan.Refuse(Reason.STATE_NOT_SAVED, e.toString()));
         }
         PromiseStore.Called lastCall = promises.called();
-        Runnable notStopped = () -> {};
+        Runnable undoStoppedTasks = () -> {};
         try {
             engine.poll();
-            notStopped = services.beforeStoppingAll();
-            stopped = finalPoll(mine, seen.nodeId(), ordered ? Conditions::order : Conditions::decide, promised);
+            undoStoppedTasks = services.beforeStoppingAll();
+            cancelReason = finalPoll(authority, snapshot.nodeId(), ordered ? Conditions::order : Conditions::decide, needsPromises);
         } catch (CancellationException e) {
-            stopped = new Plan.Refuse(Reason.MASTERSHIP_LOST, "the agent stops");
+            cancelReason = new Plan.Refuse(Reason.MASTERSHIP_LOST, "the agent stops");
         }
-        if (stopped != null) {
-            // An interrupted thread can't write files, and the attempt would count.
+        if (cancelReason != null) {
+            // Clear the flag: an interrupted thread can't record the cancellation, so the attempt would count.
             boolean interrupted = Thread.interrupted();
             retryNanos = clock.nanos() + RETRY.toNanos();
             promises.takeBack(lastCall);
-            notStopped.run();
-            journal.cancelled(id, stopped.explanation());
+            undoStoppedTasks.run();
+            journal.cancelled(id, cancelReason.explanation());
             if (interrupted) {
                 Thread.currentThread().interrupt();
                 throw new CancellationException("the agent stopped before a force");
             }
-            return HealOutcome.refused(stopped);
+            return HealOutcome.refused(cancelReason);
         }
         // Only log it: the journal already has the attempt.
-        recorder.decided(decided, seen.state(), false);
-        acting.run();
+        recorder.decided(decided, snapshot.state(), false);
+        beforeForce.run();
         InetAddress address = InetAddress.ofLiteral(decided.subject());
         return call(
-                mine,
+                authority,
                 decided,
                 id,
-                new SwarmGateway.ForceRequest(address, engine.raftPort(seen.nodeId()), engine.dataPathPort()));
+                new SwarmGateway.ForceRequest(address, engine.raftPort(snapshot.nodeId()), engine.dataPathPort()));
     }
 
     /** Polls until a result is fresh enough; {@return null if the engine may be called now} */
     private @Nullable Plan finalPoll(
-            Authority mine, String nodeId, Function<Situation, Plan> decide, boolean promised) {
+            Authority authority, String nodeId, Function<Situation, Plan> decide, boolean needsPromises) {
         for (int i = 0; i < FINAL_POLL_TRIES; i++) {
             // A slow engine alone can use up the time, so later tries poll it first.
             // An election after that needs other managers, which the probes find.
-            SwarmSnapshot seen = i == 0 ? null : poll(mine);
-            long started = seen == null ? clock.nanos() : seen.observedNanos();
+            SwarmSnapshot snapshot = i == 0 ? null : poll(authority);
+            long started = snapshot == null ? clock.nanos() : snapshot.observedNanos();
             Instant startedAt = clock.wall(started);
-            if (seen == null) {
-                gather(mine, false);
-                seen = poll(mine);
+            if (snapshot == null) {
+                gather(authority, false);
+                snapshot = poll(authority);
             } else {
-                probe(mine, false);
+                probe(authority, false);
             }
-            Plan again = decide.apply(situation(mine));
+            Plan again = decide.apply(situation(authority));
             if (!(again instanceof Plan.Act)) {
                 return again;
             }
-            if (!seen.nodeId().equals(nodeId)) {
+            if (!snapshot.nodeId().equals(nodeId)) {
                 return new Plan.Wait(Reason.FIRST_LOOK, "the node has just changed", clock.nanos());
             }
-            // Record the force, once. One without promises also gets an epoch, which marks its copy as newer.
+            // Record the force, once. A force without promises also gets an epoch, which marks its copy as newer.
             if (i == 0) {
-                Reason late = promised ? proposer.begin(nodeId) : promises.beginUnpromised(nodeId);
-                if (late != null) {
-                    return new Plan.Refuse(late, "right before the call");
+                Reason refusal = needsPromises ? proposer.begin(nodeId) : promises.beginUnpromised(nodeId);
+                if (refusal != null) {
+                    return new Plan.Refuse(refusal, "right before the call");
                 }
             }
-            if (!mine.lasts().getAsBoolean()) {
+            if (!authority.lasts().getAsBoolean()) {
                 return new Plan.Refuse(Reason.MASTERSHIP_LOST, "right before the call");
             }
             // Check both clocks: the monotonic one stops while the host is suspended.
@@ -376,11 +376,11 @@ final class HealCycle {
         return new Plan.Refuse(Reason.STALE_EVIDENCE, "this host is too slow to act on what it has just seen");
     }
 
-    private HealOutcome call(Authority mine, Plan.Act decided, String id, SwarmGateway.ForceRequest request) {
+    private HealOutcome call(Authority authority, Plan.Act decided, String id, SwarmGateway.ForceRequest request) {
         String answer;
         boolean accepted = false;
         try {
-            ApiReply<String> reply = ports.gateway().forceNewCluster(request);
+            ApiReply<String> reply = dependencies.gateway().forceNewCluster(request);
             accepted = reply instanceof ApiReply.Ok<String>;
             answer = reply.text();
         } catch (RuntimeException e) {
@@ -388,17 +388,17 @@ final class HealCycle {
         }
         // The answer proves nothing: a force that succeeded can report an error. Only the state does.
         boolean leads = clock.await(engine::isLeaderNow, VERIFY_WITHIN);
-        boolean network = leads && revival.ensure(request, accepted, mine.configLasts());
-        // The call has changed the node, whatever it answered: the hold begins again.
-        engine.breakHere(clock.nanos());
-        SwarmSnapshot seen = engine.snapshot();
-        ForceResult result = seen == null || !seen.selfIsLeader()
+        boolean networkWorks = leads && overlayRecovery.ensure(request, accepted, authority.configLasts());
+        // The call has changed the node, whatever it answered: restart the hold time.
+        engine.restartStateTimer(clock.nanos());
+        SwarmSnapshot snapshot = engine.snapshot();
+        ForceResult result = snapshot == null || !snapshot.selfIsLeader()
                 ? ForceResult.FAILURE
-                : network ? ForceResult.SUCCESS : ForceResult.NETWORK_DEAD;
+                : networkWorks ? ForceResult.SUCCESS : ForceResult.NETWORK_DEAD;
         long pause = result == ForceResult.FAILURE
-                ? recorder.attempts().backoff(mine.config().heal(), ports.random())
+                ? recorder.attempts().backoff(authority.config().heal(), dependencies.random())
                 : 0;
-        String detail = answer + "; afterwards: " + (seen == null ? "unknown" : seen.state() + ", " + seen.detail());
+        String detail = answer + "; afterwards: " + (snapshot == null ? "unknown" : snapshot.state() + ", " + snapshot.detail());
         recorder.forced(id, result, pause, detail);
         evidence.expire();
         return new HealOutcome(decided, result, detail);

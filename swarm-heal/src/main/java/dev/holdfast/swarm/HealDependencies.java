@@ -25,7 +25,7 @@ import java.util.random.RandomGenerator;
  * @param random jitter
  * @param peers the other agents, over the channel
  * @param statuses the other agents, over plain HTTP
- * @param uptime for how long this host runs
+ * @param uptime the time since this host booted
  * @param commands runs a command from the configuration: the absolute path of a program and its arguments, for two
  *     minutes at most
  */

@@ -13,7 +13,7 @@ public interface HealListener {
     /** Called after each poll, before any decision. */
     default void polled(SwarmHealer.Poll poll) {}
 
-    /** The classification, or its fault, changed. Also called for the first one. */
+    /** The Swarm state or the connection fault changed. Also called after the first poll. */
     default void stateChanged(SwarmSnapshot snapshot) {}
 
     /** The decision changed its kind or reason. */

@@ -47,7 +47,7 @@ final class HealRecorder {
     /**
      * Loads the journal. Nothing is forced until this succeeds, because earlier attempts must count.
      *
-     * @return whether it has just worked for the first time
+     * @return true only for the call that loaded it
      */
     boolean loadOnce(Duration unknownPause) {
         if (loaded) {
@@ -144,9 +144,9 @@ final class HealRecorder {
     }
 
     /** Catches listener failures, so that they cannot interrupt healing. */
-    static void runSafely(Runnable message) {
+    static void runSafely(Runnable callback) {
         try {
-            message.run();
+            callback.run();
         } catch (RuntimeException e) {
             LOG.error("Swarm: a listener failed", e);
         }

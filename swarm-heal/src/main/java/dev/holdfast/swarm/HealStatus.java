@@ -26,12 +26,12 @@ import org.jspecify.annotations.Nullable;
  * @param state null before the first poll of the engine, and when healing is disabled
  * @param stateDetail the state as text, with the engine's own message
  * @param fault why the engine cannot be asked; null unless the state is {@link SwarmState#DOCKER_DOWN}
- * @param stateSince when the state began, as far as it was watched; null if {@code state} is
- * @param observedAt when the engine was last polled; null if {@code state} is
- * @param mode the policy in force
+ * @param stateSince since when every poll had this state; null if {@code state} is null
+ * @param observedAt when the engine was last polled; null if {@code state} is null
+ * @param mode the active policy
  * @param master whether this host is MASTER
  * @param plan the latest decision
- * @param waitingUntil when the decision can change at the earliest; null unless it is to wait
+ * @param waitingUntil when the decision can change at the earliest; null unless the plan is to wait
  * @param attempts force calls that count towards {@code max-attempts} now
  * @param forces force calls of this process by result; every result is present
  * @param refusals refusals of this process by reason; absent is zero
@@ -42,12 +42,12 @@ import org.jspecify.annotations.Nullable;
  * @param configuredMode the policy of the configuration
  * @param modeSince since when an operator overrides the policy; null if not overridden
  * @param stateVersion how new this node's copy of the cluster is
- * @param outage what the services have lost since there is no leader; null while there is one, and if not checked
+ * @param outage what the services have lost since there is no leader; null unless this host is MASTER and has no leader
  * @param services their health; null without a leader
- * @param cure what is done for services that run and are not reached from this host
- * @param cures how often each was done in this process; absent is never
+ * @param cure the plan for services that run but are unreachable from this host
+ * @param cures how often this process ran each action; absent is zero
  * @param diagnosis a known problem of this node and its fix, or null
- * @param conditions the conditions for a force and their results; empty while there is a leader
+ * @param conditions the conditions for a force and their results; empty unless this host is MASTER and has no leader
  * @param lastForce the latest force call, also of an earlier run; null if there is none on record
  * @param runningServices the ids of the services that have a container here; null on a manager with a leader, and if unknown
  */
@@ -89,7 +89,7 @@ public record HealStatus(
     public record LastForce(Instant at, @Nullable ForceResult result) {}
 
     /** {@return a copy with the current policy and MASTER state} A poll can take 20 s without a leader. */
-    HealStatus withLatest(HealMode now, HealMode configured, @Nullable Instant since, boolean masterNow) {
+    HealStatus withLatest(HealMode activeMode, HealMode configured, @Nullable Instant since, boolean masterNow) {
         boolean same = masterNow == master;
         Plan fresh = masterNow ? new Plan.Wait(Reason.FIRST_LOOK, "", 0) : new Plan.Nothing(Reason.NOT_MASTER, "");
         return new HealStatus(
@@ -98,7 +98,7 @@ public record HealStatus(
                 fault,
                 stateSince,
                 observedAt,
-                now,
+                activeMode,
                 masterNow,
                 same ? plan : fresh,
                 same ? waitingUntil : null,

@@ -33,13 +33,13 @@ final class OverlayNetworkRecovery {
     private static final Duration NETWORK_WITHIN = Duration.ofSeconds(25);
 
     /**
-     * The engine accepts a force only when its node is ready, and a working network opens its port at that moment. A
-     * needless revival costs little now: the force has just stopped this host's tasks anyway.
+     * The engine accepts a force only when its node is ready, and a working network opens its port at that moment. An unnecessary recovery costs
+     * little now: the force has just stopped this host's tasks anyway.
      */
     private static final Duration NETWORK_AFTER_ANSWER = Duration.ofSeconds(5);
 
     /** After this time a node that did not return is left to the operator. */
-    private static final Duration REVIVAL_WITHIN = Duration.ofMinutes(10);
+    private static final Duration RECOVERY_TIMEOUT = Duration.ofMinutes(10);
 
     /** The pause between two calls to a stopped node. */
     private static final Duration RETRY = Duration.ofSeconds(10);
@@ -50,26 +50,26 @@ final class OverlayNetworkRecovery {
     private record LogEnd(long index) {}
 
     /**
-     * A node that was stopped, until it leads again.
+     * A node that this class stopped and that does not lead again yet.
      *
-     * @param id of the line in the journal
-     * @param answer what the engine said to it
+     * @param id the id of the journal entry
+     * @param answer the engine's answer to the call
      * @param index the last raft index on disk; 0 if unknown
      */
-    private record Ended(String id, SwarmGateway.ForceRequest request, String answer, long index, long untilNanos) {}
+    private record StoppedNode(String id, SwarmGateway.ForceRequest request, String answer, long index, long untilNanos) {}
 
-    private final HealDependencies ports;
+    private final HealDependencies dependencies;
     private final HealClock clock;
     private final EngineWatcher engine;
     private final StateFolder folder;
     private final Journal journal;
-    private @Nullable Ended ended;
+    private @Nullable StoppedNode stoppedNode;
     private @Nullable Long retriedNanos;
 
-    OverlayNetworkRecovery(HealDependencies ports, EngineWatcher engine, StateFolder folder, Journal journal) {
+    OverlayNetworkRecovery(HealDependencies dependencies, EngineWatcher engine, StateFolder folder, Journal journal) {
         this.folder = folder;
-        this.ports = ports;
-        this.clock = ports.clock();
+        this.dependencies = dependencies;
+        this.clock = dependencies.clock();
         this.engine = engine;
         this.journal = journal;
     }
@@ -79,7 +79,7 @@ final class OverlayNetworkRecovery {
      *
      * @param accepted whether the engine answered the force with a success
      * @param mayAct whether the configuration is still the one of the force
-     * @return whether the network is there in the end
+     * @return whether the network works afterwards
      */
     boolean ensure(SwarmGateway.ForceRequest request, boolean accepted, BooleanSupplier mayAct) {
         // An interrupted check does not prove that the network is dead.
@@ -90,8 +90,8 @@ final class OverlayNetworkRecovery {
         if (!leadsAlone() || !mayAct.getAsBoolean()) {
             return accepted && isAlive(request, NETWORK_WITHIN);
         }
-        long index = ports.gateway().lastIndex();
-        folder.keep(FILE, new LogEnd(index));
+        long index = dependencies.gateway().lastIndex();
+        folder.trySave(FILE, new LogEnd(index));
         String id = journal.begin(new Plan.Act(
                 Action.REVIVE_NETWORK,
                 new Endpoint(request.advertiseAddress().getHostAddress(), request.port()).toString(),
@@ -101,40 +101,40 @@ final class OverlayNetworkRecovery {
         if (id == null) {
             return false;
         }
-        // The disk may have taken seconds.
+        // Check again: the writes may have taken seconds.
         if (!leadsAlone() || !mayAct.getAsBoolean()) {
             journal.end(id, Action.REVIVE_NETWORK, false, "cancelled right before the call");
             return accepted && isAlive(request, NETWORK_WITHIN);
         }
-        String answer = ports.gateway().reviveNetwork(request).text();
-        ended = new Ended(
-                id, request, answer, index, clock.nanos() + limit(index).toNanos());
-        boolean over = clock.await(
+        String answer = dependencies.gateway().reviveNetwork(request).text();
+        stoppedNode = new StoppedNode(
+                id, request, answer, index, clock.nanos() + recoveryTimeout(index).toNanos());
+        boolean finished = clock.await(
                 () -> {
                     engine.poll();
                     finish();
-                    return ended == null;
+                    return stoppedNode == null;
                 },
                 HealCycle.VERIFY_WITHIN);
-        return over && isAlive(request, NETWORK_WITHIN);
+        return finished && isAlive(request, NETWORK_WITHIN);
     }
 
-    /** Another manager may have joined since the force, and a second force would throw it out. */
+    /** Another manager may have joined since the force, and a second force would remove it. */
     private boolean leadsAlone() {
         return engine.isLeaderNow() && engine.managers().size() <= 1;
     }
 
     /** An agent that can't read the raft log would not notice that an operator made the node leave, so it gives up sooner. */
-    private static Duration limit(long index) {
-        return index > 0 ? REVIVAL_WITHIN : HealCycle.VERIFY_WITHIN;
+    private static Duration recoveryTimeout(long index) {
+        return index > 0 ? RECOVERY_TIMEOUT : HealCycle.VERIFY_WITHIN;
     }
 
     private boolean isAlive(SwarmGateway.ForceRequest request, Duration within) {
         Endpoint network = new Endpoint(request.advertiseAddress().getHostAddress(), ServiceWatcher.NETWORK_PORT);
-        return clock.await(() -> ports.managers().listensHere(network), within);
+        return clock.await(() -> dependencies.managers().listensHere(network), within);
     }
 
-    /** Continues a revival that an agent restart interrupted. */
+    /** Continues a recovery that an agent restart interrupted. */
     void resume() {
         Journal.Entry before;
         try {
@@ -147,15 +147,15 @@ final class OverlayNetworkRecovery {
         if (before == null || node == null || address == null) {
             return;
         }
-        long index = Objects.requireNonNullElse(folder.recall(FILE, LogEnd.class), new LogEnd(0))
+        long index = Objects.requireNonNullElse(folder.loadOrNull(FILE, LogEnd.class), new LogEnd(0))
                 .index();
-        if (before.age().compareTo(REVIVAL_WITHIN) < 0) {
-            ended = new Ended(
+        if (before.age().compareTo(RECOVERY_TIMEOUT) < 0) {
+            stoppedNode = new StoppedNode(
                     before.id(),
                     new SwarmGateway.ForceRequest(address, node.port(), engine.dataPathPortBefore()),
                     "the agent stopped meanwhile",
                     index,
-                    clock.nanos() + limit(index).toNanos());
+                    clock.nanos() + recoveryTimeout(index).toNanos());
         }
     }
 
@@ -164,23 +164,23 @@ final class OverlayNetworkRecovery {
      * observe: the agent stopped the node, and must not leave the host without one.
      */
     void finish() {
-        Ended node = ended;
-        SwarmSnapshot seen = engine.snapshot();
-        if (node == null || seen == null) {
+        StoppedNode node = stoppedNode;
+        SwarmSnapshot snapshot = engine.snapshot();
+        if (node == null || snapshot == null) {
             return;
         }
         String answer = node.answer();
         // If the data is gone, somebody made the node leave, and a force would make an empty Swarm.
-        boolean left = seen.state() == SwarmState.INACTIVE
+        boolean left = snapshot.state() == SwarmState.INACTIVE
                 && node.index() > 0
-                && ports.gateway().lastIndex() == 0;
-        boolean leads = seen.selfIsLeader();
+                && dependencies.gateway().lastIndex() == 0;
+        boolean leads = snapshot.selfIsLeader();
         boolean due = retriedNanos == null || clock.nanos() - retriedNanos >= RETRY.toNanos();
-        if (seen.state() == SwarmState.INACTIVE && !left && due) {
+        if (snapshot.state() == SwarmState.INACTIVE && !left && due) {
             if (!hasLeaderElsewhere()) {
                 journal.note("retry", "the node was stopped to revive its network; forcing again to start it");
                 if (engine.poll().state() == SwarmState.INACTIVE) {
-                    answer = ports.gateway().forceNewCluster(node.request()).text();
+                    answer = dependencies.gateway().forceNewCluster(node.request()).text();
                 }
                 leads = engine.isLeaderNow();
             }
@@ -189,11 +189,11 @@ final class OverlayNetworkRecovery {
         if (leads || left || node.untilNanos() - clock.nanos() <= 0) {
             journal.end(
                     node.id(), Action.REVIVE_NETWORK, leads, (leads ? "this node leads again; " : "failed; ") + answer);
-            ended = null;
+            stoppedNode = null;
         }
     }
 
-    /** Asks over the channel and over plain HTTP: a lie can only prevent a force. Leaders of other Swarms do not count. */
+    /** Asks over the channel and over plain HTTP: a forged report can only prevent a force. Leaders of other Swarms do not count. */
     private boolean hasLeaderElsewhere() {
         List<Manager> before;
         try {
@@ -206,8 +206,8 @@ final class OverlayNetworkRecovery {
         }
         List<String> ids = before.stream().map(Manager::id).toList();
         return Stream.concat(
-                        ports.peers().heardWithin(SwarmSnapshot.MAX_AGE, clock.nanos()).stream(),
-                        ports.statuses().ask(before).stream())
+                        dependencies.peers().heardWithin(SwarmSnapshot.MAX_AGE, clock.nanos()).stream(),
+                        dependencies.statuses().ask(before).stream())
                 .filter(report -> engine.isSameCluster(report) || ids.contains(report.nodeId()))
                 .anyMatch(report -> report.state() == SwarmState.HAS_LEADER);
     }

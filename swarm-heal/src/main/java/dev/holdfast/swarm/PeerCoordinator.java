@@ -26,21 +26,21 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Coordinates healing with the other agents: finds who sees a leader, and asks the agent with the newest copy to heal.
- * Healer thread only, except {@link #view}.
+ * Healer thread only, except {@link #view} and {@link #canLeaveHealingToOthers}.
  */
 final class PeerCoordinator {
 
     /** An agent heard within this time counts as present. Agents report each second. */
-    private static final Duration PRESENT = Duration.ofSeconds(5);
+    private static final Duration PRESENCE_WINDOW = Duration.ofSeconds(5);
 
     /** How long a promise to another agent blocks a force under policies that need no promises. */
-    private static final Duration HEEDED = Duration.ofSeconds(60);
+    private static final Duration PROMISE_BLOCKS_FOR = Duration.ofSeconds(60);
 
     private static final Duration HEAL_WITHIN = Duration.ofSeconds(2);
 
     private static final String START_DOCKER = "start Docker there; holdfast heal now gives its changes up";
 
-    private final HealDependencies ports;
+    private final HealDependencies dependencies;
     private final EngineWatcher engine;
     private final StateVersionTracker versions;
     private final PromiseStore promises;
@@ -48,8 +48,8 @@ final class PeerCoordinator {
     private PeerEvidence latest = PeerEvidence.NONE;
     private ReportedServices services = ReportedServices.NONE;
 
-    PeerCoordinator(HealDependencies ports, EngineWatcher engine, StateVersionTracker versions, PromiseStore promises) {
-        this.ports = ports;
+    PeerCoordinator(HealDependencies dependencies, EngineWatcher engine, StateVersionTracker versions, PromiseStore promises) {
+        this.dependencies = dependencies;
         this.engine = engine;
         this.versions = versions;
         this.promises = promises;
@@ -63,23 +63,22 @@ final class PeerCoordinator {
         return services;
     }
 
-    /** {@return the agents that are there, by name} */
+    /** {@return the names of the agents that are present} */
     List<String> present() {
-        return heardWithin(PRESENT).stream().map(AgentReport::agent).toList();
+        return heardWithin(PRESENCE_WINDOW).stream().map(AgentReport::agent).toList();
     }
 
     private List<AgentReport> heardWithin(Duration age) {
-        return ports.peers().heardWithin(age, ports.clock().nanos());
+        return dependencies.peers().heardWithin(age, dependencies.clock().nanos());
     }
 
-    /** {@return whether another agent may soon need to know what this one sees} */
+    /** {@return whether another agent has no leader, and so may soon need this agent's state} */
     boolean isAnyoneLeaderless() {
-        return heardWithin(PRESENT).stream().anyMatch(report -> report.state() == SwarmState.NO_LEADER);
+        return heardWithin(PRESENCE_WINDOW).stream().anyMatch(report -> report.state() == SwarmState.NO_LEADER);
     }
 
     /**
-     * {@return whether no MASTER without a leader has a copy as new as this one's} Such a MASTER would heal, and only
-     * one may heal.
+     * {@return whether this node's copy is newer than that of every MASTER without a leader} Otherwise that MASTER heals, and only one may.
      */
     boolean isNewerThanMasters() {
         return heardWithin(SwarmSnapshot.MAX_AGE).stream()
@@ -88,84 +87,84 @@ final class PeerCoordinator {
     }
 
     /**
-     * {@return whether the Swarm does not need this host as MASTER} Another agent sees a leader, or is MASTER and can heal. Asks over HTTP too, for two
-     * seconds at most; from any thread.
+     * {@return whether the Swarm does not need this host as MASTER} Another agent sees a leader, or is MASTER and can heal. Asks over HTTP too, for
+     * two seconds at most. May be called from any thread.
      *
-     * @param master whether this host is MASTER; two of them must not give way to each other
-     * @param observes whether this host would not heal either; then any MASTER is as good
+     * @param master whether this host is MASTER; two MASTERs must not both leave it to the other
+     * @param observes whether this host would not heal either; then any other MASTER is enough
      */
     boolean canLeaveHealingToOthers(boolean master, boolean observes) {
         SwarmHealer.Poll poll = engine.latest();
-        Predicate<AgentReport> copes = report -> report.clusterId().equals(versions.clusterId())
+        Predicate<AgentReport> canTakeOver = report -> report.clusterId().equals(versions.clusterId())
                 && (report.state() == SwarmState.HAS_LEADER
                         || (!master && (observes ? report.master() : report.mayHeal()) && report.runsWithoutLeader()));
-        return heardWithin(PRESENT).stream().anyMatch(copes)
+        return heardWithin(PRESENCE_WINDOW).stream().anyMatch(canTakeOver)
                 || (poll != null
-                        && ports.statuses().ask(poll.snapshot().managers()).stream()
-                                .anyMatch(copes));
+                        && dependencies.statuses().ask(poll.snapshot().managers()).stream()
+                                .anyMatch(canTakeOver));
     }
 
     /** Drops the reports of the other agents. */
     void forget() {
-        latest = new PeerEvidence(ports.peers().configured(), null, "", versions.stateVersion(), List.of(), Set.of());
+        latest = new PeerEvidence(dependencies.peers().configured(), null, "", versions.stateVersion(), List.of(), Set.of());
     }
 
     /** {@return the known manager that an agent claims to run on, if any} */
-    private Optional<Manager> besideManager(AgentReport report) {
+    private Optional<Manager> claimedManager(AgentReport report) {
         return engine.membership().others().stream()
                 .filter(manager -> manager.id().equals(report.nodeId()))
                 .findFirst();
     }
 
     /** {@return false if the agent claims to run on a manager but does not answer at its address} */
-    private boolean isWhereItSays(AgentReport report) {
-        Manager manager = besideManager(report).orElse(null);
-        Endpoint there = manager == null ? null : manager.endpoint();
-        return manager == null || (there != null && ports.peers().beside(there).equals(report.agent()));
+    private boolean isAtClaimedAddress(AgentReport report) {
+        Manager manager = claimedManager(report).orElse(null);
+        Endpoint endpoint = manager == null ? null : manager.endpoint();
+        return manager == null || (endpoint != null && dependencies.peers().agentAt(endpoint).equals(report.agent()));
     }
 
     /**
      * Collects the reports and asks the agent with the newer copy to heal.
      *
-     * @param asking false: only says whom it would ask
-     * @param open unauthenticated reports from plain HTTP
+     * @param requestHeal false: only finds that agent and does not ask it
+     * @param httpReports unauthenticated reports from plain HTTP
      */
-    void consult(HealConfig config, boolean asking, List<AgentReport> open) {
+    void consult(HealConfig config, boolean requestHeal, List<AgentReport> httpReports) {
         List<AgentReport> heard = heardWithin(SwarmSnapshot.MAX_AGE);
         // An HTTP report without an address did not come from the manager that it names.
         services = ReportedServices.of(
-                heard.stream().filter(this::isWhereItSays).toList(),
-                open.stream()
+                heard.stream().filter(this::isAtClaimedAddress).toList(),
+                httpReports.stream()
                         .filter(report -> !report.nodeAddress().isEmpty()
-                                || besideManager(report).isEmpty())
+                                || claimedManager(report).isEmpty())
                         .toList());
         // If an agent's HTTP and channel reports differ, both count.
-        List<AgentReport> reports = Stream.concat(heard.stream(), open.stream())
+        List<AgentReport> reports = Stream.concat(heard.stream(), httpReports.stream())
                 .distinct()
                 .filter(engine::isSameCluster)
                 .toList();
         boolean leaderless = reports.stream().noneMatch(report -> report.state() == SwarmState.HAS_LEADER);
-        PeerEvidence.Better better = config.mode() == HealMode.EAGER
+        PeerEvidence.BetterCandidate better = config.mode() == HealMode.EAGER
                 ? null
-                : Optional.ofNullable(better(config, asking && leaderless))
+                : Optional.ofNullable(bestCandidate(config, requestHeal && leaderless))
                         .or(() -> stoppedWithNewerCopy(reports))
                         .orElse(null);
         latest = new PeerEvidence(
-                ports.peers().configured(),
+                dependencies.peers().configured(),
                 better,
-                promises.promisedTo(HEEDED),
+                promises.promisedTo(PROMISE_BLOCKS_FOR),
                 versions.stateVersion(),
                 reports,
                 services.heard());
     }
 
     /** {@return the agent with the newest copy, null if nobody's is newer than this node's} This node wins a tie. */
-    private PeerEvidence.@Nullable Better better(HealConfig config, boolean asking) {
-        long now = ports.clock().nanos();
+    private PeerEvidence.@Nullable BetterCandidate bestCandidate(HealConfig config, boolean requestHeal) {
+        long now = dependencies.clock().nanos();
         // An agent that is silent for the hold time counts as gone.
-        long gone = Math.max(SwarmSnapshot.MAX_AGE.toNanos(), config.hold().toNanos());
-        Peers.Heard best = ports.peers().heard().stream()
-                .filter(heard -> now - heard.atNanos() <= gone && engine.isSameCluster(heard.report()))
+        long goneAfterNanos = Math.max(SwarmSnapshot.MAX_AGE.toNanos(), config.hold().toNanos());
+        Peers.Heard best = dependencies.peers().heard().stream()
+                .filter(heard -> now - heard.atNanos() <= goneAfterNanos && engine.isSameCluster(heard.report()))
                 .filter(heard -> isNewer(heard.report(), versions.stateVersion()))
                 .max(Comparator.comparing((Peers.Heard heard) -> heard.report().lineage())
                         .thenComparing(heard -> heard.report().agent()))
@@ -176,29 +175,29 @@ final class PeerCoordinator {
         AgentReport report = best.report();
         long age = now - best.atNanos();
         if (age > SwarmSnapshot.MAX_AGE.toNanos()) {
-            return new PeerEvidence.Better(
+            return new PeerEvidence.BetterCandidate(
                     report.agent(), "it was last heard " + age / 1_000_000_000L + " s ago", null);
         }
         if (report.state() != SwarmState.NO_LEADER) {
-            return new PeerEvidence.Better(
+            return new PeerEvidence.BetterCandidate(
                     report.agent(),
                     report.state() == SwarmState.DOCKER_DOWN ? START_DOCKER : "its engine is " + report.state(),
                     null);
         }
-        return asking ? ask(report.agent()) : new PeerEvidence.Better(report.agent(), "not asked", null);
+        return requestHeal ? ask(report.agent()) : new PeerEvidence.BetterCandidate(report.agent(), "not asked", null);
     }
 
-    /** Finds a manager that went on without this one, and whose engine has stopped since. A force here would lose its changes. */
-    private Optional<PeerEvidence.Better> stoppedWithNewerCopy(List<AgentReport> reports) {
+    /** Finds a manager that kept working without this node, and whose engine has stopped since. A force here would lose its changes. */
+    private Optional<PeerEvidence.BetterCandidate> stoppedWithNewerCopy(List<AgentReport> reports) {
         StateVersion own = versions.stateVersion();
         return reports.stream()
                 .filter(report -> report.state() == SwarmState.DOCKER_DOWN)
                 // Without the channel, a manager does not learn the epoch of another one's force.
                 .filter(report -> report.lineage().epoch() >= own.epoch()
                         && report.lineage().index() > own.index())
-                .filter(report -> !engine.mayHaveCopyOf(report))
+                .filter(report -> !engine.mayBeAsNewAs(report))
                 .findFirst()
-                .map(report -> new PeerEvidence.Better(report.agent(), START_DOCKER, null));
+                .map(report -> new PeerEvidence.BetterCandidate(report.agent(), START_DOCKER, null));
     }
 
     /**
@@ -210,18 +209,18 @@ final class PeerCoordinator {
                 || (report.runsWithoutLeader() && report.lineage().compareTo(own) > 0);
     }
 
-    private PeerEvidence.Better ask(String agent) {
-        PeerReply reply = ports.peers().ask(agent, new PeerRequest.Heal(), HEAL_WITHIN);
+    private PeerEvidence.BetterCandidate ask(String agent) {
+        PeerReply reply = dependencies.peers().ask(agent, new PeerRequest.Heal(), HEAL_WITHIN);
         return reply instanceof PeerReply.Done(String detail)
-                ? new PeerEvidence.Better(agent, detail, ports.clock().nanos())
-                : new PeerEvidence.Better(agent, reply.objection(), null);
+                ? new PeerEvidence.BetterCandidate(agent, detail, dependencies.clock().nanos())
+                : new PeerEvidence.BetterCandidate(agent, reply.objection(), null);
     }
 
     /** {@return what this agent sees, as the rules for promises need it; may be called from any thread} */
     LocalSwarmView view(String nodeId) {
         SwarmHealer.Poll poll = engine.latest();
-        SwarmSnapshot seen = poll == null ? null : poll.snapshot();
-        SwarmState state = seen == null || seen.isStale(ports.clock().nanos()) ? null : seen.state();
+        SwarmSnapshot snapshot = poll == null ? null : poll.snapshot();
+        SwarmState state = snapshot == null || snapshot.isStale(dependencies.clock().nanos()) ? null : snapshot.state();
         return new LocalSwarmView(state, nodeId, versions.clusterId(), versions.stateVersion());
     }
 }

@@ -15,7 +15,7 @@ import java.time.Duration;
 import java.util.Objects;
 
 /**
- * How new this node's copy of the cluster is. Kept in {@value #FILE}.
+ * Tracks how new this node's copy of the cluster state is. Saved in {@value #FILE}.
  *
  * <p>The epoch advances in two cases only. Either this node leads after its own force. Or it is a raft member under a
  * leader whose agent, reached at the leader's address, reported that epoch before the poll. An epoch that is too low
@@ -44,7 +44,7 @@ final class StateVersionTracker {
         this.promises = promises;
         this.savedNanos = nowNanos;
         // An unreadable file counts as the oldest version.
-        this.copy = Objects.requireNonNullElse(store.recall(FILE, Copy.class), Copy.NONE);
+        this.copy = Objects.requireNonNullElse(store.loadOrNull(FILE, Copy.class), Copy.NONE);
         this.saved = copy;
     }
 
@@ -52,7 +52,7 @@ final class StateVersionTracker {
         return copy.lineage();
     }
 
-    /** {@return the node that has it, or had it last; empty if there is none} */
+    /** {@return the id of the node that has this copy, or had it last; empty if there is none} */
     String nodeId() {
         return copy.nodeId();
     }
@@ -66,58 +66,58 @@ final class StateVersionTracker {
      *
      * @param startedNanos when the poll began; later reports are ignored
      */
-    void polled(SwarmSnapshot seen, long startedNanos, Peers peers) {
+    void polled(SwarmSnapshot snapshot, long startedNanos, Peers peers) {
         Copy before = copy;
-        Copy now = switch (seen.state()) {
+        Copy updated = switch (snapshot.state()) {
             // The raft data of such a node is gone, or will be.
-            case WORKER -> new Copy(seen.nodeId(), before.clusterId(), StateVersion.NONE);
+            case WORKER -> new Copy(snapshot.nodeId(), before.clusterId(), StateVersion.NONE);
             case INACTIVE -> Copy.NONE;
-            case HAS_LEADER -> withLeader(seen, startedNanos, peers);
+            case HAS_LEADER -> withLeader(snapshot, startedNanos, peers);
             default ->
-                seen.nodeId().isEmpty() || seen.nodeId().equals(before.nodeId())
+                snapshot.nodeId().isEmpty() || snapshot.nodeId().equals(before.nodeId())
                         ? before
-                        : new Copy(seen.nodeId(), "", StateVersion.NONE);
+                        : new Copy(snapshot.nodeId(), "", StateVersion.NONE);
         };
-        copy = now;
-        if (now.lineage().epoch() > 0) {
-            promises.learned(now.clusterId(), now.lineage().epoch());
+        copy = updated;
+        if (updated.lineage().epoch() > 0) {
+            promises.learned(updated.clusterId(), updated.lineage().epoch());
         }
-        boolean urgent = now.lineage().epoch() != saved.lineage().epoch()
-                || !now.nodeId().equals(saved.nodeId())
-                || seen.state() != SwarmState.HAS_LEADER
-                || seen.observedNanos() - savedNanos >= SAVE_EVERY.toNanos();
-        if (urgent && !now.equals(saved) && store.keep(FILE, now)) {
-            saved = now;
-            savedNanos = seen.observedNanos();
+        boolean saveDue = updated.lineage().epoch() != saved.lineage().epoch()
+                || !updated.nodeId().equals(saved.nodeId())
+                || snapshot.state() != SwarmState.HAS_LEADER
+                || snapshot.observedNanos() - savedNanos >= SAVE_EVERY.toNanos();
+        if (saveDue && !updated.equals(saved) && store.trySave(FILE, updated)) {
+            saved = updated;
+            savedNanos = snapshot.observedNanos();
         }
     }
 
-    private Copy withLeader(SwarmSnapshot seen, long startedNanos, Peers peers) {
+    private Copy withLeader(SwarmSnapshot snapshot, long startedNanos, Peers peers) {
         String cluster =
-                seen.cluster() == null ? copy.clusterId() : seen.cluster().id();
+                snapshot.cluster() == null ? copy.clusterId() : snapshot.cluster().id();
         boolean same =
-                seen.nodeId().equals(copy.nodeId()) && (copy.clusterId().isEmpty() || cluster.equals(copy.clusterId()));
+                snapshot.nodeId().equals(copy.nodeId()) && (copy.clusterId().isEmpty() || cluster.equals(copy.clusterId()));
         StateVersion known = same ? copy.lineage() : StateVersion.NONE;
-        long epoch = Math.max(known.epoch(), epoch(seen, cluster, startedNanos, peers));
+        long epoch = Math.max(known.epoch(), epoch(snapshot, cluster, startedNanos, peers));
         return new Copy(
-                seen.nodeId(),
+                snapshot.nodeId(),
                 cluster,
-                new StateVersion(epoch, epoch > known.epoch() ? seen.index() : Math.max(known.index(), seen.index())));
+                new StateVersion(epoch, epoch > known.epoch() ? snapshot.index() : Math.max(known.index(), snapshot.index())));
     }
 
-    private long epoch(SwarmSnapshot seen, String cluster, long startedNanos, Peers peers) {
-        if (seen.selfIsLeader()) {
+    private long epoch(SwarmSnapshot snapshot, String cluster, long startedNanos, Peers peers) {
+        if (snapshot.selfIsLeader()) {
             PromiseStore.Called called = promises.called();
-            return called.nodeId().equals(seen.nodeId()) ? called.epoch() : 0;
+            return called.nodeId().equals(snapshot.nodeId()) ? called.epoch() : 0;
         }
-        Manager leader = seen.leader().orElse(null);
+        Manager leader = snapshot.leader().orElse(null);
         boolean member =
-                seen.self().map(SwarmNode::manager).filter(Manager::isReached).isPresent();
-        Endpoint there = leader == null ? null : leader.endpoint();
-        if (leader == null || there == null || !member) {
+                snapshot.self().map(SwarmNode::manager).filter(Manager::isReached).isPresent();
+        Endpoint leaderEndpoint = leader == null ? null : leader.endpoint();
+        if (leader == null || leaderEndpoint == null || !member) {
             return 0;
         }
-        String agent = peers.beside(there);
+        String agent = peers.agentAt(leaderEndpoint);
         return peers.heard().stream()
                 .filter(h -> h.atNanos() - startedNanos <= 0)
                 .map(Peers.Heard::report)

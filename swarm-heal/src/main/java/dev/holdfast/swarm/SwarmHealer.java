@@ -54,20 +54,20 @@ public final class SwarmHealer implements AutoCloseable {
     /** Poll interval while MASTER. */
     public static final Duration MASTER_POLL = Duration.ofSeconds(2);
 
-    /** Poll interval otherwise, only for the status. Less than {@link SwarmSnapshot#MAX_AGE}. */
+    /** Poll interval otherwise. Less than {@link SwarmSnapshot#MAX_AGE}. */
     public static final Duration IDLE_POLL = Duration.ofSeconds(10);
 
     /** How long another agent's request to heal is valid. It is renewed in each round. */
-    private static final Duration MANDATE = Duration.ofSeconds(15);
+    private static final Duration HEAL_REQUEST_VALIDITY = Duration.ofSeconds(15);
 
     private static final int ORDER_ROUNDS = 3;
-    /** The parts of the healer log under its name. */
+    /** Shared by the classes of this package. */
     static final Logger LOG = LoggerFactory.getLogger(SwarmHealer.class);
 
     /**
      * The latest poll of the engine.
      *
-     * @param stateSinceNanos since when every poll had its state, without a break, on the healer's clock
+     * @param stateSinceNanos since when every poll has had this state, without a gap, on the healer's clock
      * @param everInSwarm whether the engine was ever seen in a Swarm, also before a restart
      */
     public record Poll(SwarmSnapshot snapshot, long stateSinceNanos, boolean everInSwarm) {}
@@ -76,7 +76,7 @@ public final class SwarmHealer implements AutoCloseable {
     private record MasterTerm(long number, long sinceNanos) {}
 
     /** Another agent's request that this host should act as if it were MASTER. */
-    private record Mandate(MasterTerm term, long untilNanos) {}
+    private record HealRequest(MasterTerm term, long untilNanos) {}
 
     /**
      * The active settings.
@@ -96,7 +96,7 @@ public final class SwarmHealer implements AutoCloseable {
         }
     }
 
-    private final HealDependencies ports;
+    private final HealDependencies dependencies;
     private final HealClock clock;
     private final ExecutorService probes;
     private final Journal journal;
@@ -109,46 +109,45 @@ public final class SwarmHealer implements AutoCloseable {
     private final Maintenance maintenance;
     private final Semaphore wake = new Semaphore(0);
 
-    private final Queue<Runnable> orders = new ConcurrentLinkedQueue<>();
+    private final Queue<Runnable> commands = new ConcurrentLinkedQueue<>();
 
     private volatile Settings settings;
-    private volatile boolean closely;
+    private volatile boolean fastPolling;
     private volatile @Nullable MasterTerm term;
-    private volatile @Nullable Mandate mandate;
-    private long terms;
+    private volatile @Nullable HealRequest healRequest;
+    private long termCounter;
     private volatile boolean closed;
     private volatile HealStatus status;
     private volatile @Nullable Thread thread;
 
     /**
-     * A healer that does nothing until {@link #start()}.
-     *
+     * Creates a healer. It does nothing until {@link #start()}.
      *
      * @param maintenance called after each poll
      * @param probes runs blocking probes in parallel; the healer shuts it down
      */
     public SwarmHealer(
             SwarmConfig config,
-            HealDependencies ports,
+            HealDependencies dependencies,
             Journal journal,
             HealListener listener,
             Maintenance maintenance,
             ExecutorService probes) {
         this.settings = new Settings(config, null, null);
-        this.ports = ports;
-        this.clock = ports.clock();
+        this.dependencies = dependencies;
+        this.clock = dependencies.clock();
         this.probes = probes;
         this.journal = journal;
         StateFolder folder = journal.folder();
         this.recorder = new HealRecorder(journal, clock, listener);
         this.promises = new PromiseStore(folder, clock);
         this.versions = new StateVersionTracker(folder, promises, clock.nanos());
-        this.engine = new EngineWatcher(ports, folder, versions, listener);
-        this.peers = new PeerCoordinator(ports, engine, versions, promises);
+        this.engine = new EngineWatcher(dependencies, folder, versions, listener);
+        this.peers = new PeerCoordinator(dependencies, engine, versions, promises);
         this.cycle =
-                new HealCycle(ports, journal, recorder, engine, peers, promises, probes, () -> status = describe());
+                new HealCycle(dependencies, journal, recorder, engine, peers, promises, probes, () -> status = buildStatus());
         this.maintenance = maintenance;
-        this.status = describe();
+        this.status = buildStatus();
     }
 
     // ---- the thread
@@ -159,15 +158,15 @@ public final class SwarmHealer implements AutoCloseable {
         thread = Thread.ofPlatform().daemon().name("swarm-healer").start(this::run);
     }
 
-    /** Starts a thread that clears what blocks the engine in the kernel. It ends with the healer. Call once. */
+    /** Starts a thread that resets stalled connections and deletes stale VXLAN links. It ends with the healer. Call once. */
     public void startNetworkRepairs(
             StalledConnectionResetter.Connections connections,
             DownNodeReconnector.Connections incoming,
             StaleVxlanCleaner.Links links) {
         Supplier<HealMode> policy = () -> closed ? HealMode.OBSERVE : settings.mode();
         var reconnector =
-                new StalledConnectionResetter(connections, ports.managers(), ports.statuses(), journal, clock, policy);
-        var downNodes = new DownNodeReconnector(incoming, ports.managers(), journal, policy);
+                new StalledConnectionResetter(connections, dependencies.managers(), dependencies.statuses(), journal, clock, policy);
+        var downNodes = new DownNodeReconnector(incoming, dependencies.managers(), journal, policy);
         var cleaner = new StaleVxlanCleaner(links, journal, clock, policy);
         Thread.ofPlatform().daemon().name("network-repairs").start(() -> {
             while (!closed) {
@@ -220,21 +219,21 @@ public final class SwarmHealer implements AutoCloseable {
      * @return nanoseconds until the next round is due
      */
     long step() {
-        carryOutOrders();
+        runQueuedCommands();
         Plan plan = cycle.run(authority(false));
         if (plan.reason() == Reason.NOT_MASTER && healingTerm() != null) {
             // This host became MASTER during the poll.
             plan = new Plan.Wait(Reason.FIRST_LOOK, "", clock.nanos());
         }
         recorder.decided(plan, engine.state(), settings.config().enabled());
-        status = describe();
+        status = buildStatus();
         maintain();
         return pause(plan).toNanos();
     }
 
     private Duration pause(Plan plan) {
         if (healingTerm() == null) {
-            return closely || peers.isAnyoneLeaderless() ? MASTER_POLL : IDLE_POLL;
+            return fastPolling || peers.isAnyoneLeaderless() ? MASTER_POLL : IDLE_POLL;
         }
         if (engine.state() != SwarmState.NO_LEADER) {
             return MASTER_POLL;
@@ -247,20 +246,20 @@ public final class SwarmHealer implements AutoCloseable {
     }
 
     private void maintain() {
-        SwarmSnapshot seen = engine.snapshot();
+        SwarmSnapshot snapshot = engine.snapshot();
         Poll poll = engine.latest();
-        if (seen != null && poll != null) {
+        if (snapshot != null && poll != null) {
             HealRecorder.runSafely(() -> maintenance.maintain(new Maintenance.Round(
-                    seen, term != null, clock.nanos(), poll.everInSwarm(), () -> settings.mode() == HealMode.OBSERVE)));
+                    snapshot, term != null, clock.nanos(), poll.everInSwarm(), () -> settings.mode() == HealMode.OBSERVE)));
         }
     }
 
-    /** Stops. Waits up to a second for a running force call, and does not undo it. */
+    /** Interrupts the healer's thread and waits up to a second for it. Does not undo a running force call. */
     @Override
     public void close() {
         closed = true;
         term = null;
-        mandate = null;
+        healRequest = null;
         wake.release();
         Thread running = thread;
         if (running != null) {
@@ -271,7 +270,7 @@ public final class SwarmHealer implements AutoCloseable {
                 Thread.currentThread().interrupt();
             }
         }
-        carryOutOrders();
+        runQueuedCommands();
         if (running == null) {
             release();
         }
@@ -279,25 +278,25 @@ public final class SwarmHealer implements AutoCloseable {
 
     private void release() {
         probes.shutdownNow();
-        ports.gateway().close();
-        ports.services().close();
+        dependencies.gateway().close();
+        dependencies.services().close();
     }
 
     // ---- permission to heal
 
     /**
-     * This host is MASTER. Repeating it changes nothing.
+     * Reports that this host is MASTER. Repeated calls change nothing.
      *
      * @param sinceNanos since when, on {@link HealClock#nanos()}, which is {@link System#nanoTime()}
      */
     public synchronized void masterSince(long sinceNanos) {
         if (term == null) {
-            term = new MasterTerm(++terms, sinceNanos);
+            term = new MasterTerm(++termCounter, sinceNanos);
             wake.release();
         }
     }
 
-    /** This host is not MASTER, or no longer. Cancels a force call that has not started. */
+    /** Reports that this host is not MASTER. Cancels a force call that has not started. */
     public synchronized void notMaster() {
         if (term != null) {
             term = null;
@@ -305,7 +304,7 @@ public final class SwarmHealer implements AutoCloseable {
         }
     }
 
-    /** {@return the handler for healing requests: promises, a request to heal, and those about services} */
+    /** {@return the handler for healing requests: promises, a request to heal, and requests about services} */
     public PeerRequestHandler answers() {
         return (from, request) -> switch (request) {
             case PeerRequest.Promise promise ->
@@ -313,9 +312,9 @@ public final class SwarmHealer implements AutoCloseable {
                         from,
                         promise,
                         peers.view(versions.nodeId()),
-                        ports.peers().configured());
+                        dependencies.peers().configured());
             case PeerRequest.Release release -> promises.release(from, release);
-            case PeerRequest.Heal() -> acceptMandate(from);
+            case PeerRequest.Heal() -> acceptHealRequest(from);
             case PeerRequest.Services() -> cycle.services().forWorkers();
             case PeerRequest.CheckServices() -> {
                 if (cycle.services().requestCheck()) {
@@ -328,7 +327,7 @@ public final class SwarmHealer implements AutoCloseable {
     }
 
     /** The MASTER asks this node to heal because its copy is newer. All other conditions still apply. */
-    private synchronized PeerReply acceptMandate(String from) {
+    private synchronized PeerReply acceptHealRequest(String from) {
         SwarmConfig now = settings.config();
         Poll poll = engine.latest();
         SwarmState state = poll == null ? null : poll.snapshot().state();
@@ -342,10 +341,10 @@ public final class SwarmHealer implements AutoCloseable {
             return new PeerReply.Refused("other-state", state == null ? "not polled yet" : state.name());
         }
         long nanos = clock.nanos();
-        Mandate before = mandate;
+        HealRequest before = healRequest;
         MasterTerm running = before != null && before.untilNanos() - nanos > 0 ? before.term() : null;
-        MasterTerm given = running == null ? new MasterTerm(++terms, nanos) : running;
-        mandate = new Mandate(given, nanos + MANDATE.toNanos());
+        MasterTerm given = running == null ? new MasterTerm(++termCounter, nanos) : running;
+        healRequest = new HealRequest(given, nanos + HEAL_REQUEST_VALIDITY.toNanos());
         if (running == null) {
             LOG.info("Swarm: {} asks this node to heal because its state is newer", from);
             wake.release();
@@ -353,39 +352,39 @@ public final class SwarmHealer implements AutoCloseable {
         return new PeerReply.Done(status.plan().explanation());
     }
 
-    /** {@return the term as MASTER, or of a MASTER's valid request; otherwise null} */
+    /** {@return this host's term as MASTER, else the term of a valid request from a MASTER, else null} */
     private @Nullable MasterTerm healingTerm() {
-        MasterTerm mine = term;
-        Mandate given = mandate;
-        return mine != null || given == null || given.untilNanos() - clock.nanos() <= 0 || !peers.isNewerThanMasters()
-                ? mine
+        MasterTerm activeTerm = term;
+        HealRequest given = healRequest;
+        return activeTerm != null || given == null || given.untilNanos() - clock.nanos() <= 0 || !peers.isNewerThanMasters()
+                ? activeTerm
                 : given.term();
     }
 
     /** @param ordered whether an operator ordered it; that needs no MASTER, but a policy change cancels it */
     private HealCycle.Authority authority(boolean ordered) {
         SwarmConfig now = settings.config();
-        MasterTerm mine = ordered ? term : healingTerm();
-        BooleanSupplier configLasts = () -> !closed && now.equals(settings.config());
-        BooleanSupplier lasts =
-                () -> configLasts.getAsBoolean() && (ordered || (mine != null && mine.equals(healingTerm())));
-        return new HealCycle.Authority(now, mine == null ? null : mine.sinceNanos(), configLasts, lasts);
+        MasterTerm activeTerm = ordered ? term : healingTerm();
+        BooleanSupplier configUnchanged = () -> !closed && now.equals(settings.config());
+        BooleanSupplier stillValid =
+                () -> configUnchanged.getAsBoolean() && (ordered || (activeTerm != null && activeTerm.equals(healingTerm())));
+        return new HealCycle.Authority(now, activeTerm == null ? null : activeTerm.sinceNanos(), configUnchanged, stillValid);
     }
 
     /**
-     * Takes a new configuration from the next poll on. For another {@code dockerHost} make another healer. An
+     * Takes a new configuration from the next poll on. A different {@code dockerHost} needs a new healer. An
      * operator's policy stays unless the configured policy changed.
      */
     public synchronized void reconfigure(SwarmConfig changed) {
         Settings now = settings;
-        boolean stands = changed.heal().mode() == now.configured().heal().mode();
-        settings = new Settings(changed, stands ? now.ordered() : null, stands ? now.since() : null);
+        boolean modeUnchanged = changed.heal().mode() == now.configured().heal().mode();
+        settings = new Settings(changed, modeUnchanged ? now.ordered() : null, modeUnchanged ? now.since() : null);
         wake.release();
     }
 
     /** Sets whether to poll at the MASTER's rate even while not MASTER. */
     public void watchClosely(boolean wanted) {
-        closely = wanted;
+        fastPolling = wanted;
         wake.release();
     }
 
@@ -414,7 +413,7 @@ public final class SwarmHealer implements AutoCloseable {
 
     /**
      * Forces a new cluster on an operator's order, if {@link Conditions#order} allows it: polls, probes, records,
-     * calls, and verifies. Takes up to some minutes. The order can be cancelled until it starts.
+     * calls, and verifies. May take several minutes. The order can be cancelled until it starts.
      */
     public CompletableFuture<HealOutcome> order() {
         return submit(() -> {
@@ -429,14 +428,14 @@ public final class SwarmHealer implements AutoCloseable {
                         "order",
                         "order to heal not carried out: " + why.explanation() + " [" + why.reasonLabel() + "]");
             }
-            status = describe();
+            status = buildStatus();
             return outcome;
         });
     }
 
     private <T> CompletableFuture<T> submit(Supplier<T> work) {
         CompletableFuture<T> answer = new CompletableFuture<>();
-        orders.add(() -> {
+        commands.add(() -> {
             if (closed || answer.isDone()) {
                 answer.cancel(false);
                 return;
@@ -451,8 +450,8 @@ public final class SwarmHealer implements AutoCloseable {
         return answer;
     }
 
-    private void carryOutOrders() {
-        for (Runnable order = orders.poll(); order != null; order = orders.poll()) {
+    private void runQueuedCommands() {
+        for (Runnable order = commands.poll(); order != null; order = commands.poll()) {
             order.run();
         }
     }
@@ -489,20 +488,20 @@ public final class SwarmHealer implements AutoCloseable {
         return peers.canLeaveHealingToOthers(term != null, settings.mode() == HealMode.OBSERVE);
     }
 
-    /** {@return this node's id, also while the engine does not say it; empty if it is in no Swarm} */
+    /** {@return this node's id, also while the engine does not report it; empty if it is in no Swarm} */
     public String lastNodeId() {
         return versions.nodeId();
     }
 
-    /** {@return how new this node's copy of the cluster is, for the others} */
+    /** {@return how new this node's copy of the cluster is} */
     public StateVersion stateVersion() {
         return versions.stateVersion();
     }
 
-    private HealStatus describe() {
-        Settings settled = settings;
-        SwarmConfig now = settled.config();
-        SwarmSnapshot seen = engine.snapshot();
+    private HealStatus buildStatus() {
+        Settings currentSettings = settings;
+        SwarmConfig now = currentSettings.config();
+        SwarmSnapshot snapshot = engine.snapshot();
         ClusterFacts cluster = engine.cluster();
         Plan plan = recorder.plan();
         ForceAttempts attempts = recorder.attempts();
@@ -510,10 +509,10 @@ public final class SwarmHealer implements AutoCloseable {
         boolean leaderless = term != null && engine.state() == SwarmState.NO_LEADER;
         return new HealStatus(
                 engine.state(),
-                seen == null ? "" : seen.detail(),
-                seen == null ? null : seen.fault(),
-                seen == null ? null : engine.stateSinceWall(),
-                seen == null ? null : clock.wall(seen.observedNanos()),
+                snapshot == null ? "" : snapshot.detail(),
+                snapshot == null ? null : snapshot.fault(),
+                snapshot == null ? null : engine.stateSinceWall(),
+                snapshot == null ? null : clock.wall(snapshot.observedNanos()),
                 now.heal().mode(),
                 term != null,
                 plan,
@@ -521,12 +520,12 @@ public final class SwarmHealer implements AutoCloseable {
                 attempts.inARow(clock.nanos(), now.heal().cooldown().toNanos()),
                 recorder.forces(),
                 recorder.refusals(),
-                seen == null ? "" : seen.nodeId(),
+                snapshot == null ? "" : snapshot.nodeId(),
                 cluster != null ? cluster.id() : engine.state() == SwarmState.DOCKER_DOWN ? versions.clusterId() : "",
                 managers(),
-                seen == null ? null : seen.leader().orElse(null),
-                settled.configured().heal().mode(),
-                settled.since(),
+                snapshot == null ? null : snapshot.leader().orElse(null),
+                currentSettings.configured().heal().mode(),
+                currentSettings.since(),
                 last == null ? null : new HealStatus.LastForce(clock.wall(last.atNanos()), last.result()),
                 versions.stateVersion(),
                 leaderless ? cycle.outage() : null,

@@ -121,7 +121,7 @@ final class Agents {
         }
 
         @Override
-        public String beside(Endpoint manager) {
+        public String agentAt(Endpoint manager) {
             return "agent" + manager.host().substring("10.0.0.".length());
         }
 

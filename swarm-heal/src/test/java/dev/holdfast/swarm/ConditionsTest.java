@@ -187,7 +187,7 @@ class ConditionsTest {
         return new Row(name, change, "force", Reason.QUORUM_LOST.label());
     }
 
-    private static PeerEvidence evidence(int agents, PeerEvidence.@Nullable Better better, String promised) {
+    private static PeerEvidence evidence(int agents, PeerEvidence.@Nullable BetterCandidate better, String promised) {
         List<AgentReport> reports = IntStream.rangeClosed(2, 5)
                 .mapToObj(number -> report(number, false, SwarmState.NO_LEADER, 0))
                 .toList();
@@ -227,7 +227,7 @@ class ConditionsTest {
     }
 
     private static Consumer<Case> better(String answer, @Nullable Long agreed) {
-        return s -> s.peers = evidence(2, new PeerEvidence.Better("b", answer, agreed), "");
+        return s -> s.peers = evidence(2, new PeerEvidence.BetterCandidate("b", answer, agreed), "");
     }
 
     private static Consumer<Case> engine(EngineInfo info, ApiReply<List<SwarmNode>> nodes) {

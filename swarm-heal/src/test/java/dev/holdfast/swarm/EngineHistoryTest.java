@@ -24,47 +24,47 @@ class EngineHistoryTest {
     @Test
     void aFreshHostWasNeverInASwarm() {
         EngineHistory past = new EngineHistory(StateFolder.in(folder));
-        past.note(seen(SwarmState.DOCKER_DOWN, ""), "");
-        past.note(seen(SwarmState.INACTIVE, ""), "");
-        assertThat(past.ever()).isFalse();
+        past.update(seen(SwarmState.DOCKER_DOWN, ""), "");
+        past.update(seen(SwarmState.INACTIVE, ""), "");
+        assertThat(past.everInSwarm()).isFalse();
         assertThat(folder).isEmptyDirectory();
     }
 
     @Test
     void whoeverWasStaysSoAfterARestart() {
         EngineHistory past = new EngineHistory(StateFolder.in(folder));
-        past.note(seen(SwarmState.WORKER, "w1"), "");
-        past.note(seen(SwarmState.INACTIVE, ""), "");
-        assertThat(past.ever()).isTrue();
-        assertThat(new EngineHistory(StateFolder.in(folder)).ever()).isTrue();
+        past.update(seen(SwarmState.WORKER, "w1"), "");
+        past.update(seen(SwarmState.INACTIVE, ""), "");
+        assertThat(past.everInSwarm()).isTrue();
+        assertThat(new EngineHistory(StateFolder.in(folder)).everInSwarm()).isTrue();
     }
 
     @Test
     void theFolderOfTheEngineIsKnownWhileItIsDown() {
         EngineHistory past = new EngineHistory(StateFolder.in(folder));
         assertThat(past.dataFolder()).isEqualTo("/var/lib/docker");
-        past.note(seen(SwarmState.HAS_LEADER, "m1"), "/data/docker");
-        past.note(seen(SwarmState.DOCKER_DOWN, ""), "");
+        past.update(seen(SwarmState.HAS_LEADER, "m1"), "/data/docker");
+        past.update(seen(SwarmState.DOCKER_DOWN, ""), "");
         assertThat(new EngineHistory(StateFolder.in(folder)).dataFolder()).isEqualTo("/data/docker");
     }
 
     @Test
     void aLockedEngineHasNoNodeIdButASwarm() {
         EngineHistory past = new EngineHistory(StateFolder.in(folder));
-        past.note(seen(SwarmState.LOCKED, ""), "");
-        assertThat(new EngineHistory(StateFolder.in(folder)).ever()).isTrue();
+        past.update(seen(SwarmState.LOCKED, ""), "");
+        assertThat(new EngineHistory(StateFolder.in(folder)).everInSwarm()).isTrue();
     }
 
     @Test
     void managersKnownToAnOlderAgentAreProofToo() throws Exception {
         Files.writeString(folder.resolve(KnownManagers.FILE), "{}");
-        assertThat(new EngineHistory(StateFolder.in(folder)).ever()).isTrue();
+        assertThat(new EngineHistory(StateFolder.in(folder)).everInSwarm()).isTrue();
     }
 
     @Test
     void aStateDirThatCantBeWrittenIsNoReasonToForget() throws Exception {
         EngineHistory past = new EngineHistory(StateFolder.in(Files.writeString(folder.resolve("no-folder"), "")));
-        past.note(seen(SwarmState.HAS_LEADER, "m1"), "");
-        assertThat(past.ever()).isTrue();
+        past.update(seen(SwarmState.HAS_LEADER, "m1"), "");
+        assertThat(past.everInSwarm()).isTrue();
     }
 }

@@ -328,7 +328,7 @@ final class HealerOnHost implements Agent, SwarmGateway, Peers, HealListener, He
     }
 
     @Override
-    public String beside(Endpoint manager) {
+    public String agentAt(Endpoint manager) {
         return "a" + number(manager);
     }
 

@@ -96,12 +96,12 @@ class NewAddressTest {
             }
 
             @Override
-            public Source towards(InetAddress other) {
+            public Source sourceFor(InetAddress other) {
                 return new Source("eth0", now);
             }
         };
-        assertThat(here.insteadOf(now)).isNull();
-        assertThat(here.insteadOf(Swarms.ip("203.0.113.7"))).isNull();
-        assertThat(here.insteadOf(Swarms.ip("192.168.1.7"))).isEqualTo(new LocalAddresses.Source("eth0", now));
+        assertThat(here.replacementFor(now)).isNull();
+        assertThat(here.replacementFor(Swarms.ip("203.0.113.7"))).isNull();
+        assertThat(here.replacementFor(Swarms.ip("192.168.1.7"))).isEqualTo(new LocalAddresses.Source("eth0", now));
     }
 }

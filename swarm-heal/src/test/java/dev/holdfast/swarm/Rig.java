@@ -195,12 +195,12 @@ final class Rig implements HealListener {
                             }
 
                             @Override
-                            public boolean isDiverted(InetAddress other, InetAddress own) {
+                            public boolean lacksRouteVia(InetAddress other, InetAddress own) {
                                 return diverted;
                             }
 
                             @Override
-                            public Source towards(InetAddress other) {
+                            public Source sourceFor(InetAddress other) {
                                 return new Source("eth0", Swarms.ip("10.0.0.99"));
                             }
                         },
@@ -255,8 +255,8 @@ final class Rig implements HealListener {
         }
 
         @Override
-        public String beside(Endpoint manager) {
-            return peers.beside(manager);
+        public String agentAt(Endpoint manager) {
+            return peers.agentAt(manager);
         }
 
         @Override

@@ -66,7 +66,7 @@ class StateVersionTrackerTest {
             }
 
             @Override
-            public String beside(Endpoint manager) {
+            public String agentAt(Endpoint manager) {
                 return manager.equals(Swarms.endpoint(2)) ? "b" : "";
             }
 

@@ -45,7 +45,7 @@ record CheckCommand(Output output) implements Subcommand {
             throw new ParameterException(parsed.commandSpec().commandLine(), "one file at a time");
         }
         LoadedConfig loaded =
-                parsed.hasMatchedPositional(0) ? ConfigLoader.judge(file) : ConfigFileOptions.judged(parsed);
+                parsed.hasMatchedPositional(0) ? ConfigLoader.loadForCheck(file) : ConfigFileOptions.loadForCheck(parsed);
         List<ConfigWarning> warnings = loaded.warningsOnThisHost();
         output.warnings(warnings);
         List<Problem> risks = risks(CommonOptions.runDir(parsed), file);

@@ -50,10 +50,10 @@ public final class Cli {
     }
 
     private static final String VERSION = "--version";
-    private static final Set<String> FOR_THE_PROGRAM = Set.of("-h", "--help", VERSION);
+    private static final Set<String> GLOBAL_OPTIONS = Set.of("-h", "--help", VERSION);
 
     /** Commands that users try here, and the systemd command for each. */
-    private static final Map<String, String> ELSEWHERE = Map.of(
+    private static final Map<String, String> SYSTEMD_COMMANDS = Map.of(
             "start", "sudo systemctl start holdfast",
             "stop", "sudo systemctl stop holdfast",
             "restart", "sudo systemctl restart holdfast",
@@ -121,7 +121,7 @@ public final class Cli {
     /** Runs the command. Never throws for a user's mistake. */
     public ExitCode run(String... args) {
         try {
-            List<String> words = meant(List.of(args));
+            List<String> words = expandShortcuts(List.of(args));
             CommandLine root = new CommandLine(root(words.getFirst().equals("run") ? "run"::equals : _ -> true));
             requireCommand(root, words);
             return execute(root.parseArgs(words.toArray(String[]::new)));
@@ -145,8 +145,8 @@ public final class Cli {
     }
 
     /** {@code holdfast} alone is {@code holdfast status}, and {@code help X} is {@code X --help}. */
-    private static List<String> meant(List<String> words) {
-        if (words.isEmpty() || (words.getFirst().startsWith("-") && !FOR_THE_PROGRAM.contains(words.getFirst()))) {
+    private static List<String> expandShortcuts(List<String> words) {
+        if (words.isEmpty() || (words.getFirst().startsWith("-") && !GLOBAL_OPTIONS.contains(words.getFirst()))) {
             return Stream.concat(Stream.of("status"), words.stream()).toList();
         }
         return words.getFirst().equals("help")
@@ -166,12 +166,12 @@ public final class Cli {
             }
             CommandLine next = known.get(word);
             if (next == null) {
-                String elsewhere = command.getParent() == null ? ELSEWHERE.get(word) : null;
+                String systemdCommand = command.getParent() == null ? SYSTEMD_COMMANDS.get(word) : null;
                 throw new ParameterException(
                         command,
-                        elsewhere == null
+                        systemdCommand == null
                                 ? "there is no command " + word + Suggestions.didYouMean(word, known.keySet())
-                                : "the service manager does that: " + elsewhere);
+                                : "the service manager does that: " + systemdCommand);
             }
             command = next;
         }
@@ -212,7 +212,7 @@ public final class Cli {
         };
     }
 
-    /** Each command takes time to build, so the agent starts without the others. */
+    /** Builds only the wanted commands. Each takes time, so {@code run} builds no others. */
     private CommandSpec root(Predicate<String> wanted) {
         CommandSpec root = CommonOptions.command(
                         "holdfast",

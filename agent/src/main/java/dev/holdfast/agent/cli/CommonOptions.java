@@ -32,7 +32,7 @@ final class CommonOptions {
         return flag("--json", "prints JSON");
     }
 
-    /** The one word after a command. {@code arity} is {@code 1}, or {@code 0..1} if it may be left out. */
+    /** A command's only positional argument. {@code arity} is {@code 1}, or {@code 0..1} if it may be left out. */
     static PositionalParamSpec argument(String label, String arity, String description) {
         return PositionalParamSpec.builder()
                 .paramLabel(label)

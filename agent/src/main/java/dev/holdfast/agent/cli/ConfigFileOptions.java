@@ -63,7 +63,7 @@ final class ConfigFileOptions {
         return !parsed.hasMatchedOption(KEEPALIVED) && !ConfigLoader.isKeepalived(file(parsed));
     }
 
-    /** Reads the file again each time. */
+    /** Returns a supplier that reads the file again on each call. */
     static ConfigSupplier source(ParseResult parsed) {
         Path file = file(parsed);
         // The supplier lives as long as the agent, so it must not hold the parsed command line.
@@ -74,10 +74,10 @@ final class ConfigFileOptions {
     }
 
     /** Reads the file, and does not fail for things that are missing on this host. */
-    static LoadedConfig judged(ParseResult parsed) throws ConfigException {
+    static LoadedConfig loadForCheck(ParseResult parsed) throws ConfigException {
         Path file = file(parsed);
         return parsed.hasMatchedOption(KEEPALIVED)
-                ? ConfigLoader.judgeKeepalived(file, configId(parsed))
-                : ConfigLoader.judge(file);
+                ? ConfigLoader.loadKeepalivedForCheck(file, configId(parsed))
+                : ConfigLoader.loadForCheck(file);
     }
 }

@@ -21,7 +21,7 @@ import picocli.CommandLine.ParseResult;
 
 /** {@code holdfast doctor}. */
 record DoctorCommand(Output output) implements Subcommand {
-    private static final Duration LIMIT = Duration.ofSeconds(10);
+    private static final Duration TIMEOUT = Duration.ofSeconds(10);
 
     @Override
     public CommandSpec spec() {
@@ -47,10 +47,10 @@ record DoctorCommand(Output output) implements Subcommand {
 
     private Doctor.Result examine(ParseResult parsed, Optional<JsonNode> agents)
             throws ConfigException, InterruptedException {
-        ControlClient agent = new ControlClient(CommonOptions.runDir(parsed), LIMIT.multipliedBy(3));
+        ControlClient agent = new ControlClient(CommonOptions.runDir(parsed), TIMEOUT.multipliedBy(3));
         if (ConfigFileOptions.isNamed(parsed)) {
             return Doctor.of(
-                    ConfigFileOptions.judged(parsed),
+                    ConfigFileOptions.loadForCheck(parsed),
                     ConfigFileOptions.file(parsed),
                     ConfigFileOptions.isHocon(parsed),
                     agents,
@@ -66,10 +66,10 @@ record DoctorCommand(Output output) implements Subcommand {
             return Doctor.ofAgentsAlone(agents.get());
         }
         if (!Files.exists(file)) {
-            return Doctor.ofNothing(file);
+            return Doctor.ofMissingConfig(file);
         }
         Doctor.Result result = Doctor.of(
-                ConfigLoader.judge(file), file, !ConfigLoader.isKeepalived(file), agents, agent, this::progress);
+                ConfigLoader.loadForCheck(file), file, !ConfigLoader.isKeepalived(file), agents, agent, this::progress);
         if (agents.isPresent()) {
             return result;
         }
@@ -95,7 +95,7 @@ record DoctorCommand(Output output) implements Subcommand {
 
     private static Optional<JsonNode> agents(ParseResult parsed) {
         try {
-            return Optional.of(new ControlClient(CommonOptions.runDir(parsed), LIMIT).ask("status-all"));
+            return Optional.of(new ControlClient(CommonOptions.runDir(parsed), TIMEOUT).ask("status-all"));
         } catch (ControlException e) {
             return Optional.empty();
         }

@@ -11,7 +11,7 @@ import picocli.CommandLine.ParseResult;
 /** {@code holdfast handover}: succeeds only if each instance was handed over. */
 record HandoverCommand(Output output) implements Subcommand {
     /** Twice the longest possible Skew_Time, 40.95 s, plus a margin. */
-    private static final Duration LIMIT = Duration.ofSeconds(100);
+    private static final Duration TIMEOUT = Duration.ofSeconds(100);
 
     @Override
     public CommandSpec spec() {
@@ -26,7 +26,7 @@ record HandoverCommand(Output output) implements Subcommand {
     @Override
     public ExitCode run(ParseResult parsed) throws ControlException {
         String instance = parsed.matchedPositionalValue(0, "");
-        JsonNode results = new ControlClient(CommonOptions.runDir(parsed), LIMIT)
+        JsonNode results = new ControlClient(CommonOptions.runDir(parsed), TIMEOUT)
                 .ask("handover", instance.isEmpty() ? Map.of() : Map.of("instance", instance));
         ExitCode code = ExitCode.DONE;
         for (JsonNode result : results) {

@@ -9,11 +9,11 @@ import java.time.Duration;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.ParseResult;
 
-/** {@code holdfast heal now}: shows what it would do, and does it once somebody said yes. */
+/** {@code holdfast heal now}: shows what it would do, and does it after the user confirms. */
 record HealNowCommand(Output output) implements Subcommand {
-    private static final Duration PREVIEW_LIMIT = Duration.ofSeconds(100);
-    /** The force call may take a minute, and the wait for this node to become leader another one. */
-    private static final Duration ORDER_LIMIT = Duration.ofSeconds(260);
+    private static final Duration PREVIEW_TIMEOUT = Duration.ofSeconds(100);
+    /** Forcing the new cluster may take a minute. Waiting for this node to lead may take another. */
+    private static final Duration HEAL_TIMEOUT = Duration.ofSeconds(260);
 
     @Override
     public CommandSpec spec() {
@@ -28,17 +28,17 @@ record HealNowCommand(Output output) implements Subcommand {
     @Override
     public ExitCode run(ParseResult parsed) throws ControlException {
         Path runDir = CommonOptions.runDir(parsed);
-        JsonNode preview = new ControlClient(runDir, PREVIEW_LIMIT).ask("heal-preview");
+        JsonNode preview = new ControlClient(runDir, PREVIEW_TIMEOUT).ask("heal-preview");
         output.text(HealText.preview(preview));
         output.out().flush();
         if (!preview.path("wouldForce").asBoolean()) {
             return output.failed(
                     "nothing was done: " + preview.path("explanation").asText());
         }
-        if (!parsed.hasMatchedOption("--yes") && !agreed()) {
+        if (!parsed.hasMatchedOption("--yes") && !userConfirms()) {
             return output.failed("nothing was done: answer yes at a terminal, or use --yes");
         }
-        JsonNode outcome = new ControlClient(runDir, ORDER_LIMIT).ask("heal-now");
+        JsonNode outcome = new ControlClient(runDir, HEAL_TIMEOUT).ask("heal-now");
         String text = HealText.outcome(outcome);
         if (!outcome.path("result").asText().equals("success")) {
             return output.failed(text);
@@ -47,7 +47,7 @@ record HealNowCommand(Output output) implements Subcommand {
         return ExitCode.DONE;
     }
 
-    private boolean agreed() {
+    private boolean userConfirms() {
         return output.terminal().isPresent()
                 && output.terminal()
                         .ask(

@@ -11,8 +11,8 @@ import picocli.CommandLine.ParseResult;
 
 /** {@code holdfast heal observe}, {@code guarded} and {@code quorum}: sets the policy of the running agent. */
 record HealPolicyCommand(Output output, String policy, String description) implements Subcommand {
-    /** A poll of a Docker engine that hangs may come first, and takes up to 30 s. */
-    private static final Duration LIMIT = Duration.ofSeconds(100);
+    /** The request may wait for a poll, which takes up to 30 s if Docker hangs. */
+    private static final Duration TIMEOUT = Duration.ofSeconds(100);
 
     @Override
     public CommandSpec spec() {
@@ -24,7 +24,7 @@ record HealPolicyCommand(Output output, String policy, String description) imple
     @Override
     public ExitCode run(ParseResult parsed) throws ControlException {
         JsonNode swarm =
-                new ControlClient(CommonOptions.runDir(parsed), LIMIT).ask("heal-policy", Map.of("policy", policy));
+                new ControlClient(CommonOptions.runDir(parsed), TIMEOUT).ask("heal-policy", Map.of("policy", policy));
         output.text(HealText.policy(swarm));
         return ExitCode.DONE;
     }

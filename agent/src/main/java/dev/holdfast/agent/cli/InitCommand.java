@@ -89,16 +89,16 @@ record InitCommand(Output output, Path keepalivedConf) implements Subcommand {
     public ExitCode run(ParseResult parsed) {
         Path file = parsed.matchedOptionValue("--output", ConfigFileOptions.DEFAULT);
         try {
-            boolean replaces = !file.equals(STDOUT) && saysSomething(file);
+            boolean replaces = !file.equals(STDOUT) && hasSettings(file);
             boolean force = parsed.hasMatchedOption("--force");
             if (replaces && !force) {
                 return output.failed(
                         file + " is a configuration already; --force replaces it, --output writes another one");
             }
-            if (asks(parsed) && !parsed.hasMatchedOption("--vip") && Files.isReadable(keepalivedConf) && takesOver()) {
-                return takeOver(file);
+            if (isInteractive(parsed) && !parsed.hasMatchedOption("--vip") && Files.isReadable(keepalivedConf) && userConfirmsImport()) {
+                return importKeepalived(file);
             }
-            HostSurvey host = HostSurvey.look(URI.create(SwarmConfig.dockerHostOf(System.getenv())));
+            HostSurvey host = HostSurvey.collect(URI.create(SwarmConfig.dockerHostOf(System.getenv())));
             // --force overrides only one refusal. Replacing a file must not also allow two holders of the address.
             return write(parsed, host, place(parsed, host, force && !replaces), file);
         } catch (IllegalArgumentException e) {
@@ -114,7 +114,7 @@ record InitCommand(Output output, Path keepalivedConf) implements Subcommand {
     }
 
     /** A file with only comments, like the one in the package, counts as empty. */
-    private static boolean saysSomething(Path file) throws IOException {
+    private static boolean hasSettings(Path file) throws IOException {
         if (!Files.exists(file)) {
             return false;
         }
@@ -123,7 +123,7 @@ record InitCommand(Output output, Path keepalivedConf) implements Subcommand {
         }
     }
 
-    private boolean takesOver() {
+    private boolean userConfirmsImport() {
         return output.terminal()
                 .ask("Take over " + keepalivedConf + "? [yes]: ")
                 .filter(answer -> answer.isBlank() || answer.strip().matches("(?i)y(es)?"))
@@ -131,7 +131,7 @@ record InitCommand(Output output, Path keepalivedConf) implements Subcommand {
     }
 
     /** Imports the keepalived.conf and writes the result. */
-    private ExitCode takeOver(Path file) throws IOException {
+    private ExitCode importKeepalived(Path file) throws IOException {
         KeepalivedImporter.Imported imported;
         try {
             imported = KeepalivedImporter.importForThisHost(keepalivedConf);
@@ -149,13 +149,13 @@ record InitCommand(Output output, Path keepalivedConf) implements Subcommand {
     }
 
     /**
-     * Where the address will be.
+     * The virtual address and what was found in its network.
      *
-     * @param heard other virtual routers there
-     * @param master whom this host joins; empty if nobody has the address
+     * @param heard the adverts received on the interface
+     * @param master the advert of the MASTER to join; empty if no host has the address
      * @param known the other hosts that the MASTER's agent knows
      */
-    private record Place(
+    private record VipLocation(
             VipAddress vip,
             NetworkCard card,
             Set<ObservedAdvert> heard,
@@ -163,7 +163,7 @@ record InitCommand(Output output, Path keepalivedConf) implements Subcommand {
             List<OtherHost> known) {}
 
     /** Asks for the address until it is one that this host can have. */
-    private Place place(ParseResult parsed, HostSurvey host, boolean force)
+    private VipLocation place(ParseResult parsed, HostSurvey host, boolean force)
             throws InterruptedException, InitRefusedException {
         Optional<Integer> id = Optional.ofNullable(parsed.<String>matchedOptionValue("--virtual-router-id", null))
                 .map(InitCommand::virtualRouterId);
@@ -182,7 +182,7 @@ record InitCommand(Output output, Path keepalivedConf) implements Subcommand {
                             .map(NetworkCard::name)
                             .orElse(""),
                     name -> card(name, host));
-            if (asks(parsed)) {
+            if (isInteractive(parsed)) {
                 output.err().println("Listening on " + card.name() + " for other virtual routers, 3 s ...");
                 output.err().flush();
             }
@@ -195,7 +195,7 @@ record InitCommand(Output output, Path keepalivedConf) implements Subcommand {
                     VipHolderToJoin.checkAddresses(master.get(), vip.address(), host);
                 }
                 List<OtherHost> known = master.isPresent() ? OtherHost.knownTo(vip.address()) : List.of();
-                return new Place(
+                return new VipLocation(
                         vip,
                         card,
                         heard,
@@ -206,9 +206,9 @@ record InitCommand(Output output, Path keepalivedConf) implements Subcommand {
             } catch (InitRefusedException e) {
                 if (force) {
                     output.err().println("warning: " + e.getMessage());
-                    return new Place(vip, card, heard, Optional.empty(), List.of());
+                    return new VipLocation(vip, card, heard, Optional.empty(), List.of());
                 }
-                if (parsed.hasMatchedOption("--vip") || !asks(parsed)) {
+                if (parsed.hasMatchedOption("--vip") || !isInteractive(parsed)) {
                     throw e;
                 }
                 output.err().println(e.getMessage());
@@ -216,8 +216,8 @@ record InitCommand(Output output, Path keepalivedConf) implements Subcommand {
         }
     }
 
-    /** Asks for the rest, and writes. */
-    private ExitCode write(ParseResult parsed, HostSurvey host, Place place, Path file)
+    /** Asks for the remaining settings and writes the file. */
+    private ExitCode write(ParseResult parsed, HostSurvey host, VipLocation place, Path file)
             throws IOException, InitRefusedException {
         Optional<ObservedAdvert> master = place.master();
         String address = place.vip().address().toString();
@@ -237,7 +237,7 @@ record InitCommand(Output output, Path keepalivedConf) implements Subcommand {
         List<IpAddress> peers = peers(parsed, host, place);
         int id = master.isPresent() ? master.get().virtualRouterId() : virtualRouterId(parsed, place);
         Map<String, Integer> priorities = priorities(parsed, host, place);
-        InitConfigFile first = new InitConfigFile(
+        InitConfigFile configFile = new InitConfigFile(
                 InitDefaults.addresses(place.vip(), master, host),
                 place.card().name(),
                 Host.isWireless(place.card().name()),
@@ -250,15 +250,15 @@ record InitCommand(Output output, Path keepalivedConf) implements Subcommand {
                 host.docker(),
                 host.inSwarm());
         return write(
-                first.text(),
-                first.holdsPassword(),
+                configFile.text(),
+                configFile.holdsPassword(),
                 List.of(),
                 file,
                 "Wrote " + file + ". To start Holdfast: sudo systemctl start holdfast\n"
                         + (master.isPresent()
                                 ? "This host will be a standby for " + address
                                         + ", unless you gave it the highest priority."
-                                : first.isForAll()
+                                : configFile.isForAllNodes()
                                         ? "Then copy the file to the other nodes and start it there too."
                                         : "Then run holdfast init on the next host: it finds this one and joins it."));
     }
@@ -267,7 +267,7 @@ record InitCommand(Output output, Path keepalivedConf) implements Subcommand {
         return master.filter(router -> router.settings().unicast()).isPresent();
     }
 
-    private Map<String, Integer> priorities(ParseResult parsed, HostSurvey host, Place place) {
+    private Map<String, Integer> priorities(ParseResult parsed, HostSurvey host, VipLocation place) {
         if (place.master().isPresent() && !parsed.hasMatchedOption("--nodes")) {
             return Map.of(
                     host.hostName(), InitDefaults.priorityBelow(place.master().get(), place.known(), place.card()));
@@ -281,7 +281,7 @@ record InitCommand(Output output, Path keepalivedConf) implements Subcommand {
                 text -> InitDefaults.priorities(list(text)));
     }
 
-    private List<IpAddress> peers(ParseResult parsed, HostSurvey host, Place place) throws InitRefusedException {
+    private List<IpAddress> peers(ParseResult parsed, HostSurvey host, VipLocation place) throws InitRefusedException {
         IpFamily family = place.vip().address().family();
         if (!isUnicast(place.master())) {
             return peers(
@@ -292,7 +292,7 @@ record InitCommand(Output output, Path keepalivedConf) implements Subcommand {
         }
         ObservedAdvert master = place.master().orElseThrow();
         List<IpAddress> known = InitDefaults.peers(master, place.known(), place.card());
-        if (known.isEmpty() && !parsed.hasMatchedOption("--peers") && !asks(parsed)) {
+        if (known.isEmpty() && !parsed.hasMatchedOption("--peers") && !isInteractive(parsed)) {
             throw new InitRefusedException(
                     InitRefusal.PEERS_UNKNOWN,
                     master.source() + " advertises " + place.vip().address()
@@ -313,14 +313,14 @@ record InitCommand(Output output, Path keepalivedConf) implements Subcommand {
                 });
     }
 
-    private static List<IpAddress> peers(String said, boolean needed, IpFamily family, HostSurvey host) {
-        if (!said.equals(SWARM)) {
-            return list(said).stream().map(IpAddress::parse).toList();
+    private static List<IpAddress> peers(String value, boolean required, IpFamily family, HostSurvey host) {
+        if (!value.equals(SWARM)) {
+            return list(value).stream().map(IpAddress::parse).toList();
         }
         List<IpAddress> found = host.nodeAddresses().stream()
                 .filter(address -> address.family() == family)
                 .toList();
-        if (needed && found.isEmpty()) {
+        if (required && found.isEmpty()) {
             throw new IllegalArgumentException("--peers swarm: no Swarm here lists the addresses of its nodes");
         }
         return found;
@@ -336,7 +336,7 @@ record InitCommand(Output output, Path keepalivedConf) implements Subcommand {
                                 + host.cards().stream().map(NetworkCard::name).collect(Collectors.joining(", "))));
     }
 
-    private int virtualRouterId(ParseResult parsed, Place place) {
+    private int virtualRouterId(ParseResult parsed, VipLocation place) {
         int id = answer(
                 parsed,
                 "--virtual-router-id",
@@ -366,20 +366,20 @@ record InitCommand(Output output, Path keepalivedConf) implements Subcommand {
      * @param reader throws IllegalArgumentException, with a message for people, if the text is wrong
      */
     private <T> T answer(
-            ParseResult parsed, String option, String question, String proposed, Function<String, T> reader) {
+            ParseResult parsed, String option, String question, String defaultValue, Function<String, T> reader) {
         if (parsed.hasMatchedOption(option)) {
             return reader.apply(parsed.<String>matchedOptionValue(option, "").strip());
         }
-        if (!asks(parsed)) {
-            return reader.apply(proposed);
+        if (!isInteractive(parsed)) {
+            return reader.apply(defaultValue);
         }
         while (true) {
             String answer = output.terminal()
-                    .ask(question + (proposed.isEmpty() ? ": " : " [" + proposed + "]: "))
+                    .ask(question + (defaultValue.isEmpty() ? ": " : " [" + defaultValue + "]: "))
                     .orElseThrow(() -> new IllegalArgumentException("no answer, so nothing was written"))
                     .strip();
             try {
-                return reader.apply(answer.isEmpty() ? proposed : answer);
+                return reader.apply(answer.isEmpty() ? defaultValue : answer);
             } catch (IllegalArgumentException e) {
                 output.err().println(e.getMessage());
                 output.err().flush();
@@ -387,7 +387,7 @@ record InitCommand(Output output, Path keepalivedConf) implements Subcommand {
         }
     }
 
-    private boolean asks(ParseResult parsed) {
+    private boolean isInteractive(ParseResult parsed) {
         return output.terminal().isPresent() && !parsed.hasMatchedOption("--yes");
     }
 
@@ -399,10 +399,10 @@ record InitCommand(Output output, Path keepalivedConf) implements Subcommand {
      * Checks the configuration in a temporary file, then moves it into place.
      *
      * @param secret whether only its owner may read it
-     * @param told warnings that were printed already
-     * @param next what to do after that
+     * @param printedWarnings warnings that were printed already
+     * @param nextSteps the message to print after writing
      */
-    private ExitCode write(String text, boolean secret, List<ConfigWarning> told, Path file, String next)
+    private ExitCode write(String text, boolean secret, List<ConfigWarning> printedWarnings, Path file, String nextSteps)
             throws IOException {
         boolean print = file.equals(STDOUT);
         Path folder = print ? null : file.toAbsolutePath().getParent();
@@ -415,10 +415,10 @@ record InitCommand(Output output, Path keepalivedConf) implements Subcommand {
                 : Files.createTempFile(folder, ".holdfast", ".conf");
         try {
             Files.writeString(draft, text);
-            LoadedConfig loaded = ConfigLoader.judge(draft);
+            LoadedConfig loaded = ConfigLoader.loadForCheck(draft);
             // Warnings show the final file name.
             String name = print ? "the configuration" : file.toString();
-            Set<String> known = told.stream().map(ConfigWarning::text).collect(Collectors.toSet());
+            Set<String> known = printedWarnings.stream().map(ConfigWarning::text).collect(Collectors.toSet());
             loaded.warningsOnThisHost().stream()
                     .filter(warning -> !known.contains(warning.text()))
                     .forEach(warning ->
@@ -432,7 +432,7 @@ record InitCommand(Output output, Path keepalivedConf) implements Subcommand {
                 Files.setPosixFilePermissions(draft, PosixFilePermissions.fromString("rw-r--r--"));
             }
             Files.move(draft, file, StandardCopyOption.REPLACE_EXISTING, StandardCopyOption.ATOMIC_MOVE);
-            output.out().println(next);
+            output.out().println(nextSteps);
             return ExitCode.DONE;
         } catch (ConfigException e) {
             return output.refused(e);

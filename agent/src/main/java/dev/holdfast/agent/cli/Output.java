@@ -15,7 +15,7 @@ import java.util.List;
  *
  * @param out for results
  * @param err for errors
- * @param terminal who reads it
+ * @param terminal the user's terminal
  */
 record Output(PrintWriter out, PrintWriter err, Terminal terminal) {
     /** Prints one line for each warning. */

@@ -68,24 +68,24 @@ record StatusCommand(Output output) implements Subcommand {
 
     private static JsonNode json(ParseResult parsed) throws ControlException {
         String host = parsed.matchedPositionalValue(0, THIS_HOST);
-        return parsed.hasMatchedOption("--all") ? all(parsed) : one(parsed, host);
+        return parsed.hasMatchedOption("--all") ? clusterStatus(parsed) : hostStatus(parsed, host);
     }
 
     private static String text(ParseResult parsed) throws ControlException {
         String host = parsed.matchedPositionalValue(0, "");
         return host.isEmpty()
-                ? ClusterStatusText.of(all(parsed), Clock.system(ZoneId.systemDefault()))
-                : HostStatusText.of(one(parsed, host));
+                ? ClusterStatusText.of(clusterStatus(parsed), Clock.system(ZoneId.systemDefault()))
+                : HostStatusText.of(hostStatus(parsed, host));
     }
 
-    private static JsonNode all(ParseResult parsed) throws ControlException {
+    private static JsonNode clusterStatus(ParseResult parsed) throws ControlException {
         return new ControlClient(CommonOptions.runDir(parsed), Duration.ofSeconds(10)).ask("status-all");
     }
 
-    private static JsonNode one(ParseResult parsed, String host) throws ControlException {
+    private static JsonNode hostStatus(ParseResult parsed, String host) throws ControlException {
         Path runDir = CommonOptions.runDir(parsed);
         return host.equals(THIS_HOST)
                 ? new ControlClient(runDir).ask("status")
-                : ClusterStatusText.statusOf(all(parsed), host);
+                : ClusterStatusText.statusOf(clusterStatus(parsed), host);
     }
 }

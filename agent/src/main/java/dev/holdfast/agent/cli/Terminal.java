@@ -52,7 +52,7 @@ interface Terminal {
             return NONE;
         }
         Console console = terminal.get();
-        // See no-color.org: any value but an empty one.
+        // Any non-empty NO_COLOR turns colours off (no-color.org).
         boolean colours = environment.getOrDefault("NO_COLOR", "").isEmpty()
                 && !environment.getOrDefault("TERM", "dumb").equals("dumb");
         return new Terminal() {
@@ -91,8 +91,8 @@ interface Terminal {
                 "(?<=\\s)(FAULT|DOWN|NO_LEADER|DOCKER_DOWN|BROKEN|LOCKED|nobody|not responding)(?=[\\s,:]|$)");
         private static final String RED = "\u001b[31m";
         private static final String GREEN = "\u001b[32m";
-        private static final String LOUD = "\u001b[1;31m";
-        private static final String PLAIN = "\u001b[0m";
+        private static final String BOLD_RED = "\u001b[1;31m";
+        private static final String RESET = "\u001b[0m";
 
         private Colours() {}
 
@@ -105,10 +105,10 @@ interface Terminal {
                 return line;
             }
             if (line.startsWith("error: ") || line.startsWith("warning: ")) {
-                return LOUD + line + PLAIN;
+                return BOLD_RED + line + RESET;
             }
-            String bad = BAD.matcher(line).replaceAll(RED + "$1" + PLAIN);
-            return GOOD.matcher(bad).replaceAll(GREEN + "$1" + PLAIN);
+            String bad = BAD.matcher(line).replaceAll(RED + "$1" + RESET);
+            return GOOD.matcher(bad).replaceAll(GREEN + "$1" + RESET);
         }
     }
 }

@@ -70,7 +70,7 @@ final class AddressReader {
                     .filter(section::has)
                     .forEach(key -> report.fault(FaultReason.CONFLICT, section.path(key), "", IPV4_ONLY));
             return Optional.of(vip.with(new AddressOptions(
-                    device.filter(this::isOther),
+                    device.filter(this::isOtherInterface),
                     track,
                     Optional.empty(),
                     AddressOptions.GLOBAL,
@@ -79,7 +79,7 @@ final class AddressReader {
                     deprecated)));
         }
         return Optional.of(vip.with(new AddressOptions(
-                device.filter(this::isOther),
+                device.filter(this::isOtherInterface),
                 track,
                 label,
                 scope.orElse(AddressOptions.GLOBAL),
@@ -88,7 +88,7 @@ final class AddressReader {
                 deprecated)));
     }
 
-    private boolean isOther(String device) {
+    private boolean isOtherInterface(String device) {
         return !device.equals(interfaceName);
     }
 

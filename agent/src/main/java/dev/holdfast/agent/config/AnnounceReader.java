@@ -13,11 +13,11 @@ final class AnnounceReader {
 
     /** Reads the defaults for all instances. */
     static General general(HoconSection section) {
-        AnnounceSpec usual = AnnounceSpec.DEFAULT;
+        AnnounceSpec defaults = AnnounceSpec.DEFAULT;
         // By default, announcements after a lower-priority advert use the same values as those after a take-over.
-        int repeat = repeat(section, "repeat", 1, usual.repeat());
-        Duration delay = delay(section, "delay", usual.delay());
-        AnnounceSpec announcements = read(section, usual, repeat, delay, repeat, delay);
+        int repeat = repeat(section, "repeat", 1, defaults.repeat());
+        Duration delay = delay(section, "delay", defaults.delay());
+        AnnounceSpec announcements = read(section, defaults, repeat, delay, repeat, delay);
         int perSecond = section.integer(
                 "per-second",
                 AnnounceRateLimiter.MIN_PER_SECOND,
@@ -56,8 +56,8 @@ final class AnnounceReader {
                 interval(section, "na-interval", fallback.naInterval()));
     }
 
-    private static int repeat(HoconSection section, String key, int least, int fallback) {
-        return section.integer(key, least, AnnounceSpec.MAX_REPEAT, fallback);
+    private static int repeat(HoconSection section, String key, int min, int fallback) {
+        return section.integer(key, min, AnnounceSpec.MAX_REPEAT, fallback);
     }
 
     private static Duration delay(HoconSection section, String key, Duration fallback) {

@@ -24,13 +24,13 @@ final class AuthenticationReader {
 
     private final ConfigReport report;
     /** Replaces an unreadable key while a configuration is only checked. No agent runs with it. */
-    private static final String STAND_IN = "hex:" + "00".repeat(32);
+    private static final String PLACEHOLDER_KEY = "hex:" + "00".repeat(32);
 
-    private final SecretFileReader store;
+    private final SecretFileReader secretFiles;
 
-    AuthenticationReader(ConfigReport report, SecretFileReader store) {
+    AuthenticationReader(ConfigReport report, SecretFileReader secretFiles) {
         this.report = report;
-        this.store = store;
+        this.secretFiles = secretFiles;
     }
 
     /**
@@ -39,7 +39,7 @@ final class AuthenticationReader {
      * @param password for version 2
      * @param hmac for both versions
      */
-    record Proof(Authentication password, Optional<HmacSettings> hmac) {}
+    record AuthSettings(Authentication password, Optional<HmacSettings> hmac) {}
 
     /** The values of {@code type}. */
     private enum Type {
@@ -54,7 +54,7 @@ final class AuthenticationReader {
         MONOTONIC
     }
 
-    Proof read(HoconSection section, VrrpVersion version, Duration advertInterval) {
+    AuthSettings read(HoconSection section, VrrpVersion version, Duration advertInterval) {
         Type fallback = section.has("password") ? Type.PASS : section.has("keys") ? Type.HMAC : Type.NONE;
         Type type = section.choice("type", List.of(Type.values()), fallback);
         Optional<String> password = section.scalar("password", PASSWORD_FORM, AuthenticationReader::password);
@@ -72,11 +72,11 @@ final class AuthenticationReader {
                 "");
         section.finish();
         return switch (type) {
-            case NONE -> new Proof(new Authentication.None(), Optional.empty());
-            case PASS -> new Proof(pass(section, version, password), Optional.empty());
+            case NONE -> new AuthSettings(new Authentication.None(), Optional.empty());
+            case PASS -> new AuthSettings(pass(section, version, password), Optional.empty());
             case HMAC -> {
                 int seconds = antiReplay == AntiReplay.MONOTONIC ? HmacSettings.MONOTONIC : (int) window.toSeconds();
-                yield new Proof(new Authentication.None(), hmac(section, keys, active, mode, seconds));
+                yield new AuthSettings(new Authentication.None(), hmac(section, keys, active, mode, seconds));
             }
         };
     }
@@ -166,7 +166,7 @@ final class AuthenticationReader {
         String key = file.isPresent() ? "file" : credential.isPresent() ? "credential" : "secret";
         try {
             return secret.or(() ->
-                            store.text(SecretFileReader.location(section, file, credential), Optional.of(STAND_IN)))
+                            secretFiles.text(SecretFileReader.location(section, file, credential), Optional.of(PLACEHOLDER_KEY)))
                     .map(text -> HmacKey.parse(id, text))
                     .orElse(null);
         } catch (IllegalArgumentException e) {

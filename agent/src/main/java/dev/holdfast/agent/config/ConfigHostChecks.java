@@ -61,8 +61,8 @@ public final class ConfigHostChecks {
                 .toList();
     }
 
-    /** Returns the warnings except those about missing interfaces and addresses, which may appear later. */
-    public static List<ConfigWarning> lasting(LoadedConfig loaded, Host host) {
+    /** Returns all warnings except those about missing interfaces and addresses, which may appear later. */
+    public static List<ConfigWarning> permanentWarnings(LoadedConfig loaded, Host host) {
         return of(loaded, host).stream()
                 .filter(warning -> warning.reason() != WarningReason.INTERFACE_MISSING
                         && warning.reason() != WarningReason.ADDRESS_MISSING)
@@ -73,7 +73,7 @@ public final class ConfigHostChecks {
         InstanceSpec spec = instance.spec();
         String key = "holdfast.vrrp.instances." + HoconSection.keyOf(spec.name());
         networkInterface(key + ".interface", spec.interfaceName());
-        noPort(key + ".interface", spec.interfaceName());
+        checkNotBridgeOrBondPort(key + ".interface", spec.interfaceName());
         addresses(key + ".addresses", spec.addresses());
         addresses(key + ".excluded-addresses", spec.excludedAddresses());
         List<VirtualRoute> routes = spec.routing().routes();
@@ -109,7 +109,7 @@ public final class ConfigHostChecks {
             String item = key + "[" + i + "].device";
             addresses.get(i).options().device().ifPresent(device -> {
                 networkInterface(item, device);
-                noPort(item, device);
+                checkNotBridgeOrBondPort(item, device);
             });
         }
     }
@@ -122,15 +122,15 @@ public final class ConfigHostChecks {
             if (!host.hasDirectory(hook.command().program())) {
                 command(item, hook.command());
             }
-            runner(item, hook.command(), hook.user(), hook.writers());
+            checkUserAndPermissions(item, hook.command(), hook.user(), hook.writers());
         }
     }
 
-    private void runner(String key, Command command, Optional<String> user, ScriptWritePolicy writers) {
+    private void checkUserAndPermissions(String key, Command command, Optional<String> user, ScriptWritePolicy writers) {
         user.filter(name -> !host.hasUser(name))
                 .ifPresent(name -> warn(WarningReason.USER_MISSING, key + ".user", "this host has no user " + name));
         if (user.isEmpty() || user.get().equals("root")) {
-            host.writable(command)
+            host.findUnsafePath(command)
                     .ifPresent(found -> warn(
                             WarningReason.SCRIPT_WRITABLE_BY_OTHERS,
                             key,
@@ -141,7 +141,7 @@ public final class ConfigHostChecks {
     private void script(ScriptConfig script) {
         String key = "holdfast.vrrp.scripts." + HoconSection.keyOf(script.name());
         command(key + ".command", script.command());
-        runner(key, script.command(), script.user(), script.writers());
+        checkUserAndPermissions(key, script.command(), script.user(), script.writers());
     }
 
     private void networkInterface(String key, String name) {
@@ -153,7 +153,7 @@ public final class ConfigHostChecks {
         }
     }
 
-    private void noPort(String key, String name) {
+    private void checkNotBridgeOrBondPort(String key, String name) {
         host.masterOf(name)
                 .ifPresent(master -> warn(
                         WarningReason.INTERFACE_IS_PORT,
@@ -229,7 +229,7 @@ public final class ConfigHostChecks {
         boolean canExecute(Path path);
 
         /** A path through which a non-root user can change what the command runs; empty if there is none. */
-        Optional<UnsafeScriptPath> writable(Command command);
+        Optional<UnsafeScriptPath> findUnsafePath(Command command);
 
         /** The beginning of the file; empty if it can't be read or is not there. */
         Optional<String> beginningOf(Path path);
@@ -241,18 +241,18 @@ public final class ConfigHostChecks {
 
         /** Uses the JDK, /sys and /etc/passwd. */
         final class ThisHost implements Host {
-            private static final int BEGINNING = 64 * 1024;
-            private static final Path NETWORK = Path.of("/sys/class/net");
+            private static final int HEAD_BYTES = 64 * 1024;
+            private static final Path SYS_CLASS_NET = Path.of("/sys/class/net");
 
             private ThisHost() {}
 
             @Override
             public boolean hasInterface(String name) {
                 // Check /sys first: in some containers the JDK omits interfaces that are down.
-                return Files.exists(NETWORK.resolve(name)) || javaKnows(name);
+                return Files.exists(SYS_CLASS_NET.resolve(name)) || jdkHasInterface(name);
             }
 
-            private static boolean javaKnows(String name) {
+            private static boolean jdkHasInterface(String name) {
                 try {
                     return NetworkInterface.getByName(name) != null;
                 } catch (SocketException e) {
@@ -262,7 +262,7 @@ public final class ConfigHostChecks {
 
             @Override
             public Optional<String> masterOf(String interfaceName) {
-                Path link = NETWORK.resolve(interfaceName);
+                Path link = SYS_CLASS_NET.resolve(interfaceName);
                 // Other kinds of master, such as a VRF, let their interfaces have addresses.
                 if (!Files.exists(link.resolve("brport")) && !Files.exists(link.resolve("bonding_slave"))) {
                     return Optional.empty();
@@ -312,7 +312,7 @@ public final class ConfigHostChecks {
             }
 
             @Override
-            public Optional<UnsafeScriptPath> writable(Command command) {
+            public Optional<UnsafeScriptPath> findUnsafePath(Command command) {
                 return UnsafeScriptPath.of(command);
             }
 
@@ -322,7 +322,7 @@ public final class ConfigHostChecks {
                     return Optional.empty();
                 }
                 try (var in = Files.newInputStream(path)) {
-                    return Optional.of(new String(in.readNBytes(BEGINNING), StandardCharsets.ISO_8859_1));
+                    return Optional.of(new String(in.readNBytes(HEAD_BYTES), StandardCharsets.ISO_8859_1));
                 } catch (IOException e) {
                     return Optional.empty();
                 }

@@ -49,23 +49,23 @@ public final class ConfigLoader {
     }
 
     /**
-     * Loads a configuration only to check it. Keys that this process can't read cause only a warning.
+     * Loads a configuration only to check it. Secrets that this process can't read cause only a warning.
      *
      * @throws ConfigException with all faults
      */
-    public static LoadedConfig judge(Path file) throws ConfigException {
-        return load(file, HoconLoader.ofThisHost().toJudge());
+    public static LoadedConfig loadForCheck(Path file) throws ConfigException {
+        return load(file, HoconLoader.ofThisHost().forCheck());
     }
 
     /**
-     * Like {@link #judge(Path)}, for a keepalived.conf.
+     * Like {@link #loadForCheck(Path)}, for a keepalived.conf.
      *
      * @param configId the name that {@code @id} lines are compared with
      */
-    public static LoadedConfig judgeKeepalived(Path keepalivedConf, String configId) throws ConfigException {
+    public static LoadedConfig loadKeepalivedForCheck(Path keepalivedConf, String configId) throws ConfigException {
         return KeepalivedImporter.load(
                 KeepalivedImporter.convert(keepalivedConf, configId),
-                HoconLoader.ofThisHost().toJudge());
+                HoconLoader.ofThisHost().forCheck());
     }
 
     /**

@@ -15,7 +15,7 @@ import java.util.function.UnaryOperator;
 
 /** Collects the errors and warnings of one file, so that the user sees all of them at once. */
 final class ConfigReport {
-    private static final int SHOWN = 80;
+    private static final int MAX_VALUE_LENGTH = 80;
 
     private final String file;
     private final Map<String, Position> places = new HashMap<>();
@@ -32,7 +32,7 @@ final class ConfigReport {
     }
 
     /** Remembers where a key was written. */
-    void place(String key, Position position) {
+    void recordPosition(String key, Position position) {
         places.put(key, position);
     }
 
@@ -41,7 +41,7 @@ final class ConfigReport {
     }
 
     void fault(FaultReason reason, String key, String value, String accepted) {
-        faults.add(new ConfigFault(reason, KeyPositions.of(file, places, key), key, shown(value), accepted));
+        faults.add(new ConfigFault(reason, KeyPositions.of(file, places, key), key, sanitize(value), accepted));
     }
 
     void warn(WarningReason reason, String key, String text) {
@@ -65,8 +65,8 @@ final class ConfigReport {
     }
 
     /** Shortens a value and replaces its control characters. */
-    private static String shown(String value) {
+    private static String sanitize(String value) {
         String plain = value.replaceAll("\\p{Cc}", "?");
-        return plain.length() <= SHOWN ? plain : plain.substring(0, SHOWN) + "...";
+        return plain.length() <= MAX_VALUE_LENGTH ? plain : plain.substring(0, MAX_VALUE_LENGTH) + "...";
     }
 }

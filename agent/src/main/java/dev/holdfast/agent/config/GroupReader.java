@@ -28,7 +28,7 @@ final class GroupReader {
      * Reads {@code groups}.
      *
      * @param tracks reads what a group tracks
-     * @param hooks reads the programs it starts
+     * @param hooks reads a group's hooks
      */
     List<GroupConfig> groups(
             HoconSection vrrp, Function<HoconSection, TrackConfig> tracks, Function<HoconSection, NotifyConfig> hooks) {

@@ -44,29 +44,29 @@ final class HoconIncludes implements ConfigIncluder, ConfigIncluderFile, ConfigI
     private final Optional<Path> folder;
     private final int depth;
     private final Map<String, String> texts;
-    private final int[] files;
+    private final int[] fileCount;
 
-    private HoconIncludes(String includer, Optional<Path> folder, int depth, Map<String, String> texts, int[] files) {
+    private HoconIncludes(String includer, Optional<Path> folder, int depth, Map<String, String> texts, int[] fileCount) {
         this.includer = includer;
         this.folder = folder;
         this.depth = depth;
         this.texts = texts;
-        this.files = files;
+        this.fileCount = fileCount;
     }
 
     /** Carries an include error through the parser, which allows no checked exceptions. */
     static final class RefusedException extends RuntimeException {
         private static final long serialVersionUID = 1L;
 
-        private final transient ConfigException why;
+        private final transient ConfigException configException;
 
-        private RefusedException(ConfigException why) {
-            super(why);
-            this.why = why;
+        private RefusedException(ConfigException configException) {
+            super(configException);
+            this.configException = configException;
         }
 
-        ConfigException why() {
-            return why;
+        ConfigException configException() {
+            return configException;
         }
     }
 
@@ -130,7 +130,7 @@ final class HoconIncludes implements ConfigIncluder, ConfigIncluderFile, ConfigI
     }
 
     private ConfigObject read(Path file) {
-        if (depth == MAX_DEPTH || ++files[0] > MAX_FILES) {
+        if (depth == MAX_DEPTH || ++fileCount[0] > MAX_FILES) {
             throw refused(
                     "at most " + MAX_DEPTH + " nested files and " + MAX_FILES + " in total; does one include itself?");
         }
@@ -141,7 +141,7 @@ final class HoconIncludes implements ConfigIncluder, ConfigIncluderFile, ConfigI
                 .findFirst()
                 .orElse(ConfigSyntax.CONF);
         try {
-            return new HoconIncludes(name, Optional.of(file.resolveSibling("")), depth + 1, texts, files)
+            return new HoconIncludes(name, Optional.of(file.resolveSibling("")), depth + 1, texts, fileCount)
                     .parse(ConfigFileReader.read(file), syntax);
         } catch (ConfigException e) {
             throw new RefusedException(e);

@@ -32,7 +32,7 @@ public final class HoconLoader {
 
     private final Map<String, String> environment;
     private final Supplier<String> hostName;
-    private final boolean keysElsewhere;
+    private final boolean secretsOptional;
 
     /**
      * @param environment for DOCKER_HOST and CREDENTIALS_DIRECTORY
@@ -42,17 +42,17 @@ public final class HoconLoader {
         this(environment, hostName, false);
     }
 
-    private HoconLoader(Map<String, String> environment, Supplier<String> hostName, boolean keysElsewhere) {
+    private HoconLoader(Map<String, String> environment, Supplier<String> hostName, boolean secretsOptional) {
         this.environment = Map.copyOf(environment);
         this.hostName = hostName;
-        this.keysElsewhere = keysElsewhere;
+        this.secretsOptional = secretsOptional;
     }
 
     /**
      * Returns a loader for checking a configuration without running it. An unreadable key file or credential is only a
      * warning, and a placeholder replaces the key.
      */
-    public HoconLoader toJudge() {
+    public HoconLoader forCheck() {
         return new HoconLoader(environment, hostName, true);
     }
 
@@ -112,11 +112,11 @@ public final class HoconLoader {
         try {
             return includes.parse(text, ConfigSyntax.CONF).toConfig().resolve().root();
         } catch (HoconIncludes.RefusedException e) {
-            throw e.why();
+            throw e.configException();
         } catch (com.typesafe.config.ConfigException e) {
             position = KeyPositions.ofOrigin(name, e.origin());
-            String culprit = includes.text(position.file()).orElse(text);
-            accepted = "HOCON" + (mayShow(culprit, position.line(), e) ? " (" + plain(name, e) + ")" : "");
+            String faultyText = includes.text(position.file()).orElse(text);
+            accepted = "HOCON" + (mayShow(faultyText, position.line(), e) ? " (" + parserMessage(name, e) + ")" : "");
         } catch (StackOverflowError e) {
             position = Position.of(name);
             accepted = "HOCON (this is nested too deeply)";
@@ -136,12 +136,12 @@ public final class HoconLoader {
         return !atPassword && (!(e instanceof Parse) || line > 0);
     }
 
-    private static String plain(String name, com.typesafe.config.ConfigException e) {
+    private static String parserMessage(String name, com.typesafe.config.ConfigException e) {
         String message = Optional.ofNullable(e.getMessage()).orElse("no further details");
-        String ownWords = message.replaceFirst("^" + Pattern.quote(name) + ": (\\d+: )?", "")
+        String withoutPosition = message.replaceFirst("^" + Pattern.quote(name) + ": (\\d+: )?", "")
                 .replaceFirst("^[^ ]+: \\d+: ", "")
                 .replaceAll("\\s+", " ");
-        return ownWords.length() <= 200 ? ownWords : ownWords.substring(0, 200) + "...";
+        return withoutPosition.length() <= 200 ? withoutPosition : withoutPosition.substring(0, 200) + "...";
     }
 
     private HoldfastConfig holdfast(HoconSection holdfast, ConfigReport report) {
@@ -154,7 +154,7 @@ public final class HoconLoader {
                 http.bool("keepalived-metrics", false));
         http.finish();
 
-        SecretFileReader keys = new SecretFileReader(report, environment, keysElsewhere);
+        SecretFileReader secretFiles = new SecretFileReader(report, environment, secretsOptional);
         HoconSection vrrp = holdfast.section("vrrp");
         ScriptWritePolicy writers =
                 vrrp.choice("script-writers", List.of(ScriptWritePolicy.values()), ScriptWritePolicy.GROUP);
@@ -162,17 +162,17 @@ public final class HoconLoader {
                 report,
                 node,
                 new TrackerReader(vrrp, writers, report),
-                new AuthenticationReader(report, keys),
+                new AuthenticationReader(report, secretFiles),
                 new HookReader(writers));
         VrrpConfig vrrpConfig = reader.instances(vrrp);
         vrrp.finish();
 
-        HoconSection watched = holdfast.section("swarm");
-        HoconSection healing = watched.section("heal");
-        SwarmReader swarmReader = new SwarmReader(report, keys, environment);
-        ManagersConfig managers = swarmReader.managers(watched, healing);
-        SwarmConfig swarm = swarmReader.swarm(watched, healing, reader.virtualAddresses());
-        PeersConfig peers = new PeersReader(report, keys).read(holdfast.section("peers"), reader.virtualAddresses());
+        HoconSection swarmSection = holdfast.section("swarm");
+        HoconSection healSection = swarmSection.section("heal");
+        SwarmReader swarmReader = new SwarmReader(report, secretFiles, environment);
+        ManagersConfig managers = swarmReader.managers(swarmSection, healSection);
+        SwarmConfig swarm = swarmReader.swarm(swarmSection, healSection, reader.virtualAddresses());
+        PeersConfig peers = new PeersReader(report, secretFiles).read(holdfast.section("peers"), reader.virtualAddresses());
         holdfast.finish();
         if (!swarm.enabled() && vrrpConfig.tracksSwarm()) {
             report.fault(

@@ -93,7 +93,7 @@ final class HoconSection {
         if (value == null || value.valueType() == ConfigValueType.NULL) {
             return null;
         }
-        report.place(path(key), position(value.origin()));
+        report.recordPosition(path(key), position(value.origin()));
         return value;
     }
 
@@ -224,10 +224,10 @@ final class HoconSection {
     }
 
     /**
-     * A value that {@code parse} reads, empty if the key is not there or wrong.
+     * Parses a value; empty if the key is missing or invalid.
      *
-     * @param accepted what is accepted, for a value of the wrong type
-     * @param parse throws IllegalArgumentException, with what is accepted as its message
+     * @param accepted the accepted form, for error messages
+     * @param parse throws IllegalArgumentException; only an {@link OutOfRangeException} replaces {@code accepted}
      */
     <T> Optional<T> scalar(String key, String accepted, Function<String, T> parse) {
         ConfigValue value = take(key);
@@ -351,7 +351,7 @@ final class HoconSection {
             for (int i = 0; i < list.size(); i++) {
                 ConfigValue item = list.get(i);
                 String itemPath = path(key) + "[" + i + "]";
-                report.place(itemPath, position(item.origin()));
+                report.recordPosition(itemPath, position(item.origin()));
                 items.add(new Item(itemPath, item));
             }
         } else if (value != null) {
@@ -369,12 +369,12 @@ final class HoconSection {
             if (!known.contains(key)) {
                 ConfigValue value = object.get(key);
                 if (value != null) {
-                    report.place(path(key), position(value.origin()));
+                    report.recordPosition(path(key), position(value.origin()));
                 }
                 String keys = String.join(", ", known);
-                String hint = ofKeepalived(key)
-                        .map(here -> "here it is " + here)
-                        .or(() -> Suggestions.closest(key, known).map(meant -> "did you mean " + meant + "?"))
+                String hint = keyForKeepalivedKeyword(key)
+                        .map(holdfastKey -> "here it is " + holdfastKey)
+                        .or(() -> Suggestions.closest(key, known).map(closest -> "did you mean " + closest + "?"))
                         .map(help -> help + " (" + keys + ")")
                         .orElse(keys);
                 report.fault(FaultReason.UNKNOWN_KEY, path(key), "", hint);
@@ -383,11 +383,11 @@ final class HoconSection {
     }
 
     /** Returns Holdfast's key for a keepalived keyword. The keyword's note starts with that key. */
-    private Optional<String> ofKeepalived(String keyword) {
+    private Optional<String> keyForKeepalivedKeyword(String keyword) {
         return Keywords.all().stream()
-                .filter(theirs -> theirs.name().equals(keyword))
-                .map(theirs -> theirs.note().replaceFirst("`?([a-z.-]*).*", "$1"))
-                .filter(here -> known.contains(here.replaceFirst("\\..*", "")))
+                .filter(candidate -> candidate.name().equals(keyword))
+                .map(candidate -> candidate.note().replaceFirst("`?([a-z.-]*).*", "$1"))
+                .filter(holdfastKey -> known.contains(holdfastKey.replaceFirst("\\..*", "")))
                 .findFirst();
     }
 

@@ -11,7 +11,7 @@ import java.util.Optional;
 /** Reads the hooks of an instance or a sync group. */
 final class HookReader {
     private static final String TIMEOUT_FORM = "off, or a time 1s..1d";
-    private static final Duration LONGEST_WAIT = Duration.ofHours(1);
+    private static final Duration MAX_WAIT = Duration.ofHours(1);
 
     private final ScriptWritePolicy writers;
 
@@ -29,7 +29,7 @@ final class HookReader {
                 hooks(section, "backup", user, timeout),
                 hooks(section, "fault", user, timeout),
                 hooks(section, "stop", user, timeout),
-                section.duration("wait", Duration.ZERO, LONGEST_WAIT, NotifyConfig.USUAL_WAIT),
+                section.duration("wait", Duration.ZERO, MAX_WAIT, NotifyConfig.DEFAULT_WAIT),
                 false);
         section.finish();
         return hooks;
@@ -40,10 +40,10 @@ final class HookReader {
                 key, CommandReader.ACCEPTED_HOOKS, command -> new Hook(command, user, timeout, writers), item -> {
                     item.requirePresent("command", CommandReader.ACCEPTED);
                     Optional<Command> command = item.command("command");
-                    Optional<String> own = item.scalar("user", NameRules.USER_FORM, NameRules::user);
+                    Optional<String> hookUser = item.scalar("user", NameRules.USER_FORM, NameRules::user);
                     Optional<Duration> limit = timeout(item, timeout);
                     item.finish();
-                    return command.map(found -> new Hook(found, own.or(() -> user), limit, writers));
+                    return command.map(found -> new Hook(found, hookUser.or(() -> user), limit, writers));
                 });
     }
 

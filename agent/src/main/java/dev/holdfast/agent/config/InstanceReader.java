@@ -33,8 +33,8 @@ final class InstanceReader {
     // The address count of an advert is one byte. For IPv6, the 1500 bytes of a packet are the tighter limit.
     private static final int MAX_IPV4_ADDRESSES = 255;
     private static final int MAX_IPV6_ADDRESSES = 90;
-    private static final Duration LONGEST_STARTUP_DELAY = Duration.ofHours(1);
-    private static final Duration LONGEST_LIFETIME = Duration.ofHours(1);
+    private static final Duration MAX_STARTUP_DELAY = Duration.ofHours(1);
+    private static final Duration MAX_LIFETIME = Duration.ofHours(1);
     private static final String LIFETIME_FORM = "auto, off, or whole seconds 1s..1h";
 
     private final ConfigReport report;
@@ -44,7 +44,7 @@ final class InstanceReader {
     private final TrackerReader trackers;
     private final Set<IpAddress> virtualAddresses = new LinkedHashSet<>();
     private final Map<LinkAddress, String> claimed = new HashMap<>();
-    private final Map<Router, List<Sharer>> routers = new HashMap<>();
+    private final Map<Router, List<RouterUser>> routers = new HashMap<>();
     private final TransportReader transports;
     private final ProtocolOptionsReader protocolReader;
     private boolean notifyPriorityChanges;
@@ -55,7 +55,7 @@ final class InstanceReader {
     private record Router(String interfaceName, int virtualRouterId, IpFamily family) {}
 
     /** An instance that uses a router identity. Several may share one if their unicast peers differ. */
-    private record Sharer(String name, Transport transport) {}
+    private record RouterUser(String name, Transport transport) {}
 
     /** @param node this node's name, for {@code priorities} */
     InstanceReader(
@@ -76,7 +76,7 @@ final class InstanceReader {
 
     /** Reads everything in {@code vrrp} except the trackers. */
     VrrpConfig instances(HoconSection vrrp) {
-        int general = vrrp.integer("version", 2, 3, 2);
+        int defaultVersion = vrrp.integer("version", 2, 3, 2);
         boolean realTime = vrrp.bool("real-time", true);
         notifyPriorityChanges = vrrp.bool("notify-priority-changes", false);
         transports.general(vrrp);
@@ -86,10 +86,10 @@ final class InstanceReader {
         List<InstanceConfig> instances = new ArrayList<>();
         for (HoconSection.Named named : vrrp.named("instances")) {
             NameRules.check(report, named.section().path(), named.name());
-            instances.add(instance(named.name(), named.section(), general));
+            instances.add(instance(named.name(), named.section(), defaultVersion));
         }
         List<GroupConfig> groups = new GroupReader(report, instances).groups(vrrp, trackers::track, hookReader::read);
-        Duration startupDelay = vrrp.duration("startup-delay", Duration.ZERO, LONGEST_STARTUP_DELAY, Duration.ZERO);
+        Duration startupDelay = vrrp.duration("startup-delay", Duration.ZERO, MAX_STARTUP_DELAY, Duration.ZERO);
         trackers.warnOfUnused(vrrp);
         HoconSection notify = vrrp.section("notify");
         Optional<Path> fifo = notify.scalar("fifo", "the absolute path of a FIFO", TrackerReader::path);
@@ -110,7 +110,7 @@ final class InstanceReader {
         return virtualAddresses;
     }
 
-    private InstanceConfig instance(String name, HoconSection section, int generalVersion) {
+    private InstanceConfig instance(String name, HoconSection section, int defaultVersion) {
         String interfaceName = section.required("interface", NameRules.INTERFACE_FORM, NameRules::networkInterface)
                 .orElse("");
         section.requirePresent("virtual-router-id", "a whole number 1..255");
@@ -124,11 +124,11 @@ final class InstanceReader {
         IpFamily family = addresses.isEmpty()
                 ? IpFamily.IPV4
                 : addresses.getFirst().value().address().family();
-        VrrpVersion version = version(section, generalVersion, family);
+        VrrpVersion version = version(section, defaultVersion, family);
         checkAddresses(section, addresses, family, version);
-        Set<VipAddress> once = new HashSet<>();
+        Set<VipAddress> seen = new HashSet<>();
         for (Placed<VipAddress> vip : addresses) {
-            if (once.add(vip.value())) {
+            if (seen.add(vip.value())) {
                 claim(vip, interfaceName, section);
             } else {
                 // Keep the duplicate: older keepalived versions compare the address count of an advert.
@@ -160,11 +160,11 @@ final class InstanceReader {
         boolean followsInterface = section.bool("track-interface", true);
         Transport transport = transports.read(section, family, virtual(addresses, excluded));
         ProtocolOptionsReader.ProtocolOptions protocol = protocolReader.read(section);
-        AuthenticationReader.Proof proof =
+        AuthenticationReader.AuthSettings auth =
                 authentication.read(section.secretSection("authentication"), version, advertInterval);
         if (protocol.checks().strict()) {
             protocolReader.checkStrict(
-                    section, Placed.values(addresses), priority, initialState, preemptDelay, proof.password());
+                    section, Placed.values(addresses), priority, initialState, preemptDelay, auth.password());
         }
         Optional<VirtualMac> virtualMac = virtualMacs.read(section, name, family, virtualRouterId, transport);
         AnnounceSpec announce = AnnounceReader.ofInstance(section.section("announce"), announcements);
@@ -175,10 +175,10 @@ final class InstanceReader {
                 .withPriorityChanges(section.bool("notify-priority-changes", notifyPriorityChanges));
         section.finish();
 
-        List<Sharer> sharers =
+        List<RouterUser> routerUsers =
                 routers.computeIfAbsent(new Router(interfaceName, virtualRouterId, family), _ -> new ArrayList<>());
         if (!interfaceName.isEmpty() && virtualRouterId > 0) {
-            sharers.stream()
+            routerUsers.stream()
                     .filter(other -> other.transport().meets(transport))
                     .findFirst()
                     .ifPresent(other -> report.fault(
@@ -190,7 +190,7 @@ final class InstanceReader {
                                     + " has it"));
         }
         InstanceSpec.Builder spec = InstanceSpec.builder(name, interfaceName, virtualRouterId)
-                .number(sharers.size())
+                .number(routerUsers.size())
                 .version(version)
                 .family(family)
                 .priority(priority)
@@ -205,20 +205,20 @@ final class InstanceReader {
                 .receiveChecks(protocol.checks())
                 .downTimerAdverts(protocol.downTimerAdverts())
                 .v3ChecksumAsV2(protocol.v3ChecksumAsV2())
-                .authentication(proof.password())
-                .hmac(proof.hmac())
+                .authentication(auth.password())
+                .hmac(auth.hmac())
                 .routing(routing)
                 .promoteSecondaries(promoteSecondaries)
                 .followsInterface(followsInterface)
                 .vipLifetime(vipLifetime)
                 .announcements(announce);
         virtualMac.ifPresent(spec::virtualMac);
-        sharers.add(new Sharer(name, transport));
+        routerUsers.add(new RouterUser(name, transport));
         return new InstanceConfig(spec.build(), track, hooks);
     }
 
-    private VrrpVersion version(HoconSection section, int general, IpFamily family) {
-        int fallback = family == IpFamily.IPV6 ? 3 : general;
+    private VrrpVersion version(HoconSection section, int defaultVersion, IpFamily family) {
+        int fallback = family == IpFamily.IPV6 ? 3 : defaultVersion;
         int version = section.integer("version", 2, 3, fallback);
         if (version == 2 && family == IpFamily.IPV6) {
             report.fault(FaultReason.CONFLICT, section.path("version"), "2", "3, because IPv6 addresses need VRRPv3");
@@ -254,7 +254,7 @@ final class InstanceReader {
                     addresses.size() + " addresses",
                     "1.." + max + "; others belong in excluded-addresses");
         }
-        // keepalived sends VRRPv2 adverts without any address too: all are excluded, or a hook moves one in a cloud.
+        // Like keepalived, allow VRRPv2 without addresses: all may be excluded, or a hook moves a cloud address.
         boolean empty = section.isEmptyList("addresses");
         if (empty && version == VrrpVersion.V3) {
             report.fault(FaultReason.OUT_OF_RANGE, key, "[]", "at least one address (none only in version 2)");
@@ -302,7 +302,7 @@ final class InstanceReader {
                         Duration lifetime = Durations.parse(text);
                         if (lifetime.isZero()
                                 || lifetime.toNanosPart() != 0
-                                || lifetime.compareTo(LONGEST_LIFETIME) > 0) {
+                                || lifetime.compareTo(MAX_LIFETIME) > 0) {
                             throw new HoconSection.OutOfRangeException(LIFETIME_FORM);
                         }
                         yield lifetime;

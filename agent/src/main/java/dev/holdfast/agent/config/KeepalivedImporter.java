@@ -52,16 +52,16 @@ public final class KeepalivedImporter {
      */
     public static Imported importFile(Path file, String configId) throws ConfigException {
         Set<ConfigWarning> warnings = new LinkedHashSet<>();
-        // The result may be for another host, so it keeps the checks that this one can't run.
+        // The result may be for another host, so keep the scripts that this host can't run.
         Imported imported = imported(convert(file, configId, (program, user) -> {
-            ScriptPermissionCheck.why(program, user).ifPresent(why -> warnings.add(keptCheck(file, why)));
+            ScriptPermissionCheck.whyCannotRun(program, user).ifPresent(why -> warnings.add(keptScriptWarning(file, why)));
             return Optional.empty();
         }));
         warnings.addAll(imported.warnings());
         return new Imported(imported.hocon(), List.copyOf(warnings));
     }
 
-    private static ConfigWarning keptCheck(Path file, String why) {
+    private static ConfigWarning keptScriptWarning(Path file, String why) {
         return new ConfigWarning(
                 WarningReason.KEEPALIVED_MEANING,
                 Position.of(file.toString()),
@@ -71,7 +71,7 @@ public final class KeepalivedImporter {
                         + " If it fails on all hosts, nobody holds the addresses that track it without a weight");
     }
 
-    /** As {@link #importFile}, but without the checks that this host can't run, which keepalived ignores. */
+    /** As {@link #importFile}, but drops the scripts that this host can't run, as keepalived does. */
     public static Imported importForThisHost(Path file) throws ConfigException {
         return imported(convert(file, defaultConfigId()));
     }
@@ -84,7 +84,7 @@ public final class KeepalivedImporter {
 
     /** Converts a file and its includes for this host. Like keepalived, ignores scripts that the host can't run. */
     static ConversionResult convert(Path file, String configId) throws ConfigException {
-        return convert(file, configId, ScriptPermissionCheck::why);
+        return convert(file, configId, ScriptPermissionCheck::whyCannotRun);
     }
 
     static ConversionResult convert(
@@ -96,7 +96,7 @@ public final class KeepalivedImporter {
     private static ConversionResult convert(
             Path file, String text, String configId, BiFunction<String, Optional<String>, Optional<String>> cannotRun) {
         Optional<String> scriptUser =
-                Optional.of(ImportContext.USUAL_SCRIPT_USER).filter(Host.ofThisHost()::hasUser);
+                Optional.of(ImportContext.DEFAULT_SCRIPT_USER).filter(Host.ofThisHost()::hasUser);
         return ConversionResult.of(
                 file.toString(),
                 text,
@@ -106,7 +106,7 @@ public final class KeepalivedImporter {
 
     /** Converts the text of a file for this host. */
     static ConversionResult convertText(Path file, String text) {
-        return convert(file, text, defaultConfigId(), ScriptPermissionCheck::why);
+        return convert(file, text, defaultConfigId(), ScriptPermissionCheck::whyCannotRun);
     }
 
     /** The host's name up to the first dot. */
@@ -116,7 +116,7 @@ public final class KeepalivedImporter {
 
     private static Imported imported(ConversionResult conversion) throws ConfigException {
         // The result must not depend on the host that runs the import.
-        LoadedConfig loaded = load(conversion, new HoconLoader(Map.of(), () -> "localhost").toJudge());
+        LoadedConfig loaded = load(conversion, new HoconLoader(Map.of(), () -> "localhost").forCheck());
         return new Imported(conversion.hocon(), loaded.warnings());
     }
 

@@ -12,11 +12,11 @@ import org.jspecify.annotations.Nullable;
  *
  * @param file the file's name, for keys that were not written
  * @param byKey the place of each written key, by its full name such as {@code holdfast.vrrp.instances.VI_1.interface}
- * @param called what a key is called in that file
+ * @param called maps a full key to its name in that file
  */
 public record KeyPositions(String file, Map<String, Position> byKey, UnaryOperator<String> called) {
     private static final Pattern LINES = Pattern.compile(": \\d+(-\\d+)?$");
-    private static final String OF_SEVERAL_FILES = "merge of ";
+    private static final String MERGED_ORIGIN_PREFIX = "merge of ";
 
     public KeyPositions {
         byKey = Map.copyOf(byKey);
@@ -47,7 +47,7 @@ public record KeyPositions(String file, Map<String, Position> byKey, UnaryOperat
      * @param main the name of the main file, used if the origin has no file or several
      */
     static Position ofOrigin(String main, @Nullable ConfigOrigin origin) {
-        if (origin == null || origin.lineNumber() < 1 || origin.description().startsWith(OF_SEVERAL_FILES)) {
+        if (origin == null || origin.lineNumber() < 1 || origin.description().startsWith(MERGED_ORIGIN_PREFIX)) {
             return Position.of(main);
         }
         String file = LINES.matcher(origin.description()).replaceFirst("");

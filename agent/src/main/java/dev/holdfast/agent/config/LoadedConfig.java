@@ -9,7 +9,7 @@ import java.util.stream.Stream;
  * A configuration that can be used.
  *
  * @param config the settings
- * @param warnings what the user should know about it, in the order of the file
+ * @param warnings in file order; for a keepalived.conf, the most important first
  * @param positions where its keys were written
  */
 public record LoadedConfig(HoldfastConfig config, List<ConfigWarning> warnings, KeyPositions positions) {

@@ -26,11 +26,11 @@ public record NotifyConfig(
         Duration longestWait,
         boolean priorityChanges) {
     /** Long enough for a hook that starts or stops a service, and short enough for an urgent next hook. */
-    public static final Duration USUAL_WAIT = Duration.ofSeconds(2);
+    public static final Duration DEFAULT_WAIT = Duration.ofSeconds(2);
 
     /** Starts nothing. */
     public static final NotifyConfig NONE =
-            new NotifyConfig(List.of(), List.of(), List.of(), List.of(), List.of(), USUAL_WAIT, false);
+            new NotifyConfig(List.of(), List.of(), List.of(), List.of(), List.of(), DEFAULT_WAIT, false);
 
     public NotifyConfig {
         any = List.copyOf(any);
@@ -41,8 +41,8 @@ public record NotifyConfig(
     }
 
     /** Returns a copy that does or does not report priority changes. */
-    public NotifyConfig withPriorityChanges(boolean told) {
-        return new NotifyConfig(any, master, backup, fault, stop, longestWait, told);
+    public NotifyConfig withPriorityChanges(boolean enabled) {
+        return new NotifyConfig(any, master, backup, fault, stop, longestWait, enabled);
     }
 
     public Stream<Hook> all() {
@@ -55,7 +55,7 @@ public record NotifyConfig(
      * @param command what is run; a hook for any state gets the event's arguments as well
      * @param user who runs it; empty: the agent's own user
      * @param timeout when it is killed with its children, 1 s..1 d; empty: never
-     * @param writers who else may be able to change it if it runs as root
+     * @param writers who may have write access to it if it runs as root
      */
     public record Hook(Command command, Optional<String> user, Optional<Duration> timeout, ScriptWritePolicy writers) {}
 }

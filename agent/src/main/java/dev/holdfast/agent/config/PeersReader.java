@@ -18,34 +18,34 @@ final class PeersReader {
             "a list of all agents' own addresses, each ADDRESS or ADDRESS:PORT with a literal"
                     + " address, and none a virtual address";
     private static final String OTHERS_FORM = "a list of { file = PATH } or { credential = NAME }, 3 at most";
-    private static final int MOST_OTHERS = 3;
+    private static final int MAX_OTHER_SECRETS = 3;
 
     private final ConfigReport report;
-    private final SecretFileReader store;
+    private final SecretFileReader secretFiles;
 
-    PeersReader(ConfigReport report, SecretFileReader store) {
+    PeersReader(ConfigReport report, SecretFileReader secretFiles) {
         this.report = report;
-        this.store = store;
+        this.secretFiles = secretFiles;
     }
 
     PeersConfig read(HoconSection peers, Set<IpAddress> virtual) {
         InetSocketAddress listen = peers.scalar("listen", SocketAddresses.LISTEN_FORM, SocketAddresses::listen)
                 .orElseGet(() -> SocketAddresses.listen("0.0.0.0:" + PeersConfig.PORT));
         List<ClusterSecret> secrets = new ArrayList<>();
-        boolean shown = peers.has("secret");
+        boolean hasSecret = peers.has("secret");
         HoconSection first = peers.secretSection("secret");
-        if (shown) {
+        if (hasSecret) {
             secret(first).ifPresent(secrets::add);
         }
         List<HoconSection.Placed<ClusterSecret>> others = peers.secretList("other-secrets", OTHERS_FORM, this::secret);
-        if (!shown && peers.has("other-secrets")) {
+        if (!hasSecret && peers.has("other-secrets")) {
             report.fault(
                     FaultReason.MISSING,
                     peers.path("secret"),
                     "",
                     "secret { file = PATH }, which this agent uses to authenticate itself");
         }
-        if (others.size() > MOST_OTHERS) {
+        if (others.size() > MAX_OTHER_SECRETS) {
             report.fault(
                     FaultReason.OUT_OF_RANGE, peers.path("other-secrets"), others.size() + " secrets", OTHERS_FORM);
         }
@@ -87,7 +87,7 @@ final class PeersReader {
     }
 
     private Optional<ClusterSecret> secret(HoconSection section) {
-        return store.locate(section).flatMap(this::secretAt);
+        return secretFiles.locate(section).flatMap(this::secretAt);
     }
 
     private Optional<ClusterSecret> secretAt(SecretFileReader.Location at) {
@@ -97,7 +97,7 @@ final class PeersReader {
             return Optional.empty();
         }
         try {
-            return store.text(at, Optional.of("hex:" + "00".repeat(ClusterSecret.MIN_LENGTH)))
+            return secretFiles.text(at, Optional.of("hex:" + "00".repeat(ClusterSecret.MIN_LENGTH)))
                     .map(ClusterSecret::parse);
         } catch (IllegalArgumentException e) {
             report.fault(FaultReason.OUT_OF_RANGE, at.key(), "", ClusterSecret.ACCEPTED);

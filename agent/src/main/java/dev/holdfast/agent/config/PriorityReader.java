@@ -13,8 +13,8 @@ import java.util.stream.Stream;
 
 /** Reads an instance's priority: one for this host, or one for each node, so that all nodes can have the same file. */
 final class PriorityReader {
-    private static final int LEAST = 1;
-    private static final int GREATEST = 255;
+    private static final int MIN_PRIORITY = 1;
+    private static final int MAX_PRIORITY = 255;
     private static final int DEFAULT = 100;
 
     private final ConfigReport report;
@@ -30,15 +30,15 @@ final class PriorityReader {
 
     /** {@return this node's priority, 1..255} */
     int read(HoconSection instance) {
-        int general = instance.integer("priority", LEAST, GREATEST, DEFAULT);
+        int defaultPriority = instance.integer("priority", MIN_PRIORITY, MAX_PRIORITY, DEFAULT);
         HoconSection all = instance.section("priorities");
         Map<String, Integer> byNode = new TreeMap<>();
         for (String name : all.keys()) {
-            byNode.put(name, all.integer(name, LEAST, GREATEST, general));
+            byNode.put(name, all.integer(name, MIN_PRIORITY, MAX_PRIORITY, defaultPriority));
         }
         byInstance.put(instance.path(), byNode);
         if (byNode.isEmpty()) {
-            return general;
+            return defaultPriority;
         }
         if (Set.copyOf(byNode.values()).size() < byNode.size()) {
             report.warn(
@@ -51,12 +51,12 @@ final class PriorityReader {
                     WarningReason.NODE_WITHOUT_PRIORITY,
                     instance.path("priorities"),
                     "this node, " + node + ", is not one of " + String.join(", ", byNode.keySet())
-                            + "; its priority is " + general);
+                            + "; its priority is " + defaultPriority);
         }
-        return byNode.getOrDefault(node, general);
+        return byNode.getOrDefault(node, defaultPriority);
     }
 
-    /** Warns if no other node could ever take the addresses. Call it after {@link #read}. */
+    /** Warns if the weights are too small to ever move the addresses. Call it after {@link #read}. */
     void checkFailover(HoconSection instance, TrackConfig track, boolean preempt) {
         List<Map.Entry<String, Integer>> ranked = byInstance.getOrDefault(instance.path(), Map.of()).entrySet().stream()
                 .sorted(Map.Entry.<String, Integer>comparingByValue().reversed())
@@ -64,7 +64,7 @@ final class PriorityReader {
         if (ranked.size() < 2) {
             return;
         }
-        // A file's number can be anything.
+        // Skip file trackers: their effect depends on the number in the file.
         List<Integer> weights = Stream.of(TrackerKind.values())
                 .filter(kind -> kind != TrackerKind.FILE)
                 .flatMap(kind -> track.of(kind).stream())

@@ -21,8 +21,8 @@ final class ProtocolOptionsReader {
     private boolean skipCheckAdvAddr;
     private boolean lowerPrioNoAdvert = RivalPolicy.USUAL.lowerPriorityNoAdvert();
     private boolean higherPrioSendAdvert = RivalPolicy.USUAL.higherPrioritySendAdvert();
-    private boolean higherPrioSendAdvertSaid;
-    private int downTimerAdverts = RouterSettings.USUAL_DOWN_TIMER_ADVERTS;
+    private boolean higherPrioSendAdvertIsSet;
+    private int downTimerAdverts = RouterSettings.DEFAULT_DOWN_TIMER_ADVERTS;
     private boolean v3ChecksumAsV2;
 
     /**
@@ -44,7 +44,7 @@ final class ProtocolOptionsReader {
         strict = vrrp.bool("strict", false);
         skipCheckAdvAddr = vrrp.bool("skip-check-adv-addr", false);
         lowerPrioNoAdvert = vrrp.bool("lower-prio-no-advert", lowerPrioNoAdvert);
-        higherPrioSendAdvertSaid = vrrp.has("higher-prio-send-advert");
+        higherPrioSendAdvertIsSet = vrrp.has("higher-prio-send-advert");
         higherPrioSendAdvert = vrrp.bool("higher-prio-send-advert", higherPrioSendAdvert);
         downTimerAdverts = downTimerAdverts(vrrp);
         v3ChecksumAsV2 = vrrp.bool(V3_CHECKSUM_AS_V2, false);
@@ -58,15 +58,15 @@ final class ProtocolOptionsReader {
     ProtocolOptions read(HoconSection section) {
         boolean ownStrict = section.bool("strict", strict);
         boolean skip = section.bool("skip-check-adv-addr", skipCheckAdvAddr);
-        boolean silent = section.bool("lower-prio-no-advert", lowerPrioNoAdvert);
-        // The RFCs have no such last advert, so asking for it conflicts with strict mode.
-        boolean fallback = higherPrioSendAdvert && (!ownStrict || higherPrioSendAdvertSaid);
-        boolean last = section.bool("higher-prio-send-advert", fallback);
-        if (ownStrict && last) {
+        boolean noAdvert = section.bool("lower-prio-no-advert", lowerPrioNoAdvert);
+        // The RFCs send no advert on hearing a higher priority, so strict mode forbids this option.
+        boolean fallback = higherPrioSendAdvert && (!ownStrict || higherPrioSendAdvertIsSet);
+        boolean sendAdvert = section.bool("higher-prio-send-advert", fallback);
+        if (ownStrict && sendAdvert) {
             fault(section, "higher-prio-send-advert", "true", "false");
         }
         return new ProtocolOptions(
-                new RivalPolicy(silent, last),
+                new RivalPolicy(noAdvert, sendAdvert),
                 new ReceiveChecks(ownStrict, skip),
                 downTimerAdverts(section),
                 section.bool(V3_CHECKSUM_AS_V2, v3ChecksumAsV2));

@@ -15,13 +15,13 @@ final class RoutingReader {
     private RoutingReader() {}
 
     static Routing read(HoconSection instance) {
-        List<Placed<VirtualRoute>> routes = instance.list("routes", ROUTES, saying("a route", VirtualRoute::parse));
-        List<Placed<VirtualRule>> rules = instance.list("rules", RULES, saying("a rule", VirtualRule::parse));
+        List<Placed<VirtualRoute>> routes = instance.list("routes", ROUTES, withParserReason("a route", VirtualRoute::parse));
+        List<Placed<VirtualRule>> rules = instance.list("rules", RULES, withParserReason("a rule", VirtualRule::parse));
         return new Routing(Placed.values(routes), Placed.values(rules));
     }
 
     /** Adds the parser's reason to the error, because the full syntax is too long to show. */
-    private static <T> Function<String, T> saying(String what, Function<String, T> parse) {
+    private static <T> Function<String, T> withParserReason(String what, Function<String, T> parse) {
         return text -> {
             try {
                 return parse.apply(text);

@@ -19,15 +19,15 @@ final class ScriptPermissionCheck {
     private ScriptPermissionCheck() {}
 
     /** Returns why the user can't run the program; empty if the user can, or if that is unknown. */
-    static Optional<String> why(String program, Optional<String> user) {
+    static Optional<String> whyCannotRun(String program, Optional<String> user) {
         if (program.startsWith("<")) {
             // This is a shell redirection, not the name of a program.
             return Optional.empty();
         }
         try {
-            UserPrincipal runner =
+            UserPrincipal principal =
                     FileSystems.getDefault().getUserPrincipalLookupService().lookupPrincipalByName(user.orElse("root"));
-            if (!program.contains("/") && !runner.getName().equals("root")) {
+            if (!program.contains("/") && !principal.getName().equals("root")) {
                 // Since 2.2.5, keepalived's PATH search fails for other users, and it drops the script.
                 return Optional.of(program + " has no path; only scripts that run as root may omit it");
             }
@@ -41,9 +41,9 @@ final class ScriptPermissionCheck {
             }
             // The user also needs execute permission on every parent directory.
             for (Path at = found.get().toRealPath(); at != null; at = at.getParent()) {
-                if (!mayExecute(at, runner)) {
+                if (!mayExecute(at, principal)) {
                     return Optional.of(
-                            runner.getName() + " may not execute " + program + "; check the permissions of " + at);
+                            principal.getName() + " may not execute " + program + "; check the permissions of " + at);
                 }
             }
         } catch (UserPrincipalNotFoundException e) {

@@ -21,8 +21,8 @@ final class SecretFileReader {
     /** Where systemd puts a service's credentials, systemd.exec(5). */
     private static final String CREDENTIALS_DIRECTORY = "CREDENTIALS_DIRECTORY";
 
-    private static final int LONGEST = 4096;
-    private static final Set<PosixFilePermission> OF_OTHERS = Set.of(
+    private static final int MAX_BYTES = 4096;
+    private static final Set<PosixFilePermission> GROUP_OR_OTHER_ACCESS = Set.of(
             PosixFilePermission.GROUP_READ,
             PosixFilePermission.GROUP_WRITE,
             PosixFilePermission.OTHERS_READ,
@@ -30,13 +30,13 @@ final class SecretFileReader {
 
     private final ConfigReport report;
     private final Map<String, String> environment;
-    private final boolean keysElsewhere;
+    private final boolean secretsOptional;
 
-    /** @param keysElsewhere whether an unreadable secret is only a warning, because the agent may be able to read it */
-    SecretFileReader(ConfigReport report, Map<String, String> environment, boolean keysElsewhere) {
+    /** @param secretsOptional whether an unreadable secret is only a warning, because the agent may be able to read it */
+    SecretFileReader(ConfigReport report, Map<String, String> environment, boolean secretsOptional) {
         this.report = report;
         this.environment = environment;
-        this.keysElsewhere = keysElsewhere;
+        this.secretsOptional = secretsOptional;
     }
 
     /**
@@ -69,19 +69,19 @@ final class SecretFileReader {
     /**
      * The text of a secret; empty, and reported, if it can't be read.
      *
-     * @param standIn replaces an unreadable secret while a configuration is only checked. No agent runs with it
+     * @param placeholder replaces an unreadable secret while a configuration is only checked. No agent runs with it
      */
-    Optional<String> text(Location at, Optional<String> standIn) {
+    Optional<String> text(Location at, Optional<String> placeholder) {
         try {
             return Optional.of(at.isFile() ? file(at.name()) : credential(at.name()));
         } catch (UnreadableException e) {
-            if (e.elsewhere && keysElsewhere) {
+            if (e.agentMayRead && secretsOptional) {
                 report.warn(
                         WarningReason.KEY_MISSING,
                         at.key(),
                         at.name() + " can't be read here, and without it the agent does not start; accepted: "
                                 + e.accepted);
-                return standIn;
+                return placeholder;
             }
             report.fault(FaultReason.UNREADABLE, at.key(), at.name(), e.accepted);
             return Optional.empty();
@@ -94,27 +94,27 @@ final class SecretFileReader {
         private final String accepted;
 
         /** Whether the agent may still be able to read it: on another host, as another user, or under systemd. */
-        private final boolean elsewhere;
+        private final boolean agentMayRead;
 
         UnreadableException(String accepted) {
             this(accepted, false);
         }
 
-        UnreadableException(String accepted, boolean elsewhere) {
+        UnreadableException(String accepted, boolean agentMayRead) {
             super(accepted);
             this.accepted = accepted;
-            this.elsewhere = elsewhere;
+            this.agentMayRead = agentMayRead;
         }
     }
 
-    /** The text of a file without the line break at its end. */
+    /** The text of a file without trailing whitespace. */
     private static String file(String path) throws UnreadableException {
         if (!path.startsWith("/") || path.indexOf('\0') >= 0) {
             throw new UnreadableException(FILE_FORM);
         }
         Path file = Path.of(path);
         try {
-            if (Files.getPosixFilePermissions(file).stream().anyMatch(OF_OTHERS::contains)) {
+            if (Files.getPosixFilePermissions(file).stream().anyMatch(GROUP_OR_OTHER_ACCESS::contains)) {
                 throw new UnreadableException("a file that only its owner can read: chmod 600 " + path);
             }
         } catch (NoSuchFileException e) {
@@ -127,7 +127,7 @@ final class SecretFileReader {
         return read(file, FILE_FORM);
     }
 
-    /** The text of a credential without the line break at its end. */
+    /** The text of a credential without trailing whitespace. */
     private String credential(String name) throws UnreadableException {
         String folder = environment.get(CREDENTIALS_DIRECTORY);
         if (!name.matches("[A-Za-z0-9._-]+") || name.startsWith(".")) {
@@ -145,9 +145,9 @@ final class SecretFileReader {
             throw new UnreadableException("a regular file");
         }
         try (var in = Files.newInputStream(file)) {
-            byte[] bytes = in.readNBytes(LONGEST + 1);
-            if (bytes.length > LONGEST) {
-                throw new UnreadableException("a file of at most " + LONGEST + " bytes");
+            byte[] bytes = in.readNBytes(MAX_BYTES + 1);
+            if (bytes.length > MAX_BYTES) {
+                throw new UnreadableException("a file of at most " + MAX_BYTES + " bytes");
             }
             return new String(bytes, StandardCharsets.UTF_8).stripTrailing();
         } catch (AccessDeniedException e) {

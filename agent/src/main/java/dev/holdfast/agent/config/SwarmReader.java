@@ -33,12 +33,12 @@ final class SwarmReader {
     private static final Duration HOUR = Duration.ofHours(1);
 
     private final ConfigReport report;
-    private final SecretFileReader store;
+    private final SecretFileReader secretFiles;
     private final Map<String, String> environment;
 
-    SwarmReader(ConfigReport report, SecretFileReader store, Map<String, String> environment) {
+    SwarmReader(ConfigReport report, SecretFileReader secretFiles, Map<String, String> environment) {
         this.report = report;
-        this.store = store;
+        this.secretFiles = secretFiles;
         this.environment = environment;
     }
 
@@ -53,7 +53,7 @@ final class SwarmReader {
         }
         MaintenanceMode mode = managers.choice("mode", List.of(MaintenanceMode.values()), defaults.mode());
         Duration deadAfter =
-                managers.duration("dead-after", ManagersConfig.LEAST_DEAD_AFTER, DAY, defaults.deadAfter());
+                managers.duration("dead-after", ManagersConfig.MIN_DEAD_AFTER, DAY, defaults.deadAfter());
         managers.finish();
         RejoinMode rejoin = heal.choice("rejoin", List.of(RejoinMode.values()), defaults.rejoin());
         boolean bootstrap = swarm.bool("bootstrap", defaults.bootstrap());
@@ -66,11 +66,11 @@ final class SwarmReader {
     private @Nullable Secret unlockKey(HoconSection swarm) {
         HoconSection section = swarm.secretSection("unlock-key");
         SecretFileReader.Location at =
-                swarm.has("unlock-key") ? store.locate(section).orElse(null) : null;
+                swarm.has("unlock-key") ? secretFiles.locate(section).orElse(null) : null;
         if (at == null) {
             return null;
         }
-        Optional<String> text = store.text(at, Optional.empty());
+        Optional<String> text = secretFiles.text(at, Optional.empty());
         if (text.isPresent() && !KEY.matcher(text.get()).matches()) {
             report.fault(FaultReason.MALFORMED, at.key(), "", KEY_FORM);
             return null;
@@ -101,11 +101,11 @@ final class SwarmReader {
         return new SwarmConfig(enabled, dockerHost, advertise.orElse(null), heal, vips);
     }
 
-    private HealConfig heal(HoconSection heal, Set<InetAddress> vips, boolean usualEngine) {
+    private HealConfig heal(HoconSection heal, Set<InetAddress> vips, boolean isDefaultSocket) {
         HealConfig defaults = HealConfig.defaults();
         HealMode policy = heal.choice("policy", List.of(HealMode.values()), defaults.mode());
-        Duration least = Duration.ofMillis(100);
-        Duration hold = heal.duration("hold", least, HOUR, defaults.hold());
+        Duration lowerLimit = Duration.ofMillis(100);
+        Duration hold = heal.duration("hold", lowerLimit, HOUR, defaults.hold());
         String witnessForm = "a list, each item " + Witness.ACCEPTED + ", and none a virtual address";
         List<HoconSection.Placed<Witness>> witnesses = heal.list("witnesses", witnessForm, text -> {
             Witness witness = Witness.parse(text);
@@ -125,9 +125,9 @@ final class SwarmReader {
             return witness;
         });
         HoconSection backoff = heal.section("backoff");
-        Duration min = backoff.duration("min", least, HOUR, defaults.backoffMin());
-        Duration longest = min.compareTo(defaults.backoffMax()) > 0 ? min : defaults.backoffMax();
-        Duration max = backoff.duration("max", least, HOUR, longest);
+        Duration min = backoff.duration("min", lowerLimit, HOUR, defaults.backoffMin());
+        Duration defaultMax = min.compareTo(defaults.backoffMax()) > 0 ? min : defaults.backoffMax();
+        Duration max = backoff.duration("max", lowerLimit, HOUR, defaultMax);
         if (max.compareTo(min) < 0) {
             report.fault(
                     FaultReason.CONFLICT,
@@ -142,10 +142,10 @@ final class SwarmReader {
         Duration grace = heal.duration("boot-grace", Duration.ZERO, HOUR, defaults.bootGrace());
         Duration patience = heal.duration("patience", Duration.ZERO, DAY, defaults.patience());
         // An engine on a non-default socket has a different systemd unit, or none.
-        List<String> usual = usualEngine ? HealConfig.RESTART_BY_SYSTEMD : List.of();
+        List<String> defaultRestart = isDefaultSocket ? HealConfig.RESTART_BY_SYSTEMD : List.of();
         List<String> restart = heal.isEmptyList("restart-engine")
                 ? List.of()
-                : heal.command("restart-engine").map(Command::argv).orElse(usual);
+                : heal.command("restart-engine").map(Command::argv).orElse(defaultRestart);
         heal.finish();
         return new HealConfig(
                 policy,

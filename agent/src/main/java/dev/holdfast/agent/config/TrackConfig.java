@@ -38,17 +38,17 @@ public record TrackConfig(
     }
 
     /** Merges two configurations. If both name a tracker, this configuration wins. */
-    TrackConfig and(TrackConfig others) {
+    TrackConfig merge(TrackConfig others) {
         return new TrackConfig(
-                both(scripts, others.scripts),
-                both(interfaces, others.interfaces),
-                both(checks, others.checks),
-                both(files, others.files),
-                both(processes, others.processes),
+                mergeLists(scripts, others.scripts),
+                mergeLists(interfaces, others.interfaces),
+                mergeLists(checks, others.checks),
+                mergeLists(files, others.files),
+                mergeLists(processes, others.processes),
                 swarm.or(others::swarm));
     }
 
-    private static List<TrackerReference> both(List<TrackerReference> own, List<TrackerReference> others) {
+    private static List<TrackerReference> mergeLists(List<TrackerReference> own, List<TrackerReference> others) {
         Set<String> names = own.stream().map(TrackerReference::name).collect(Collectors.toSet());
         return Stream.concat(own.stream(), others.stream().filter(other -> !names.contains(other.name())))
                 .toList();

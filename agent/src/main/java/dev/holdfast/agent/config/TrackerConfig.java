@@ -59,7 +59,7 @@ public sealed interface TrackerConfig {
      * @param reverse whether up and down are swapped, unless the tracking instance overrides it; default false
      * @param init its state before the first result; default unknown
      * @param user who runs it; empty: the agent's own user
-     * @param writers who else may be able to change it if it runs as root
+     * @param writers who may have write access to it if it runs as root
      */
     record ScriptConfig(
             String name,

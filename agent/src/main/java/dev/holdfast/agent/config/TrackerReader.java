@@ -28,7 +28,7 @@ import java.util.regex.Pattern;
 
 /** Reads the trackers, and the lists in which instances and groups name the ones that they track. */
 final class TrackerReader {
-    private static final Duration LEAST = Duration.ofMillis(10);
+    private static final Duration MIN_DURATION = Duration.ofMillis(10);
     private static final Duration DAY = Duration.ofDays(1);
     private static final Duration SECOND = Duration.ofSeconds(1);
     private static final Duration FILE_INTERVAL = Duration.ofMillis(250);
@@ -53,10 +53,10 @@ final class TrackerReader {
     TrackerReader(HoconSection vrrp, ScriptWritePolicy writers, ConfigReport report) {
         this.report = report;
         this.writers = writers;
-        all(vrrp, TrackerKind.SCRIPT, this::script);
-        all(vrrp, TrackerKind.CHECK, this::check);
-        all(vrrp, TrackerKind.FILE, this::file);
-        all(vrrp, TrackerKind.PROCESS, this::process);
+        readAll(vrrp, TrackerKind.SCRIPT, this::script);
+        readAll(vrrp, TrackerKind.CHECK, this::check);
+        readAll(vrrp, TrackerKind.FILE, this::file);
+        readAll(vrrp, TrackerKind.PROCESS, this::process);
     }
 
     List<TrackerConfig> defined() {
@@ -71,7 +71,7 @@ final class TrackerReader {
         };
     }
 
-    private void all(HoconSection vrrp, TrackerKind kind, BiFunction<String, HoconSection, TrackerConfig> read) {
+    private void readAll(HoconSection vrrp, TrackerKind kind, BiFunction<String, HoconSection, TrackerConfig> read) {
         for (HoconSection.Named named : vrrp.named(kind.key())) {
             NameRules.check(report, named.section().path(), named.name());
             trackers.add(read.apply(named.name(), named.section()));
@@ -88,12 +88,12 @@ final class TrackerReader {
         section.requirePresent("command", CommandReader.ACCEPTED);
         // An invalid command is already reported. The placeholder lets us check the other keys.
         Command command = section.command("command").orElseGet(() -> Command.of("/bin/false"));
-        Duration interval = section.duration("interval", LEAST, DAY, SECOND);
+        Duration interval = section.duration("interval", MIN_DURATION, DAY, SECOND);
         return new ScriptConfig(
                 name,
                 command,
                 interval,
-                section.duration("timeout", LEAST, DAY, interval),
+                section.duration("timeout", MIN_DURATION, DAY, interval),
                 section.integer("rise", 1, 1000, 1),
                 section.integer("fall", 1, 1000, 1),
                 weight(section, TrackerKind.SCRIPT, 0),
@@ -105,12 +105,12 @@ final class TrackerReader {
 
     private CheckConfig check(String name, HoconSection section) {
         CheckConfig.Target target = target(section);
-        Duration interval = section.duration("interval", LEAST, DAY, SECOND);
+        Duration interval = section.duration("interval", MIN_DURATION, DAY, SECOND);
         return new CheckConfig(
                 name,
                 target,
                 interval,
-                section.duration("timeout", LEAST, DAY, interval),
+                section.duration("timeout", MIN_DURATION, DAY, interval),
                 section.integer("rise", 1, 1000, 1),
                 section.integer("fall", 1, 1000, 1),
                 weight(section, TrackerKind.CHECK, 0),
@@ -175,7 +175,7 @@ final class TrackerReader {
 
     private FileConfig file(String name, HoconSection section) {
         Path path = section.required("file", PATH_FORM, TrackerReader::path).orElse(Path.of("/"));
-        Duration interval = section.duration("interval", LEAST, DAY, FILE_INTERVAL);
+        Duration interval = section.duration("interval", MIN_DURATION, DAY, FILE_INTERVAL);
         Optional<Integer> initValue = section.optionalInteger("init-value", Integer.MIN_VALUE, Integer.MAX_VALUE);
         boolean overwrite = section.bool("overwrite", false);
         if (overwrite && !section.has("init-value")) {
@@ -232,7 +232,7 @@ final class TrackerReader {
                 match,
                 quorum,
                 quorumMax,
-                section.duration("interval", LEAST, DAY, SECOND),
+                section.duration("interval", MIN_DURATION, DAY, SECOND),
                 section.duration("fork-delay", Duration.ZERO, MAX_DELAY, delay),
                 section.duration("terminate-delay", Duration.ZERO, MAX_DELAY, delay),
                 weight(section, TrackerKind.PROCESS, 0),
@@ -328,7 +328,7 @@ final class TrackerReader {
                 });
     }
 
-    /** Call it after each {@code track} section was read. */
+    /** Call it after all {@code track} sections were read. */
     void warnOfUnused(HoconSection vrrp) {
         for (TrackerConfig tracker : trackers) {
             if (!used.contains(tracker)) {

@@ -123,8 +123,8 @@ final class TransportReader {
     private static IpAddress group(String text, IpFamily family) {
         IpAddress group = IpAddress.parse(text);
         // The hop limit of 255 is meaningful only for a link-local group (RFC 9568 section 5.1.2.2).
-        boolean ofLink = family == IpFamily.IPV4 || (group.high() >>> 48 & 0xF) == 2;
-        if (group.family() != family || !group.isMulticast() || !ofLink) {
+        boolean linkLocal = family == IpFamily.IPV4 || (group.high() >>> 48 & 0xF) == 2;
+        if (group.family() != family || !group.isMulticast() || !linkLocal) {
             throw new HoconSection.OutOfRangeException(GROUP_FORM + ", in the same family as the virtual addresses");
         }
         return group;

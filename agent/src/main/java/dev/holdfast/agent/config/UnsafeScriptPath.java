@@ -33,29 +33,29 @@ public record UnsafeScriptPath(Path path, ScriptWritePolicy who, String text, St
     public static final String SEARCH_PATH = "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin";
 
     /** The characters that can delimit a path in a shell command. */
-    private static final Pattern BETWEEN = Pattern.compile("[\\s'\"`;|&()<>{}=$]+");
+    private static final Pattern SHELL_DELIMITERS = Pattern.compile("[\\s'\"`;|&()<>{}=$]+");
 
     /** Interpreters and shell built-ins that run the contents of a file. */
     private static final Pattern INTERPRETER =
             Pattern.compile("^(?:.*/)?(?:(?:ba|da|k|z|a|fi)?sh|(?:python|perl|ruby|node|php|lua)[\\d.]*|source|\\.)$");
 
     /** The kernel's limit on symbolic links in a path. */
-    private static final int MOST_LINKS = 40;
+    private static final int MAX_SYMLINKS = 40;
 
     /** The kernel's limits on the "#!" line, in bytes, and on interpreters that are scripts themselves. */
-    private static final int LONGEST_SHEBANG = 256;
+    private static final int MAX_SHEBANG_BYTES = 256;
 
-    private static final int MOST_INTERPRETERS = 4;
+    private static final int MAX_INTERPRETERS = 4;
 
     private static final Pattern SHEBANG = Pattern.compile("#![ \\t]*/?([^\\s\\x00][^\\n\\x00]*)");
 
     // File types and permissions from stat(2).
-    private static final int TYPE = 0170000;
-    private static final int LINK = 0120000;
-    private static final int FOLDER = 0040000;
-    private static final int STICKY = 01000;
-    private static final int BY_GROUP = 0020;
-    private static final int BY_OTHERS = 0002;
+    private static final int S_IFMT = 0170000;
+    private static final int S_IFLNK = 0120000;
+    private static final int S_IFDIR = 0040000;
+    private static final int S_ISVTX = 01000;
+    private static final int S_IWGRP = 0020;
+    private static final int S_IWOTH = 0002;
 
     /** Describes the problem, and whether the program still runs as root under this setting. */
     public String consequence(ScriptWritePolicy accepted) {
@@ -65,8 +65,8 @@ public record UnsafeScriptPath(Path path, ScriptWritePolicy who, String text, St
     /** Returns the finding that affects the most users; empty if only root can change what the command runs. */
     public static Optional<UnsafeScriptPath> of(Command command) {
         return programs(command)
-                .flatMap(program -> withInterpreters(program, MOST_INTERPRETERS))
-                .flatMap(UnsafeScriptPath::onTheWay)
+                .flatMap(program -> withInterpreters(program, MAX_INTERPRETERS))
+                .flatMap(UnsafeScriptPath::checkPathComponents)
                 .max(Comparator.comparing(UnsafeScriptPath::who));
     }
 
@@ -75,24 +75,24 @@ public record UnsafeScriptPath(Path path, ScriptWritePolicy who, String text, St
      * run other programs.
      */
     private static Stream<Path> programs(Command command) {
-        boolean searches = command.program().endsWith("env");
+        boolean searchesPath = command.program().endsWith("env");
         List<Path> programs = new ArrayList<>(List.of(command.program()));
-        programs.addAll(inFolder(command.program()));
-        boolean reads = INTERPRETER.matcher(command.program().toString()).find();
+        programs.addAll(programsInDirectory(command.program()));
+        boolean isInterpreterInput = INTERPRETER.matcher(command.program().toString()).find();
         for (String word : command.argv().stream()
                 .skip(1)
                 // The target of a redirection is not run.
                 .map(text -> text.replaceAll(">+\\s*[\\w./-]+", " "))
-                .flatMap(BETWEEN::splitAsStream)
+                .flatMap(SHELL_DELIMITERS::splitAsStream)
                 .toList()) {
-            Path path = word.startsWith("/") ? Path.of(word) : searches ? search(word) : null;
+            Path path = word.startsWith("/") ? Path.of(word) : searchesPath ? search(word) : null;
             // An interpreter's input always counts as a program. Otherwise an attacker could avoid this check by
             // removing the "#!" line.
-            if (path != null && ((reads && !Files.isDirectory(path)) || isProgram(path))) {
+            if (path != null && ((isInterpreterInput && !Files.isDirectory(path)) || isProgram(path))) {
                 programs.add(path);
             }
             // The options "-c", "-e" and "-m" take code or a module name, not a file.
-            reads = INTERPRETER.matcher(word).find() || (reads && word.startsWith("-") && !word.matches("-\\w*[cem]"));
+            isInterpreterInput = INTERPRETER.matcher(word).find() || (isInterpreterInput && word.startsWith("-") && !word.matches("-\\w*[cem]"));
         }
         return programs.stream();
     }
@@ -103,7 +103,7 @@ public record UnsafeScriptPath(Path path, ScriptWritePolicy who, String text, St
             return Stream.of(program);
         }
         try (var in = Files.newInputStream(program)) {
-            Matcher line = SHEBANG.matcher(new String(in.readNBytes(LONGEST_SHEBANG), StandardCharsets.UTF_8));
+            Matcher line = SHEBANG.matcher(new String(in.readNBytes(MAX_SHEBANG_BYTES), StandardCharsets.UTF_8));
             Stream<Path> named = line.lookingAt()
                     ? programs(new Command(List.of(("/" + line.group(1)).strip().split("\\s+", 2))))
                     : Stream.empty();
@@ -115,7 +115,7 @@ public record UnsafeScriptPath(Path path, ScriptWritePolicy who, String text, St
     }
 
     /** Returns the programs in a hook directory; empty if the path is not a directory. */
-    private static List<Path> inFolder(Path folder) {
+    private static List<Path> programsInDirectory(Path folder) {
         if (!Files.isDirectory(folder)) {
             return List.of();
         }
@@ -150,33 +150,33 @@ public record UnsafeScriptPath(Path path, ScriptWritePolicy who, String text, St
     }
 
     /** Resolves the path step by step like the kernel, and checks each directory and link. */
-    private static Stream<UnsafeScriptPath> onTheWay(Path program) {
+    private static Stream<UnsafeScriptPath> checkPathComponents(Path program) {
         Stream.Builder<UnsafeScriptPath> found = Stream.builder();
         Path root = Path.of("/");
         Path at = root;
-        Deque<Path> ahead = new ArrayDeque<>();
-        program.forEach(ahead::add);
+        Deque<Path> remaining = new ArrayDeque<>();
+        program.forEach(remaining::add);
         int links = 0;
         try {
-            look(root).ifPresent(found);
-            while (!ahead.isEmpty() && links <= MOST_LINKS) {
-                String step = ahead.removeFirst().toString();
+            checkPermissions(root).ifPresent(found);
+            while (!remaining.isEmpty() && links <= MAX_SYMLINKS) {
+                String step = remaining.removeFirst().toString();
                 if (step.equals("..")) {
                     at = Objects.requireNonNullElse(at.getParent(), root);
                 } else if (!step.isEmpty() && !step.equals(".")) {
                     Path next = at.resolve(step);
                     if (!Files.exists(next, LinkOption.NOFOLLOW_LINKS)) {
-                        mayMake(at, next).ifPresent(found);
+                        checkMissingFile(at, next).ifPresent(found);
                         return found.build();
                     }
-                    look(next).ifPresent(found);
+                    checkPermissions(next).ifPresent(found);
                     if (Files.isSymbolicLink(next)) {
                         links++;
                         Path target = Files.readSymbolicLink(next);
                         at = target.isAbsolute() ? root : at;
                         List<Path> steps = new ArrayList<>();
                         target.forEach(steps::add);
-                        steps.reversed().forEach(ahead::addFirst);
+                        steps.reversed().forEach(remaining::addFirst);
                     } else {
                         at = next;
                     }
@@ -189,8 +189,8 @@ public record UnsafeScriptPath(Path path, ScriptWritePolicy who, String text, St
     }
 
     /** Checks whether other users could create a missing file just before it is run. */
-    private static Optional<UnsafeScriptPath> mayMake(Path folder, Path missing) throws IOException {
-        return isOpenToAll(folder)
+    private static Optional<UnsafeScriptPath> checkMissingFile(Path folder, Path missing) throws IOException {
+        return isWorldWritable(folder)
                 ? Optional.of(new UnsafeScriptPath(
                         missing,
                         ScriptWritePolicy.EVERYBODY,
@@ -199,19 +199,19 @@ public record UnsafeScriptPath(Path path, ScriptWritePolicy who, String text, St
                 : Optional.empty();
     }
 
-    private static Optional<UnsafeScriptPath> look(Path path) throws IOException {
+    private static Optional<UnsafeScriptPath> checkPermissions(Path path) throws IOException {
         Map<String, Object> attributes = Files.readAttributes(path, "unix:mode,uid,gid", LinkOption.NOFOLLOW_LINKS);
         int mode = number(attributes, "mode");
-        int type = mode & TYPE;
+        int type = mode & S_IFMT;
         // In a sticky directory, users can't replace each other's files. A link has no permissions.
-        boolean permissionsCount = type != LINK && !(type == FOLDER && (mode & STICKY) != 0);
-        if (permissionsCount && (mode & BY_OTHERS) != 0) {
+        boolean permissionsCount = type != S_IFLNK && !(type == S_IFDIR && (mode & S_ISVTX) != 0);
+        if (permissionsCount && (mode & S_IWOTH) != 0) {
             return found(path, ScriptWritePolicy.EVERYBODY, "any user", "chmod o-w ");
         }
         if (number(attributes, "uid") != 0) {
             String owner = Files.getOwner(path, LinkOption.NOFOLLOW_LINKS).getName();
             Path folder = path.getParent();
-            if (folder != null && isOpenToAll(folder)) {
+            if (folder != null && isWorldWritable(folder)) {
                 return Optional.of(new UnsafeScriptPath(
                         path,
                         ScriptWritePolicy.EVERYBODY,
@@ -220,15 +220,15 @@ public record UnsafeScriptPath(Path path, ScriptWritePolicy who, String text, St
             }
             return found(path, ScriptWritePolicy.GROUP, "the user " + owner, "chown -h root ");
         }
-        if (permissionsCount && (mode & BY_GROUP) != 0 && number(attributes, "gid") != 0) {
+        if (permissionsCount && (mode & S_IWGRP) != 0 && number(attributes, "gid") != 0) {
             Object group = Files.getAttribute(path, "unix:group", LinkOption.NOFOLLOW_LINKS);
             return found(path, ScriptWritePolicy.GROUP, "the group " + group, "chmod g-w ");
         }
         return Optional.empty();
     }
 
-    private static boolean isOpenToAll(Path folder) throws IOException {
-        return (number(Files.readAttributes(folder, "unix:mode"), "mode") & BY_OTHERS) != 0;
+    private static boolean isWorldWritable(Path folder) throws IOException {
+        return (number(Files.readAttributes(folder, "unix:mode"), "mode") & S_IWOTH) != 0;
     }
 
     private static int number(Map<String, Object> attributes, String name) {

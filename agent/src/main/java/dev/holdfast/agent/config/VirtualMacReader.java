@@ -35,12 +35,12 @@ final class VirtualMacReader {
             return Optional.of(new VirtualMac(
                     freeName(instance, family, virtualRouterId),
                     VirtualMac.addressOf(family, virtualRouterId),
-                    usual(transport)));
+                    defaultTransmit(transport)));
         }
         HoconSection keys = section.section(KEY);
         Optional<String> name = keys.scalar("name", NameRules.INTERFACE_FORM, NameRules::networkInterface);
         Optional<Long> address = keys.scalar("address", ADDRESS_FORM, VirtualMac::parseAddress);
-        Transmit transmit = keys.choice("transmit", List.of(Transmit.values()), usual(transport));
+        Transmit transmit = keys.choice("transmit", List.of(Transmit.values()), defaultTransmit(transport));
         keys.finish();
         if (transport instanceof Transport.Unicast && transmit == Transmit.VIRTUAL) {
             report.fault(FaultReason.CONFLICT, keys.path("transmit"), "virtual", "base, for unicast adverts");
@@ -64,7 +64,7 @@ final class VirtualMacReader {
     /**
      * Unicast uses the base interface, because resolving a peer's MAC needs a source address on the sending interface.
      */
-    private static Transmit usual(Transport transport) {
+    private static Transmit defaultTransmit(Transport transport) {
         return transport instanceof Transport.Unicast ? Transmit.BASE : Transmit.VIRTUAL;
     }
 

@@ -38,7 +38,7 @@ public record VrrpConfig(
     private static final long ADVERTS_OF_BUSY_HOST = 5000;
 
     private static final int HIGHEST_PRIORITY = 255;
-    private static final Duration HEAD_START = Duration.ofMillis(4);
+    private static final Duration SKEW_PER_PRIORITY = Duration.ofMillis(4);
 
     public VrrpConfig {
         instances = List.copyOf(instances);
@@ -75,7 +75,7 @@ public record VrrpConfig(
                 .mapToInt(instance -> instance.spec().priority())
                 .max()
                 .orElse(HIGHEST_PRIORITY);
-        return HEAD_START.multipliedBy(HIGHEST_PRIORITY - highest);
+        return SKEW_PER_PRIORITY.multipliedBy(HIGHEST_PRIORITY - highest);
     }
 
     /** Returns the instances, with the trackers and the priority change setting of their sync groups added. */
@@ -103,7 +103,7 @@ public record VrrpConfig(
                 .findFirst()
                 .map(group -> new InstanceConfig(
                         instance.spec(),
-                        instance.track().and(group.track()),
+                        instance.track().merge(group.track()),
                         instance.hooks()
                                 .withPriorityChanges(instance.hooks().priorityChanges()
                                         || group.hooks().priorityChanges())))

@@ -25,10 +25,10 @@ import java.util.stream.Stream;
 public final class ControlClient {
     private static final int MAX_ANSWER = 16 << 20;
     private static final Path CONFIGURATION = Path.of("/etc/holdfast/holdfast.conf");
-    private static final String START = "Start it: sudo systemctl start holdfast";
+    private static final String START_HINT = "Start it: sudo systemctl start holdfast";
 
     private final Path runDir;
-    private final Duration limit;
+    private final Duration timeout;
     private final ObjectMapper json = new ObjectMapper();
 
     /** A client of the agent with this run-dir; it waits five seconds for an answer. */
@@ -39,11 +39,11 @@ public final class ControlClient {
     /**
      * A client for commands that take longer.
      *
-     * @param limit how long to wait for an answer
+     * @param timeout how long to wait for an answer
      */
-    public ControlClient(Path runDir, Duration limit) {
+    public ControlClient(Path runDir, Duration timeout) {
         this.runDir = runDir;
-        this.limit = limit;
+        this.timeout = timeout;
     }
 
     /**
@@ -61,9 +61,9 @@ public final class ControlClient {
      * @param arguments by name
      */
     public JsonNode ask(String command, Map<String, String> arguments) throws ControlException {
-        ObjectNode wanted = json.createObjectNode().put("command", command);
-        arguments.forEach(wanted::put);
-        String request = wanted + "\n";
+        ObjectNode message = json.createObjectNode().put("command", command);
+        arguments.forEach(message::put);
+        String request = message + "\n";
         Path socket = socketFor(command);
         JsonNode answer;
         try {
@@ -79,16 +79,16 @@ public final class ControlClient {
 
     /** Prefers the control socket if this user may use it, because other users can't overload that one. */
     private Path socketFor(String command) {
-        Path owners = RunDir.socket(runDir);
-        return ControlServer.FOR_EVERYBODY.contains(command) && !Files.isWritable(owners)
+        Path controlSocket = RunDir.socket(runDir);
+        return ControlServer.PUBLIC_COMMANDS.contains(command) && !Files.isWritable(controlSocket)
                 ? RunDir.statusSocket(runDir)
-                : owners;
+                : controlSocket;
     }
 
     private String exchange(Path socket, String request) throws ControlException {
-        AtomicBoolean late = new AtomicBoolean();
+        AtomicBoolean timedOut = new AtomicBoolean();
         try (SocketChannel channel = SocketChannel.open(StandardProtocolFamily.UNIX)) {
-            Thread deadline = closeWhenLate(channel, late);
+            Thread deadline = closeOnTimeout(channel, timedOut);
             try {
                 channel.connect(UnixDomainSocketAddress.of(socket));
                 ByteBuffer out = ByteBuffer.wrap(request.getBytes(StandardCharsets.UTF_8));
@@ -100,17 +100,17 @@ public final class ControlClient {
                 deadline.interrupt();
             }
         } catch (IOException e) {
-            throw new ControlException(explain(socket, e, late.get()));
+            throw new ControlException(explain(socket, e, timedOut.get()));
         } catch (IllegalArgumentException e) {
             throw new ControlException(socket + " is not the path of a socket: " + e.getMessage());
         }
     }
 
-    private Thread closeWhenLate(SocketChannel channel, AtomicBoolean late) {
+    private Thread closeOnTimeout(SocketChannel channel, AtomicBoolean timedOut) {
         return Thread.ofVirtual().start(() -> {
             try {
-                Thread.sleep(limit);
-                late.set(true);
+                Thread.sleep(timeout);
+                timedOut.set(true);
                 channel.close();
             } catch (InterruptedException e) {
                 // Answered in time.
@@ -128,9 +128,9 @@ public final class ControlClient {
         return new String(answer, StandardCharsets.UTF_8);
     }
 
-    private String explain(Path socket, IOException e, boolean late) {
-        if (late) {
-            return "the agent at " + socket + " did not answer within " + limit.toSeconds() + " s";
+    private String explain(Path socket, IOException e, boolean timedOut) {
+        if (timedOut) {
+            return "the agent at " + socket + " did not answer within " + timeout.toSeconds() + " s";
         }
         if (Files.notExists(socket)) {
             return notRunning(runDir, CONFIGURATION);
@@ -138,7 +138,7 @@ public final class ControlClient {
         if (e instanceof AccessDeniedException || !Files.isWritable(socket)) {
             return "only the agent's user may do this. Try it with sudo";
         }
-        return "the agent has stopped unexpectedly (" + socket + ": " + e.getMessage() + "). " + START;
+        return "the agent has stopped unexpectedly (" + socket + ": " + e.getMessage() + "). " + START_HINT;
     }
 
     /** The message for a command that finds no running agent, with the next step. */
@@ -148,7 +148,7 @@ public final class ControlClient {
         }
         return isEmpty(configuration)
                 ? "Holdfast is not running on this host, and has no configuration yet. Write one: sudo holdfast init"
-                : "Holdfast is not running on this host. " + START;
+                : "Holdfast is not running on this host. " + START_HINT;
     }
 
     /** Whether the file is missing or has only comments. An unreadable file does not count as empty. */

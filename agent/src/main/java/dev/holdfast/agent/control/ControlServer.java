@@ -29,7 +29,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Serves two sockets. One accepts all commands, only from the agent's user. The other accepts {@link #FOR_EVERYBODY}
+ * Serves two sockets. One accepts all commands, only from the agent's user. The other accepts {@link #PUBLIC_COMMANDS}
  * from all local users. A client sends one line of JSON, {@code {"command":"status"}}, and gets one line back:
  * {@code {"ok":true,"result":…}} or {@code {"ok":false,"error":"…"}}. The server disconnects a client that sends too
  * much, is too slow, or exceeds the connection limit. Other clients are not affected.
@@ -39,9 +39,9 @@ public final class ControlServer implements AutoCloseable {
     public static final int MAX_REQUEST = 4096;
 
     /** The commands whose results are also public over HTTP. */
-    static final Set<String> FOR_EVERYBODY = Set.of("status", "status-all");
+    static final Set<String> PUBLIC_COMMANDS = Set.of("status", "status-all");
 
-    /** The limit per socket. */
+    /** The maximum number of connections per socket. */
     private static final int MAX_CLIENTS = 16;
 
     private static final Logger LOG = LoggerFactory.getLogger(ControlServer.class);
@@ -73,7 +73,7 @@ public final class ControlServer implements AutoCloseable {
     }
 
     private final List<Endpoint> endpoints = new ArrayList<>();
-    private final Duration clientLimit;
+    private final Duration clientTimeout;
 
     /** By default, Jackson would cache thousands of field names that clients invent. */
     private static final class Requests {
@@ -86,8 +86,8 @@ public final class ControlServer implements AutoCloseable {
     private final ScheduledThreadPoolExecutor deadlines = new ScheduledThreadPoolExecutor(
             1, Thread.ofPlatform().daemon().name("control-deadlines").factory());
 
-    private ControlServer(Duration clientLimit) {
-        this.clientLimit = clientLimit;
+    private ControlServer(Duration clientTimeout) {
+        this.clientTimeout = clientTimeout;
         deadlines.setRemoveOnCancelPolicy(true);
     }
 
@@ -101,49 +101,49 @@ public final class ControlServer implements AutoCloseable {
         return open(runDir, handlers, Duration.ofSeconds(5));
     }
 
-    static ControlServer open(RunDir runDir, Map<String, Handler> handlers, Duration clientLimit) throws IOException {
-        ControlServer control = new ControlServer(clientLimit);
+    static ControlServer open(RunDir runDir, Map<String, Handler> handlers, Duration clientTimeout) throws IOException {
+        ControlServer control = new ControlServer(clientTimeout);
         Map<String, Answerer> all = new HashMap<>();
-        Map<String, Answerer> forEverybody = new HashMap<>();
+        Map<String, Answerer> publicCommands = new HashMap<>();
         handlers.forEach((command, handler) -> {
             all.put(command, request -> answer(handler.handle(request)));
-            if (FOR_EVERYBODY.contains(command)) {
-                forEverybody.put(command, new Shared(handler));
+            if (PUBLIC_COMMANDS.contains(command)) {
+                publicCommands.put(command, new CachingAnswerer(handler));
             }
         });
-        Path owners = RunDir.socket(runDir.path());
-        Path everybodys = RunDir.statusSocket(runDir.path());
+        Path controlSocket = RunDir.socket(runDir.path());
+        Path statusSocket = RunDir.statusSocket(runDir.path());
         try {
-            control.endpoints.add(new Endpoint(owners, runDir.listen(owners), all));
-            control.endpoints.add(new Endpoint(everybodys, runDir.listenToEverybody(everybodys), forEverybody));
+            control.endpoints.add(new Endpoint(controlSocket, runDir.listen(controlSocket), all));
+            control.endpoints.add(new Endpoint(statusSocket, runDir.listenPublic(statusSocket), publicCommands));
         } catch (IOException | IllegalArgumentException e) {
             control.close();
             String reason = e instanceof IOException io ? RunDir.reason(io) : String.valueOf(e.getMessage());
-            throw new IOException("the control socket " + owners + " can't be opened: " + reason, e);
+            throw new IOException("the control socket " + controlSocket + " can't be opened: " + reason, e);
         }
         control.endpoints.forEach(endpoint -> Thread.ofVirtual().name("control").start(() -> control.accept(endpoint)));
         return control;
     }
 
     /** Caches an answer for one second, so that local users can't overload the agent with requests. */
-    private static final class Shared implements Answerer {
-        private static final long FRESH_NANOS = Duration.ofSeconds(1).toNanos();
+    private static final class CachingAnswerer implements Answerer {
+        private static final long CACHE_NANOS = Duration.ofSeconds(1).toNanos();
 
         private final Handler handler;
         private byte @Nullable [] latest;
-        private long madeAt;
+        private long cachedAt;
 
-        Shared(Handler handler) {
+        CachingAnswerer(Handler handler) {
             this.handler = handler;
         }
 
         @Override
         public synchronized byte[] answer(JsonNode request) throws ControlException, InterruptedException {
             byte[] answer = latest;
-            if (answer == null || System.nanoTime() - madeAt > FRESH_NANOS) {
+            if (answer == null || System.nanoTime() - cachedAt > CACHE_NANOS) {
                 answer = ControlServer.answer(handler.handle(request));
                 latest = answer;
-                madeAt = System.nanoTime();
+                cachedAt = System.nanoTime();
             }
             return answer;
         }
@@ -190,14 +190,14 @@ public final class ControlServer implements AutoCloseable {
         try (client) {
             // The time limit applies to reading and writing, not to running the command.
             String request;
-            ScheduledFuture<?> deadline = closeAfterLimit(client);
+            ScheduledFuture<?> deadline = closeOnTimeout(client);
             try {
                 request = readLine(client);
             } finally {
                 deadline.cancel(false);
             }
             ByteBuffer answer = ByteBuffer.wrap(answer(endpoint, request));
-            deadline = closeAfterLimit(client);
+            deadline = closeOnTimeout(client);
             try {
                 while (answer.hasRemaining()) {
                     client.write(answer);
@@ -216,11 +216,11 @@ public final class ControlServer implements AutoCloseable {
         }
     }
 
-    private ScheduledFuture<?> closeAfterLimit(SocketChannel client) {
-        return deadlines.schedule(() -> closeLate(client), clientLimit.toNanos(), TimeUnit.NANOSECONDS);
+    private ScheduledFuture<?> closeOnTimeout(SocketChannel client) {
+        return deadlines.schedule(() -> closeSlowClient(client), clientTimeout.toNanos(), TimeUnit.NANOSECONDS);
     }
 
-    private static void closeLate(SocketChannel client) {
+    private static void closeSlowClient(SocketChannel client) {
         try {
             client.close();
         } catch (IOException e) {

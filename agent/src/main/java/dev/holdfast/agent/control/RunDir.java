@@ -19,7 +19,7 @@ public final class RunDir implements Closeable {
     public static final Path DEFAULT = Path.of("/run/holdfast");
 
     /** In bytes; see unix(7). */
-    private static final int LONGEST_SOCKET_PATH = 106;
+    private static final int MAX_SOCKET_PATH = 106;
 
     private final Path folder;
     private final FolderLock lock;
@@ -35,9 +35,9 @@ public final class RunDir implements Closeable {
      * @throws IOException with a message for the operator: it is too long, it can't be written, or another agent has it
      */
     public static RunDir take(Path folder) throws IOException {
-        if (socket(folder).toString().getBytes(StandardCharsets.UTF_8).length > LONGEST_SOCKET_PATH) {
+        if (socket(folder).toString().getBytes(StandardCharsets.UTF_8).length > MAX_SOCKET_PATH) {
             throw new IOException("the run-dir " + folder + " is too long: the path of a socket in it may have "
-                    + LONGEST_SOCKET_PATH + " bytes");
+                    + MAX_SOCKET_PATH + " bytes");
         }
         return new RunDir(folder, FolderLock.take(folder, "run-dir", "lock"));
     }
@@ -66,23 +66,23 @@ public final class RunDir implements Closeable {
     }
 
     /** As {@link #listen(Path)}, for all users of this host. */
-    ServerSocketChannel listenToEverybody(Path socket) throws IOException {
+    ServerSocketChannel listenPublic(Path socket) throws IOException {
         return listen(socket, "rw-rw-rw-");
     }
 
     private ServerSocketChannel listen(Path socket, String permissions) throws IOException {
-        Path closet = folder.resolve("new");
-        Path fresh = closet.resolve("s");
-        Files.deleteIfExists(fresh);
-        Files.deleteIfExists(closet);
+        Path privateDir = folder.resolve("new");
+        Path newSocket = privateDir.resolve("s");
+        Files.deleteIfExists(newSocket);
+        Files.deleteIfExists(privateDir);
         Files.createDirectory(
-                closet, PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rwx------")));
+                privateDir, PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rwx------")));
         ServerSocketChannel server = ServerSocketChannel.open(StandardProtocolFamily.UNIX);
         try {
-            server.bind(UnixDomainSocketAddress.of(fresh));
-            Files.setPosixFilePermissions(fresh, PosixFilePermissions.fromString(permissions));
-            Files.move(fresh, socket, StandardCopyOption.ATOMIC_MOVE);
-            Files.delete(closet);
+            server.bind(UnixDomainSocketAddress.of(newSocket));
+            Files.setPosixFilePermissions(newSocket, PosixFilePermissions.fromString(permissions));
+            Files.move(newSocket, socket, StandardCopyOption.ATOMIC_MOVE);
+            Files.delete(privateDir);
             return server;
         } catch (IOException | RuntimeException e) {
             server.close();

@@ -28,7 +28,7 @@ public final class StateFile implements AutoCloseable {
 
     private final Path file;
     private final Supplier<String> content;
-    private final Duration retry;
+    private final Duration retryInterval;
     private final Semaphore changes = new Semaphore(0);
     private final Thread writer;
     private volatile boolean closed;
@@ -38,11 +38,11 @@ public final class StateFile implements AutoCloseable {
         this(runDir, content, Duration.ofSeconds(5));
     }
 
-    StateFile(Path runDir, Supplier<String> content, Duration retry) {
+    StateFile(Path runDir, Supplier<String> content, Duration retryInterval) {
         this.file = runDir.resolve("state");
         this.content = content;
-        this.retry = retry;
-        this.writer = Thread.ofVirtual().name("state-file").start(this::work);
+        this.retryInterval = retryInterval;
+        this.writer = Thread.ofVirtual().name("state-file").start(this::writeLoop);
     }
 
     /** {@return the file's text: a line for each instance, then one for each sync group} */
@@ -77,13 +77,13 @@ public final class StateFile implements AutoCloseable {
         }
     }
 
-    private void work() {
-        boolean wellBefore = true;
+    private void writeLoop() {
+        boolean lastWriteOk = true;
         boolean pending = true;
         while (!closed || changes.availablePermits() > 0) {
             try {
-                if (pending && !wellBefore) {
-                    boolean _ = changes.tryAcquire(retry.toNanos(), TimeUnit.NANOSECONDS);
+                if (pending && !lastWriteOk) {
+                    boolean _ = changes.tryAcquire(retryInterval.toNanos(), TimeUnit.NANOSECONDS);
                 } else if (!pending) {
                     changes.acquire();
                 }
@@ -91,24 +91,24 @@ public final class StateFile implements AutoCloseable {
                 return;
             }
             changes.drainPermits();
-            boolean well = write(wellBefore);
-            pending = !well;
-            wellBefore = well;
+            boolean ok = write(lastWriteOk);
+            pending = !ok;
+            lastWriteOk = ok;
         }
     }
 
-    private boolean write(boolean wellBefore) {
+    private boolean write(boolean lastWriteOk) {
         Path next = file.resolveSibling("state.new");
         try {
             Files.writeString(next, content.get());
             Files.move(next, file, StandardCopyOption.ATOMIC_MOVE);
-            if (!wellBefore) {
+            if (!lastWriteOk) {
                 LOG.info("{} can be written again", file);
             }
             return true;
         } catch (IOException e) {
             // Warn once, not on every retry.
-            if (wellBefore) {
+            if (lastWriteOk) {
                 LOG.warn("{} can't be written and is out of date: {}", file, RunDir.reason(e));
             }
             return false;

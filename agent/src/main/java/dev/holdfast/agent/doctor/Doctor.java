@@ -42,12 +42,12 @@ import java.util.stream.Stream;
 
 /** Gathers facts about this host and checks them. Blocks for some advertisement intervals, and changes nothing. */
 public final class Doctor {
-    private static final int INTERVALS = 3;
-    private static final Duration LONGEST_LISTEN = Duration.ofSeconds(10);
+    private static final int LISTEN_INTERVALS = 3;
+    private static final Duration MAX_LISTEN_TIME = Duration.ofSeconds(10);
     private static final Set<PosixFilePermission> READ = Set.of(PosixFilePermission.OTHERS_READ);
 
     private final HoldfastConfig config;
-    private final FixCommand setting;
+    private final FixCommand fix;
     private final List<Problem> findings = new ArrayList<>();
     private final List<String> unseen = new ArrayList<>();
     private final HostFacts host = new HostFacts(unseen);
@@ -55,9 +55,9 @@ public final class Doctor {
 
     private final Consumer<String> progress;
 
-    private Doctor(HoldfastConfig config, FixCommand setting, Consumer<String> progress) {
+    private Doctor(HoldfastConfig config, FixCommand fix, Consumer<String> progress) {
         this.config = config;
-        this.setting = setting;
+        this.fix = fix;
         this.progress = progress;
     }
 
@@ -82,7 +82,7 @@ public final class Doctor {
     }
 
     /** The result when no file was given and the default file does not exist. */
-    public static Result ofNothing(Path file) {
+    public static Result ofMissingConfig(Path file) {
         Path keepalived = Path.of("/etc/keepalived/keepalived.conf");
         String remedy = Files.exists(keepalived)
                 ? "holdfast import " + keepalived + " > " + file
@@ -118,42 +118,42 @@ public final class Doctor {
             Consumer<String> progress)
             throws InterruptedException {
         HoldfastConfig config = loaded.config();
-        Doctor examination = new Doctor(config, new FixCommand(file, hocon), progress);
+        Doctor doctor = new Doctor(config, new FixCommand(file, hocon), progress);
         progress.accept("the configuration " + file);
-        examination.file(file);
-        ScriptCheck.all(config, examination::add);
-        examination.warnings(loaded);
+        doctor.file(file);
+        ScriptCheck.all(config, doctor::add);
+        doctor.warnings(loaded);
         if (agents.isEmpty()) {
             // A running agent has its capabilities, even if this user does not.
-            examination
+            doctor
                     .host
                     .capabilities()
-                    .ifPresent(set -> examination.add(
+                    .ifPresent(set -> doctor.add(
                             SystemSettingsCheck.capabilities(set, config.vrrp().realTime())));
         }
-        examination.docker(agents.isPresent());
-        examination.network();
+        doctor.docker(agents.isPresent());
+        doctor.network();
         List<String> unmeasured = agents.isPresent()
-                ? examination.packets(agent)
+                ? doctor.packets(agent)
                 : List.of("packets between the hosts: no agent runs here");
         if (agents.isPresent()) {
             progress.accept("the status of the agents");
-            examination.add(ofAgents(agents.get()).stream()
+            doctor.add(ofAgents(agents.get()).stream()
                     // This host's file was checked above, with better commands.
                     .filter(problem -> !(problem.kind() == ProblemKind.CONFIGURATION
                                     || problem.kind() == ProblemKind.SCRIPT_FORCES_SWARM)
                             || !problem.remedy().equals("holdfast check " + file))
                     .toList());
         } else {
-            examination.unseen.add("the other agents: no agent runs here that could ask them");
+            doctor.unseen.add("the other agents: no agent runs here that could ask them");
         }
         return new Result(
-                examination.checks,
-                examination.findings.stream()
+                doctor.checks,
+                doctor.findings.stream()
                         .distinct()
                         .sorted((a, b) -> a.kind().severity().compareTo(b.kind().severity()))
                         .toList(),
-                examination.unseen.stream().distinct().toList(),
+                doctor.unseen.stream().distinct().toList(),
                 unmeasured,
                 unmeasured.isEmpty() ? List.of() : FirewallAdvice.openAll(config));
     }
@@ -209,10 +209,10 @@ public final class Doctor {
                     default -> true;
                 })
                 .toList();
-        List<Problem> found = HostProblems.ofWarnings(all, setting.file().toString());
+        List<Problem> found = HostProblems.ofWarnings(all, fix.file().toString());
         add(found);
         if (all.size() > found.size()) {
-            unseen.add((all.size() - found.size()) + " notes on the configuration: holdfast check " + setting.file());
+            unseen.add((all.size() - found.size()) + " notes on the configuration: holdfast check " + fix.file());
         }
     }
 
@@ -234,15 +234,15 @@ public final class Doctor {
                         : List.of());
     }
 
-    /** @param runs whether an agent runs, which may use Docker's socket even if this user may not */
-    private void docker(boolean runs) {
+    /** @param agentRuns whether an agent runs, which may use Docker's socket even if this user may not */
+    private void docker(boolean agentRuns) {
         if (!config.swarm().enabled()
                 || !"unix".equals(config.swarm().dockerHost().getScheme())) {
             return;
         }
         Path socket = Path.of(config.swarm().dockerHost().getPath());
         progress.accept("Docker");
-        if (runs && Files.exists(socket) && !Files.isWritable(socket)) {
+        if (agentRuns && Files.exists(socket) && !Files.isWritable(socket)) {
             return;
         }
         if (!Files.exists(socket)) {
@@ -291,51 +291,51 @@ public final class Doctor {
                 .map(VipAddress::address)
                 .collect(Collectors.toSet());
         List<InstanceSpec> ofKeepalived = host.keepalived();
-        Map<Wire, List<InstanceSpec>> wires = new LinkedHashMap<>();
+        Map<Segment, List<InstanceSpec>> segments = new LinkedHashMap<>();
         for (InstanceSpec spec : specs) {
-            add(InterfaceCheck.card(spec, cards, virtual, setting));
-            add(InterfaceCheck.port(spec, Host.ofThisHost()::masterOf, setting));
+            add(InterfaceCheck.card(spec, cards, virtual, fix));
+            add(InterfaceCheck.port(spec, Host.ofThisHost()::masterOf, fix));
             if (Host.isWireless(spec.interfaceName())) {
-                add(InterfaceCheck.wireless(spec, setting));
+                add(InterfaceCheck.wireless(spec, fix));
             }
             add(SystemSettingsCheck.kernel(spec, HostFacts::sysctl));
             add(OtherRoutersCheck.keepalived(spec, ofKeepalived));
             for (NetworkCard card : cards) {
                 if (card.name().equals(spec.interfaceName())) {
                     host.networkd(card.index())
-                            .ifPresent(told ->
-                                    add(SystemSettingsCheck.networkd(card.name(), told.link(), told.network())));
+                            .ifPresent(networkd ->
+                                    add(SystemSettingsCheck.networkd(card.name(), networkd.link(), networkd.network())));
                     if (card.up() && spec.transport() instanceof Transport.Multicast) {
-                        wires.computeIfAbsent(new Wire(card.index(), spec.family()), _ -> new ArrayList<>())
+                        segments.computeIfAbsent(new Segment(card.index(), spec.family()), _ -> new ArrayList<>())
                                 .add(spec);
                     }
                 }
             }
         }
-        for (var wire : wires.entrySet()) {
-            listen(wire.getKey(), wire.getValue());
+        for (var segment : segments.entrySet()) {
+            listen(segment.getKey(), segment.getValue());
         }
     }
 
-    /** Where adverts of several instances are heard together. */
-    private record Wire(int ifindex, IpFamily family) {}
+    /** An interface and IP family. One scan covers all instances on it. */
+    private record Segment(int ifindex, IpFamily family) {}
 
-    private void listen(Wire wire, List<InstanceSpec> specs) throws InterruptedException {
+    private void listen(Segment segment, List<InstanceSpec> specs) throws InterruptedException {
         Set<IpAddress> groups = new HashSet<>();
         Duration howLong = Duration.ZERO;
         for (InstanceSpec spec : specs) {
             if (spec.transport() instanceof Transport.Multicast multicast) {
                 groups.add(multicast.group(spec.family()));
             }
-            Duration wanted = spec.advertInterval().multipliedBy(INTERVALS);
+            Duration wanted = spec.advertInterval().multipliedBy(LISTEN_INTERVALS);
             howLong = wanted.compareTo(howLong) > 0 ? wanted : howLong;
         }
-        howLong = howLong.compareTo(LONGEST_LISTEN) > 0 ? LONGEST_LISTEN : howLong;
+        howLong = howLong.compareTo(MAX_LISTEN_TIME) > 0 ? MAX_LISTEN_TIME : howLong;
         progress.accept(
                 "adverts on " + specs.getFirst().interfaceName() + ", for " + Math.max(1, howLong.toSeconds()) + " s");
         try {
-            Set<ObservedAdvert> heard = NetworkScan.overhear(wire.ifindex(), wire.family(), groups, howLong);
-            specs.forEach(spec -> add(OtherRoutersCheck.wire(spec, heard, setting)));
+            Set<ObservedAdvert> heard = NetworkScan.overhear(segment.ifindex(), segment.family(), groups, howLong);
+            specs.forEach(spec -> add(OtherRoutersCheck.adverts(spec, heard, fix)));
         } catch (EngineException e) {
             unseen.add("adverts on " + specs.getFirst().interfaceName() + ": " + e.getMessage());
         }

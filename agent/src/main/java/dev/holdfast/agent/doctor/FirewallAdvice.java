@@ -118,7 +118,7 @@ final class FirewallAdvice {
                 + " -j ACCEPT";
     }
 
-    private static String join(List<RequiredTraffic> all, Function<RequiredTraffic, String> text, String between) {
-        return all.stream().map(text).distinct().collect(Collectors.joining(between));
+    private static String join(List<RequiredTraffic> all, Function<RequiredTraffic, String> text, String separator) {
+        return all.stream().map(text).distinct().collect(Collectors.joining(separator));
     }
 }

@@ -30,9 +30,9 @@ import java.util.stream.Stream;
 /** Decides which test packets this host exchanges with another. Only this host's own settings count, never a request. */
 record FirewallProbePlan(HoldfastConfig config, Optional<SwarmSnapshot> swarm, List<NetworkCard> cards) {
     /** The largest packet of an overlay network with Docker's default MTU. */
-    private static final int LARGEST = 1500;
+    private static final int MAX_PACKET_BYTES = 1500;
 
-    /** Whether it is another host in one of this host's networks, a unicast peer, or a node of the Swarm. */
+    /** Whether the address is another host in one of this host's networks, a unicast peer, or a node of the Swarm. */
     boolean allows(InetAddress remote) {
         IpAddress address = ip(remote);
         boolean own = cards.stream()
@@ -64,11 +64,11 @@ record FirewallProbePlan(HoldfastConfig config, Optional<SwarmSnapshot> swarm, L
         try (DatagramSocket route = new DatagramSocket()) {
             // This sends nothing.
             route.connect(new InetSocketAddress(remote, config.http().listen().getPort()));
-            return scoped(ip(route.getLocalAddress()), remote instanceof Inet6Address six ? six.getScopeId() : 0);
+            return scoped(ip(route.getLocalAddress()), remote instanceof Inet6Address ipv6 ? ipv6.getScopeId() : 0);
         }
     }
 
-    /** Each packet goes to the other host, or to a group on its link, to which it could send by itself. */
+    /** Packets go only to the other host, or to a multicast group that it can reach itself. */
     Map<RequiredTraffic, ProbePacket> packets(InetAddress local, InetAddress remote) throws IOException {
         Map<RequiredTraffic, ProbePacket> packets = new LinkedHashMap<>();
         for (InstanceSpec spec : config.vrrp().specs()) {
@@ -91,13 +91,13 @@ record FirewallProbePlan(HoldfastConfig config, Optional<SwarmSnapshot> swarm, L
         }
         List<RequiredTraffic> ports =
                 new ArrayList<>(RequiredTraffic.ofAgents(config, at -> at.isAnyLocalAddress() || at.equals(local)));
-        String inSwarm = swarm.map(SwarmSnapshot::nodeAddress).orElse("");
+        String swarmAddress = swarm.map(SwarmSnapshot::nodeAddress).orElse("");
         if (config.swarm().enabled()
-                && (inSwarm.isEmpty() || inSwarm.equals(ip(local).toString()))) {
+                && (swarmAddress.isEmpty() || swarmAddress.equals(ip(local).toString()))) {
             ports.addAll(swarmTraffic());
         }
         NetworkInterface card = NetworkInterface.getByInetAddress(local);
-        int large = card == null ? LARGEST : Math.min(LARGEST, card.getMTU());
+        int large = card == null ? MAX_PACKET_BYTES : Math.min(MAX_PACKET_BYTES, card.getMTU());
         for (RequiredTraffic each : ports) {
             packets.put(
                     each,
@@ -131,8 +131,8 @@ record FirewallProbePlan(HoldfastConfig config, Optional<SwarmSnapshot> swarm, L
     }
 
     private static boolean isOn(NetworkCard card, InetAddress remote) {
-        return (remote instanceof Inet6Address six && six.isLinkLocalAddress())
-                ? six.getScopeId() == card.index()
+        return (remote instanceof Inet6Address ipv6 && ipv6.isLinkLocalAddress())
+                ? ipv6.getScopeId() == card.index()
                 : card.addresses().stream().anyMatch(own -> own.networkContains(ip(remote)));
     }
 

@@ -52,7 +52,7 @@ public final class FirewallProbes {
     /** How often a packet is sent before it counts as lost. */
     static final int TRIES = 3;
 
-    static final int MOST_SESSIONS = 32;
+    static final int MAX_SESSIONS = 32;
     private static final Duration LIFETIME = Duration.ofSeconds(10);
     private static final Pattern REQUEST = Pattern.compile("(\\d{1,9}) (\\d) ?(.*)");
 
@@ -62,8 +62,8 @@ public final class FirewallProbes {
     /** A session counts for its whole lifetime, so the limit is also a rate. */
     private final Map<Key, Session> sessions = new HashMap<>();
 
-    /** A request that waits for its turn keeps its memory, even after the server has disconnected its client. */
-    private final Semaphore waiting = new Semaphore(MOST_SESSIONS);
+    /** Limits the requests that wait for the lock. Each holds memory, even after its client is disconnected. */
+    private final Semaphore waiting = new Semaphore(MAX_SESSIONS);
 
     private record Key(InetAddress client, int token) {}
 
@@ -84,37 +84,37 @@ public final class FirewallProbes {
         return new ObjectMapper().valueToTree(new Measurement(plan(), client).run(all));
     }
 
-    /** Answers a client, who may be anybody: with {@code packets}, or with the reason in {@code refused}. */
+    /** Answers an untrusted client with {@code packets}, or with the reason in {@code refused}. */
     public ObjectNode answer(InetAddress local, InetAddress client, String request) {
         if (!waiting.tryAcquire()) {
             return JsonNodeFactory.instance.objectNode().put("refused", "too-many-measurements");
         }
         try {
-            return answerInTurn(local, client, request);
+            return answerLocked(local, client, request);
         } finally {
             waiting.release();
         }
     }
 
-    private synchronized ObjectNode answerInTurn(InetAddress local, InetAddress client, String request) {
+    private synchronized ObjectNode answerLocked(InetAddress local, InetAddress client, String request) {
         ObjectNode answer =
                 JsonNodeFactory.instance.objectNode().put("node", config.get().node());
-        Matcher words = REQUEST.matcher(request);
-        if (!words.matches()) {
+        Matcher matcher = REQUEST.matcher(request);
+        if (!matcher.matches()) {
             return answer.put("refused", "bad-request");
         }
-        Key key = new Key(client, Integer.parseInt(words.group(1)));
-        List<String> wanted = List.of(words.group(3).split(",", -1));
+        Key key = new Key(client, Integer.parseInt(matcher.group(1)));
+        List<String> wanted = List.of(matcher.group(3).split(",", -1));
         try {
             Session session = sessions.get(key);
             if (session == null) {
-                if (!words.group(2).equals("0")) {
+                if (!matcher.group(2).equals("0")) {
                     return answer.put("refused", "too-late");
                 }
-                long own = sessions.keySet().stream()
+                long clientSessions = sessions.keySet().stream()
                         .filter(each -> each.client().equals(client))
                         .count();
-                if (sessions.size() >= MOST_SESSIONS || own >= MOST_SESSIONS / 2) {
+                if (sessions.size() >= MAX_SESSIONS || clientSessions >= MAX_SESSIONS / 2) {
                     return answer.put("refused", "too-many-measurements");
                 }
                 FirewallProbePlan plan = plan();
@@ -208,7 +208,7 @@ public final class FirewallProbes {
 
     /** The asking side: one measurement with all other hosts at once. */
     private static final class Measurement {
-        private static final int MOST_ADDRESSES = 16;
+        private static final int MAX_ADDRESSES = 16;
 
         private final FirewallProbePlan plan;
         private final Client client;
@@ -224,12 +224,12 @@ public final class FirewallProbes {
         Report run(JsonNode all) {
             List<InstanceSpec> specs = plan.config().vrrp().specs();
             try (ExecutorService threads = Executors.newVirtualThreadPerTaskExecutor()) {
-                // Silent hosts too: a small answer may pass where a large status does not.
+                // Include hosts that sent no status: a small answer may pass where a large one does not.
                 all.path("agents")
                         .valueStream()
                         .skip(1)
                         .forEach(agent ->
-                                threads.execute(() -> host(SharedAddresses.hostName(agent), addresses(agent))));
+                                threads.execute(() -> measureHost(SharedAddresses.hostName(agent), addresses(agent))));
                 // The status lists no link-local addresses.
                 specs.stream()
                         .flatMap(spec -> FirewallProbePlan.peers(spec).stream()
@@ -237,7 +237,7 @@ public final class FirewallProbes {
                         .filter(InetAddress::isLinkLocalAddress)
                         .distinct()
                         .forEach(peer -> threads.execute(
-                                () -> host(FirewallProbePlan.ip(peer).toString(), List.of(peer))));
+                                () -> measureHost(FirewallProbePlan.ip(peer).toString(), List.of(peer))));
             }
             if (unmeasured.isEmpty()) {
                 specs.stream()
@@ -261,7 +261,7 @@ public final class FirewallProbes {
                     .flatMap(text -> Stream.ofNullable(
                             AdvertiseAddress.literal(text.asText().replaceFirst("%.*", ""))))
                     .filter(plan::allows)
-                    .limit(MOST_ADDRESSES)
+                    .limit(MAX_ADDRESSES)
                     .toList();
         }
 
@@ -274,7 +274,7 @@ public final class FirewallProbes {
             return key(traffic, packet.ifindex(), packet.remote().family());
         }
 
-        private void host(String name, List<InetAddress> addresses) {
+        private void measureHost(String name, List<InetAddress> addresses) {
             if (addresses.isEmpty()) {
                 unmeasured.add("packets to and from " + name + ": it has no known address in this host's networks");
             }
@@ -325,7 +325,7 @@ public final class FirewallProbes {
                         return;
                     }
                     session.send(id -> ids.contains(id) && !arrived(theirs, id));
-                    // Wi-Fi holds multicast back for some beacons.
+                    // Wi-Fi delays multicast by a few beacon intervals.
                     Thread.sleep(50 + 300L * round);
                 }
             }
@@ -347,7 +347,7 @@ public final class FirewallProbes {
                     String from = inbound ? other : plan.config().node();
                     String to = inbound ? plan.config().node() : other;
                     JsonNode receiver = inbound ? ours : theirs;
-                    // A large packet tells nothing if the small one is lost too.
+                    // Do not report a large packet if the small one is lost too.
                     if (arrived(receiver, traffic.id())
                             || (traffic.large()
                                     && !arrived(receiver, traffic.id().replace("large", "")))) {

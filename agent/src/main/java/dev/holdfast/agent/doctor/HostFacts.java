@@ -21,7 +21,7 @@ import java.util.stream.Stream;
 
 /** Reads facts about this host from files, processes and tools. Changes nothing. */
 final class HostFacts {
-    private static final Duration TOOL_LIMIT = Duration.ofSeconds(10);
+    private static final Duration TOOL_TIMEOUT = Duration.ofSeconds(10);
     private static final Path PROC = Path.of("/proc");
     private static final Path NETWORKD = Path.of("/run/systemd/netif/links");
 
@@ -53,15 +53,15 @@ final class HostFacts {
     /** A kernel setting, by its sysctl(8) name. */
     static Optional<String> sysctl(String name) {
         // An interface's name may have dots of its own.
-        String[] steps = name.split("\\.", 4);
-        int last = steps[3].lastIndexOf('.');
+        String[] parts = name.split("\\.", 4);
+        int last = parts[3].lastIndexOf('.');
         return text(Path.of(
                         "/proc/sys",
-                        steps[0],
-                        steps[1],
-                        steps[2],
-                        steps[3].substring(0, last),
-                        steps[3].substring(last + 1)))
+                        parts[0],
+                        parts[1],
+                        parts[2],
+                        parts[3].substring(0, last),
+                        parts[3].substring(last + 1)))
                 .map(String::strip);
     }
 
@@ -88,7 +88,7 @@ final class HostFacts {
                         .redirectOutput(out.toFile())
                         .redirectError(ProcessBuilder.Redirect.DISCARD)
                         .start();
-                if (process.waitFor(TOOL_LIMIT.toMillis(), TimeUnit.MILLISECONDS) && process.exitValue() == 0) {
+                if (process.waitFor(TOOL_TIMEOUT.toMillis(), TimeUnit.MILLISECONDS) && process.exitValue() == 0) {
                     return Optional.of(Files.readString(out));
                 }
                 process.destroyForcibly();
@@ -102,11 +102,11 @@ final class HostFacts {
         return Optional.empty();
     }
 
-    /** What systemd-networkd says of an interface, and its files for it; empty if it does not manage this network. */
+    /** Reads systemd-networkd's files for an interface; empty if there are none in this network namespace. */
     Optional<Networkd> networkd(int ifindex) {
         Path link = NETWORKD.resolve(String.valueOf(ifindex));
         // In a container or namespace, these files may describe the interfaces of another network namespace.
-        if (!Files.exists(link) || !sameNetwork("1")) {
+        if (!Files.exists(link) || !isInOwnNetworkNamespace("1")) {
             return Optional.empty();
         }
         String state = text(link).orElse("");
@@ -119,10 +119,10 @@ final class HostFacts {
         return Optional.of(new Networkd(state, network.toString()));
     }
 
-    /** What systemd-networkd notes of an interface, and the text of its files for it. */
+    /** The text of an interface's state file, and of its .network file with drop-ins. */
     record Networkd(String link, String network) {}
 
-    /** The virtual routers of each keepalived that runs in this network. */
+    /** The virtual routers of each keepalived in this network namespace. */
     List<InstanceSpec> keepalived() {
         List<InstanceSpec> specs = new ArrayList<>();
         Set<Path> files = new LinkedHashSet<>();
@@ -131,7 +131,7 @@ final class HostFacts {
                     .filter(process -> text(process.resolve("comm"))
                             .filter(comm -> comm.strip().equals("keepalived"))
                             .isPresent())
-                    .filter(process -> sameNetwork(process.getFileName().toString()))
+                    .filter(process -> isInOwnNetworkNamespace(process.getFileName().toString()))
                     .forEach(process -> files.add(
                             configuration(text(process.resolve("cmdline")).orElse(""))));
         } catch (IOException e) {
@@ -139,7 +139,7 @@ final class HostFacts {
         }
         for (Path file : files) {
             try {
-                specs.addAll(ConfigLoader.judgeKeepalived(file, KeepalivedImporter.defaultConfigId())
+                specs.addAll(ConfigLoader.loadKeepalivedForCheck(file, KeepalivedImporter.defaultConfigId())
                         .config()
                         .vrrp()
                         .specs());
@@ -150,7 +150,7 @@ final class HostFacts {
         return specs;
     }
 
-    /** The file that keepalived was started with, by its arguments as /proc has them. */
+    /** Finds keepalived's configuration file in the text of /proc/PID/cmdline. */
     static Path configuration(String commandLine) {
         List<String> arguments = List.of(commandLine.split("\0", -1));
         for (int i = 0; i < arguments.size(); i++) {
@@ -165,7 +165,7 @@ final class HostFacts {
         return Path.of("/etc/keepalived/keepalived.conf");
     }
 
-    private static boolean sameNetwork(String process) {
+    private static boolean isInOwnNetworkNamespace(String process) {
         try {
             return Files.readSymbolicLink(PROC.resolve(process + "/ns/net"))
                     .equals(Files.readSymbolicLink(PROC.resolve("self/ns/net")));

@@ -23,9 +23,9 @@ final class InterfaceCheck {
     /**
      * What is wrong with the instance's interface.
      *
-     * @param virtual the virtual addresses of all instances, which are no host's own
+     * @param virtual the virtual addresses of all instances; they do not count as the host's own
      */
-    static List<Problem> card(InstanceSpec spec, List<NetworkCard> cards, Set<IpAddress> virtual, FixCommand setting) {
+    static List<Problem> card(InstanceSpec spec, List<NetworkCard> cards, Set<IpAddress> virtual, FixCommand fix) {
         String name = spec.interfaceName();
         Optional<NetworkCard> found =
                 cards.stream().filter(card -> card.name().equals(name)).findFirst();
@@ -55,19 +55,19 @@ final class InterfaceCheck {
         List<Problem> findings = new ArrayList<>();
         for (VipAddress vip : spec.addresses()) {
             if (spec.deviceOf(vip).equals(name)) {
-                prefix(spec, vip, card, virtual, setting).ifPresent(findings::add);
+                prefix(spec, vip, card, virtual, fix).ifPresent(findings::add);
             }
         }
         return List.copyOf(findings);
     }
 
     private static Optional<Problem> prefix(
-            InstanceSpec spec, VipAddress vip, NetworkCard card, Set<IpAddress> virtual, FixCommand setting) {
-        List<VipAddress> around = card.addresses().stream()
+            InstanceSpec spec, VipAddress vip, NetworkCard card, Set<IpAddress> virtual, FixCommand fix) {
+        List<VipAddress> sameSubnet = card.addresses().stream()
                 .filter(address -> !virtual.contains(address.address()))
                 .filter(address -> address.networkContains(vip.address()))
                 .toList();
-        if (around.isEmpty()) {
+        if (sameSubnet.isEmpty()) {
             return vip.address().isLinkLocal()
                     ? Optional.empty()
                     : Optional.of(new Problem(
@@ -77,17 +77,17 @@ final class InterfaceCheck {
                             "ip address add ADDRESS/" + vip.prefixLength() + " dev " + card.name()));
         }
         boolean fits = vip.prefixLength() == vip.address().family().addressBytes() * 8
-                || around.stream().anyMatch(address -> address.prefixLength() == vip.prefixLength());
+                || sameSubnet.stream().anyMatch(address -> address.prefixLength() == vip.prefixLength());
         if (fits) {
             return Optional.empty();
         }
-        VipAddress own = around.getFirst();
+        VipAddress own = sameSubnet.getFirst();
         return Optional.of(new Problem(
                 ProblemKind.PREFIX_MISMATCH,
                 spec.name(),
                 spec.name() + ": the virtual address is " + vip + ", and " + card.name() + " has " + own
                         + ", with a different prefix length",
-                setting.edit("write " + vip.address() + "/" + own.prefixLength())));
+                fix.edit("write " + vip.address() + "/" + own.prefixLength())));
     }
 
     /**
@@ -95,35 +95,35 @@ final class InterfaceCheck {
      *
      * @param masterOf the bridge or bond that an interface is a port of
      */
-    static List<Problem> port(InstanceSpec spec, Function<String, Optional<String>> masterOf, FixCommand setting) {
+    static List<Problem> port(InstanceSpec spec, Function<String, Optional<String>> masterOf, FixCommand fix) {
         String name = spec.interfaceName();
         return masterOf.apply(name).stream()
                 .map(master -> new Problem(
                         ProblemKind.INTERFACE_IS_PORT,
                         name,
                         spec.name() + ": " + name + " is a port of " + master + ", which receives all its packets",
-                        setting.edit("write " + master + " as interface of " + spec.name())))
+                        fix.edit("write " + master + " as interface of " + spec.name())))
                 .toList();
     }
 
     /** Access points send multicast only once, and drop frames that have a second MAC address. */
-    static List<Problem> wireless(InstanceSpec spec, FixCommand setting) {
+    static List<Problem> wireless(InstanceSpec spec, FixCommand fix) {
         String start = spec.name() + ": " + spec.interfaceName() + " is Wi-Fi, ";
         if (spec.virtualMac().isPresent()) {
             return List.of(new Problem(
                     ProblemKind.WIFI_SETTINGS,
                     spec.interfaceName(),
                     start + "where a virtual MAC does not work",
-                    setting.edit("remove the virtual MAC of " + spec.name())));
+                    fix.edit("remove the virtual MAC of " + spec.name())));
         }
         if (spec.transport() instanceof Transport.Multicast
-                && spec.downTimerAdverts() <= RouterSettings.USUAL_DOWN_TIMER_ADVERTS) {
+                && spec.downTimerAdverts() <= RouterSettings.DEFAULT_DOWN_TIMER_ADVERTS) {
             return List.of(new Problem(
                     ProblemKind.WIFI_SETTINGS,
                     spec.interfaceName(),
                     start
                             + "which often loses multicast, so this host may take over without need; use unicast, or wait for more adverts",
-                    setting.command(spec.name(), "down-timer-adverts", 8)));
+                    fix.command(spec.name(), "down-timer-adverts", 8)));
         }
         return List.of();
     }

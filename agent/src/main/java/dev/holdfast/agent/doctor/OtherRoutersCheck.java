@@ -15,17 +15,17 @@ import java.util.stream.Collectors;
 
 /** Checks an instance against other virtual routers: those that are heard, and a keepalived on this host. */
 final class OtherRoutersCheck {
-    private static final int LARGEST_ID = 255;
+    private static final int MAX_VRID = 255;
 
     private OtherRoutersCheck() {}
 
     /** Whether others use the instance's id for other addresses, or two hosts are MASTER of it. */
-    static List<Problem> wire(InstanceSpec spec, Collection<ObservedAdvert> heard, FixCommand setting) {
+    static List<Problem> adverts(InstanceSpec spec, Collection<ObservedAdvert> heard, FixCommand fix) {
         int id = spec.virtualRouterId();
         Set<IpAddress> own = spec.addresses().stream().map(VipAddress::address).collect(Collectors.toUnmodifiableSet());
         List<Problem> findings = new ArrayList<>();
-        Set<IpAddress> strangers = new TreeSet<>();
-        Set<IpAddress> theirs = new TreeSet<>();
+        Set<IpAddress> foreignRouters = new TreeSet<>();
+        Set<IpAddress> foreignAddresses = new TreeSet<>();
         Set<IpAddress> masters = new TreeSet<>();
         for (ObservedAdvert advert : heard) {
             if (advert.virtualRouterId() != id || advert.source().family() != spec.family()) {
@@ -36,19 +36,19 @@ final class OtherRoutersCheck {
                     || advert.addresses().isEmpty()
                     || advert.addresses().stream().anyMatch(own::contains);
             if (!same) {
-                strangers.add(advert.source());
-                theirs.addAll(advert.addresses());
+                foreignRouters.add(advert.source());
+                foreignAddresses.addAll(advert.addresses());
             } else if (advert.priority() > 0) {
                 masters.add(advert.source());
             }
         }
-        if (!strangers.isEmpty()) {
+        if (!foreignRouters.isEmpty()) {
             findings.add(new Problem(
                     ProblemKind.VRID_IN_USE,
                     spec.name(),
-                    spec.name() + ": " + joined(strangers) + " uses the virtual router id " + id + " on "
-                            + spec.interfaceName() + " for " + joined(theirs),
-                    setting.command(spec.name(), "virtual-router-id", free(heard, id)) + "   # on all hosts"));
+                    spec.name() + ": " + joined(foreignRouters) + " uses the virtual router id " + id + " on "
+                            + spec.interfaceName() + " for " + joined(foreignAddresses),
+                    fix.command(spec.name(), "virtual-router-id", nextFreeId(heard, id)) + "   # on all hosts"));
         }
         if (masters.size() > 1) {
             findings.add(new Problem(
@@ -67,16 +67,16 @@ final class OtherRoutersCheck {
     }
 
     /** The first unused id after the taken one. */
-    private static int free(Collection<ObservedAdvert> heard, int taken) {
+    private static int nextFreeId(Collection<ObservedAdvert> heard, int taken) {
         Set<Integer> used = heard.stream().map(ObservedAdvert::virtualRouterId).collect(Collectors.toSet());
         int candidate = taken;
         do {
-            candidate = candidate % LARGEST_ID + 1;
+            candidate = candidate % MAX_VRID + 1;
         } while (used.contains(candidate) && candidate != taken);
         return candidate;
     }
 
-    /** Whether a keepalived that runs on this host has one of its virtual routers. */
+    /** Whether a keepalived on this host runs the same virtual router. */
     static List<Problem> keepalived(InstanceSpec spec, List<InstanceSpec> ofKeepalived) {
         return ofKeepalived.stream()
                 .filter(other -> other.interfaceName().equals(spec.interfaceName())

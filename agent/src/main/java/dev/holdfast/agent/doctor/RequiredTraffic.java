@@ -52,7 +52,7 @@ record RequiredTraffic(String purpose, int protocol, int port, String group) {
         return purpose.equals(LARGE);
     }
 
-    /** The name between agents. */
+    /** Identifies this traffic in requests between agents. */
     String id() {
         return protocol + "/" + port + "/" + (large() ? "large" : group);
     }

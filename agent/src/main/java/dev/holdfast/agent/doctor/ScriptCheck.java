@@ -37,7 +37,7 @@ final class ScriptCheck {
 
     /** Checks each script and hook, and its user. {@code findings} gets the result of each check. */
     static void all(HoldfastConfig config, Consumer<List<Problem>> findings) throws InterruptedException {
-        Host asked = Host.ofThisHost();
+        Host host = Host.ofThisHost();
         Stream<Run> scripts = config.vrrp().scripts().stream()
                 .map(script ->
                         new Run("the script " + script.name(), script.command(), script.user(), script.writers()));
@@ -49,23 +49,23 @@ final class ScriptCheck {
                         new Run("the hook " + hook.command().program(), hook.command(), hook.user(), hook.writers()));
         for (Run run : Stream.concat(scripts, hooks).distinct().toList()) {
             if (run.user().isPresent()) {
-                findings.accept(user(run.name(), run.user().get(), asked));
+                findings.accept(user(run.name(), run.user().get(), host));
             }
             Path program = run.command().program();
-            boolean folder = asked.hasDirectory(program);
+            boolean folder = host.hasDirectory(program);
             boolean asRoot = run.user().isEmpty() || run.user().get().equals("root");
-            findings.accept(judge(new Program(
+            findings.accept(check(new Program(
                     program,
-                    folder || asked.hasFile(program),
-                    folder || asked.canExecute(program),
-                    asRoot ? asked.writable(run.command()) : Optional.empty(),
+                    folder || host.hasFile(program),
+                    folder || host.canExecute(program),
+                    asRoot ? host.findUnsafePath(run.command()) : Optional.empty(),
                     run.writers())));
         }
     }
 
-    private static List<Problem> user(String name, String user, Host asked) throws InterruptedException {
+    private static List<Problem> user(String name, String user, Host host) throws InterruptedException {
         // getent also finds users from LDAP and similar sources.
-        if (asked.hasUser(user)
+        if (host.hasUser(user)
                 || new HostFacts(new ArrayList<>())
                         .tool("getent", "passwd", user)
                         .isPresent()) {
@@ -78,8 +78,8 @@ final class ScriptCheck {
                 "useradd --system " + user));
     }
 
-    /** What is wrong with it. */
-    static List<Problem> judge(Program program) {
+    /** Returns the program's first problem, if any. */
+    static List<Problem> check(Program program) {
         String path = program.path().toString();
         if (!program.exists()) {
             return List.of(

@@ -13,25 +13,25 @@ import java.util.regex.Pattern;
 
 /** Checks the capabilities, kernel settings and systemd-networkd, which affect a virtual router. */
 final class SystemSettingsCheck {
-    private static final Pattern KEEPS =
+    private static final Pattern KEEP_CONFIGURATION =
             Pattern.compile("(?m)^\\s*KeepConfiguration\\s*=\\s*(yes|true|on|1|static)\\s*$");
 
     /** Capabilities by the number of their bit, capabilities(7). */
-    private static final Map<String, Integer> NEEDED = Map.of("CAP_NET_ADMIN", 12, "CAP_NET_RAW", 13);
+    private static final Map<String, Integer> REQUIRED_CAPABILITIES = Map.of("CAP_NET_ADMIN", 12, "CAP_NET_RAW", 13);
 
     private static final int SYS_NICE = 23;
 
     private SystemSettingsCheck() {}
 
     /**
-     * Whether a process like this one may do what the agent does.
+     * Reports the capabilities that the agent needs and this process lacks.
      *
      * @param effective the set of capabilities, a bit each
      * @param realTime whether the event loop is to be scheduled in real time
      */
     static List<Problem> capabilities(long effective, boolean realTime) {
         List<Problem> findings = new ArrayList<>();
-        NEEDED.forEach((name, bit) -> {
+        REQUIRED_CAPABILITIES.forEach((name, bit) -> {
             if ((effective >>> bit & 1) == 0) {
                 findings.add(new Problem(
                         ProblemKind.CAPABILITY_MISSING,
@@ -86,14 +86,14 @@ final class SystemSettingsCheck {
     /**
      * Whether systemd-networkd removes addresses that it did not set.
      *
-     * @param link what it notes of the interface, {@code KEY=value} lines
-     * @param network its file for the interface, with drop-ins
+     * @param link the interface's state file, {@code KEY=value} lines
+     * @param network the interface's .network file, with drop-ins
      */
     static List<Problem> networkd(String interfaceName, String link, String network) {
         Optional<String> file = value(link, "NETWORK_FILE");
         boolean managed =
                 value(link, "ADMIN_STATE").filter("configured"::equals).isPresent();
-        if (!managed || file.isEmpty() || KEEPS.matcher(network).find()) {
+        if (!managed || file.isEmpty() || KEEP_CONFIGURATION.matcher(network).find()) {
             return List.of();
         }
         String name = file.get().substring(file.get().lastIndexOf('/') + 1);

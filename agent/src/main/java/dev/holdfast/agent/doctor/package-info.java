@@ -1,4 +1,4 @@
-/** Finds problems of a host and the commands that fix them. The checks are pure; other classes gather the facts. */
+/** Finds problems of a host and the commands that fix them. It changes nothing on the host. */
 @NullMarked
 package dev.holdfast.agent.doctor;
 

@@ -22,8 +22,8 @@ public final class HttpApi implements AutoCloseable {
     private final InetSocketAddress listen;
     private final Pages pages;
     private final ServerSentEvents streams;
-    private final Duration retry;
-    private final BooleanSupplier spareDescriptors;
+    private final Duration retryInterval;
+    private final BooleanSupplier hasSpareDescriptors;
     private final Thread opener;
     private final PageCache metrics;
     private final PageCache health;
@@ -42,13 +42,13 @@ public final class HttpApi implements AutoCloseable {
             InetSocketAddress listen,
             Pages pages,
             ServerSentEvents streams,
-            Duration retry,
-            BooleanSupplier spareDescriptors) {
+            Duration retryInterval,
+            BooleanSupplier hasSpareDescriptors) {
         this.listen = listen;
         this.pages = pages;
         this.streams = streams;
-        this.retry = retry;
-        this.spareDescriptors = spareDescriptors;
+        this.retryInterval = retryInterval;
+        this.hasSpareDescriptors = hasSpareDescriptors;
         this.metrics = new PageCache(pages::metrics);
         this.health = new PageCache(pages::health);
         this.status = new PageCache(pages::status);
@@ -62,7 +62,7 @@ public final class HttpApi implements AutoCloseable {
         return server == null ? null : server.address();
     }
 
-    /** Stops serving; requests that run are cut off. */
+    /** Stops serving and aborts running requests. */
     @Override
     public void close() {
         opener.interrupt();
@@ -73,31 +73,31 @@ public final class HttpApi implements AutoCloseable {
     }
 
     private void open() {
-        boolean complained = false;
+        boolean warned = false;
         boolean serving = false;
         while (true) {
             try {
-                if (serving && !spareDescriptors.getAsBoolean()) {
+                if (serving && !hasSpareDescriptors.getAsBoolean()) {
                     stopServing();
                     serving = false;
-                    complained = true;
+                    warned = true;
                     LOG.warn("HTTP closes {} and its connections and will try again: {}", text(listen), TOO_MANY_FILES);
                 } else if (!serving) {
                     serving = tryOpen();
                     if (!serving) {
                         return;
                     }
-                    complained = false;
+                    warned = false;
                     LOG.info("HTTP listens on {}", text(listen));
                 }
             } catch (IOException e) {
-                if (!complained) {
+                if (!warned) {
                     LOG.warn("HTTP can't listen on {}, will try again: {}", text(listen), e.getMessage());
-                    complained = true;
+                    warned = true;
                 }
             }
             try {
-                Thread.sleep(retry);
+                Thread.sleep(retryInterval);
             } catch (InterruptedException e) {
                 return;
             }
@@ -115,7 +115,7 @@ public final class HttpApi implements AutoCloseable {
         if (closed) {
             return false;
         }
-        if (!spareDescriptors.getAsBoolean()) {
+        if (!hasSpareDescriptors.getAsBoolean()) {
             // A server that starts only partly would leak its descriptors.
             throw new IOException(TOO_MANY_FILES);
         }
@@ -124,13 +124,13 @@ public final class HttpApi implements AutoCloseable {
     }
 
     private void handle(HttpExchange exchange) throws IOException {
-        headers(exchange);
+        addSecurityHeaders(exchange);
         String method = exchange.method();
-        if (exchange.fault() > 0) {
+        if (exchange.errorStatus() > 0) {
             send(
                     exchange,
                     new Pages.Page(
-                            exchange.fault(),
+                            exchange.errorStatus(),
                             TEXT,
                             "bad request: expected HTTP/1.1 and at most " + HttpServer.MAX_REQUEST + " bytes\n"));
         } else if (!method.equals("GET") && !method.equals("HEAD")) {
@@ -150,13 +150,13 @@ public final class HttpApi implements AutoCloseable {
             case "/healthz" -> send(exchange, health.get());
             case "/readyz" -> send(exchange, pages.readiness());
             case "/api/v1/status" ->
-                send(exchange, (exchange.asked("Prefer").equals("return=minimal") ? minimalStatus : status).get());
+                send(exchange, (exchange.requestHeader("Prefer").equals("return=minimal") ? minimalStatus : status).get());
             case "/api/v1/cluster" -> send(exchange, cluster.get());
-            case "/api/v1/hosts" -> send(exchange, pages.hosts(exchange.from(), exchange.asked("Holdfast-Node")));
+            case "/api/v1/hosts" -> send(exchange, pages.hosts(exchange.remoteAddress(), exchange.requestHeader("Holdfast-Node")));
             case "/api/v1/goodbye" ->
-                send(exchange, pages.goodbye(exchange.from(), exchange.asked("Holdfast-Goodbye")));
+                send(exchange, pages.goodbye(exchange.remoteAddress(), exchange.requestHeader("Holdfast-Goodbye")));
             case "/api/v1/probe" ->
-                send(exchange, pages.probe(exchange.local(), exchange.from(), exchange.asked("Holdfast-Probe")));
+                send(exchange, pages.probe(exchange.localAddress(), exchange.remoteAddress(), exchange.requestHeader("Holdfast-Probe")));
             case "/api/v1/events" -> send(exchange, new Pages.Page(200, "text/event-stream", ""));
             case "/" -> {
                 StatusPage page = StatusPage.get();
@@ -175,7 +175,7 @@ public final class HttpApi implements AutoCloseable {
     }
 
     /** Tells browsers not to cache the response, guess its type, run scripts in it or embed it. */
-    private static void headers(HttpExchange exchange) {
+    private static void addSecurityHeaders(HttpExchange exchange) {
         exchange.header("Cache-Control", "no-store");
         exchange.header("X-Content-Type-Options", "nosniff");
         exchange.header("Referrer-Policy", "no-referrer");

@@ -20,7 +20,7 @@ import org.jspecify.annotations.Nullable;
 final class HttpExchange {
     private static final DateTimeFormatter DATE =
             DateTimeFormatter.ofPattern("EEE, dd MMM yyyy HH:mm:ss 'GMT'", Locale.ROOT);
-    private static final Map<Integer, String> PHRASES = Map.of(
+    private static final Map<Integer, String> REASON_PHRASES = Map.of(
             200,
             "OK",
             400,
@@ -35,34 +35,34 @@ final class HttpExchange {
             "Service Unavailable");
 
     /** Limits for discarding the rest of a refused request. */
-    private static final int REST_BYTES = 64 * 1024;
+    private static final int DRAIN_BYTES = 64 * 1024;
 
-    private static final int REST_MILLIS = 500;
-    private static final byte[] END = {'\r', '\n'};
+    private static final int DRAIN_MILLIS = 500;
+    private static final byte[] CRLF = {'\r', '\n'};
 
     private final Socket client;
-    private final ResponseMemoryLimit outgoing;
+    private final ResponseMemoryLimit memoryLimit;
     private final Map<String, String> headers = new LinkedHashMap<>();
     private final String head;
     private final String method;
     private final String path;
     private final boolean chunked;
-    private final int fault;
+    private final int errorStatus;
     private int status;
 
     /** @param head null if it was too long */
-    HttpExchange(Socket client, @Nullable String head, ResponseMemoryLimit outgoing) {
+    HttpExchange(Socket client, @Nullable String head, ResponseMemoryLimit memoryLimit) {
         this.client = client;
-        this.outgoing = outgoing;
+        this.memoryLimit = memoryLimit;
         this.head = head == null ? "" : head;
         String[] line = head == null
                 ? new String[0]
                 : head.lines().findFirst().orElse("").split(" ", -1);
-        @Nullable String asked = line.length == 3 && line[2].startsWith("HTTP/1.") ? path(line[1]) : null;
-        this.fault = head == null ? 431 : asked == null ? 400 : 0;
-        this.method = asked == null ? "" : line[0];
-        this.path = asked == null ? "" : asked;
-        this.chunked = asked != null && !line[2].equals("HTTP/1.0");
+        @Nullable String requestPath = line.length == 3 && line[2].startsWith("HTTP/1.") ? path(line[1]) : null;
+        this.errorStatus = head == null ? 431 : requestPath == null ? 400 : 0;
+        this.method = requestPath == null ? "" : line[0];
+        this.path = requestPath == null ? "" : requestPath;
+        this.chunked = requestPath != null && !line[2].equals("HTTP/1.0");
     }
 
     private static @Nullable String path(String target) {
@@ -74,8 +74,8 @@ final class HttpExchange {
     }
 
     /** The HTTP error status for an invalid request; 0 if it is valid. */
-    int fault() {
-        return fault;
+    int errorStatus() {
+        return errorStatus;
     }
 
     /** Such as {@code GET}. */
@@ -89,17 +89,17 @@ final class HttpExchange {
     }
 
     /** The address that the client connected to. */
-    InetAddress local() {
+    InetAddress localAddress() {
         return client.getLocalAddress();
     }
 
     /** The client's address. */
-    InetAddress from() {
+    InetAddress remoteAddress() {
         return client.getInetAddress();
     }
 
     /** A header of the request; empty if it is not there. */
-    String asked(String name) {
+    String requestHeader(String name) {
         return head.lines()
                 .skip(1)
                 .filter(line -> line.regionMatches(true, 0, name + ":", 0, name.length() + 1))
@@ -122,7 +122,7 @@ final class HttpExchange {
         header("Content-Length", Integer.toString(body.length));
         begin(code);
         if (!method.equals("HEAD")) {
-            outgoing.write(client, body, 0, body.length);
+            memoryLimit.write(client, body, 0, body.length);
         }
     }
 
@@ -133,7 +133,7 @@ final class HttpExchange {
                 .append("HTTP/1.1 ")
                 .append(code)
                 .append(' ')
-                .append(PHRASES.getOrDefault(code, ""))
+                .append(REASON_PHRASES.getOrDefault(code, ""))
                 .append("\r\nDate: ")
                 .append(DATE.format(ZonedDateTime.now(ZoneOffset.UTC)))
                 .append("\r\nConnection: close\r\n");
@@ -145,11 +145,11 @@ final class HttpExchange {
         client.getOutputStream().write(head.append("\r\n").toString().getBytes(StandardCharsets.ISO_8859_1));
     }
 
-    /** Sends a part of the answer that {@link #begin} began. */
+    /** Sends a part of the body. Call {@link #begin} first. */
     void part(Part part) throws IOException {
         int start = chunked ? 0 : part.start;
-        int end = chunked ? part.chunk.length : part.chunk.length - END.length;
-        outgoing.write(client, part.chunk, start, end - start);
+        int end = chunked ? part.chunk.length : part.chunk.length - CRLF.length;
+        memoryLimit.write(client, part.chunk, start, end - start);
     }
 
     /**
@@ -160,11 +160,11 @@ final class HttpExchange {
             return;
         }
         client.shutdownOutput();
-        client.setSoTimeout(REST_MILLIS);
+        client.setSoTimeout(DRAIN_MILLIS);
         InputStream in = client.getInputStream();
         byte[] rest = new byte[1024];
         int read = 0;
-        for (int passed = 0; read >= 0 && passed < REST_BYTES; passed += read) {
+        for (int drained = 0; read >= 0 && drained < DRAIN_BYTES; drained += read) {
             read = in.read(rest);
         }
     }
@@ -181,9 +181,9 @@ final class HttpExchange {
             byte[] bytes = text.getBytes(StandardCharsets.UTF_8);
             byte[] size = (Integer.toHexString(bytes.length) + "\r\n").getBytes(StandardCharsets.US_ASCII);
             start = size.length;
-            chunk = Arrays.copyOf(size, start + bytes.length + END.length);
+            chunk = Arrays.copyOf(size, start + bytes.length + CRLF.length);
             System.arraycopy(bytes, 0, chunk, start, bytes.length);
-            System.arraycopy(END, 0, chunk, start + bytes.length, END.length);
+            System.arraycopy(CRLF, 0, chunk, start + bytes.length, CRLF.length);
         }
     }
 }

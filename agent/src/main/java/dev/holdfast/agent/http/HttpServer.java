@@ -41,9 +41,9 @@ final class HttpServer implements AutoCloseable {
     static final int MAX_REQUEST = 8 * 1024;
 
     private static final int BACKLOG = 64;
-    private static final Duration REQUEST_LIMIT = Duration.ofSeconds(10);
-    private static final Duration ANSWER_LIMIT = Duration.ofSeconds(30);
-    private static final Duration WITHOUT_DESCRIPTORS = Duration.ofMillis(200);
+    private static final Duration REQUEST_TIMEOUT = Duration.ofSeconds(10);
+    private static final Duration RESPONSE_TIMEOUT = Duration.ofSeconds(30);
+    private static final Duration ACCEPT_RETRY_DELAY = Duration.ofMillis(200);
     private static final Logger LOG = LoggerFactory.getLogger(HttpServer.class);
 
     /** Answers one request. */
@@ -56,7 +56,7 @@ final class HttpServer implements AutoCloseable {
     private final ServerSocket server;
     private final Handler handler;
     private final Consumer<HttpRefusal> refusals;
-    private final ResponseMemoryLimit outgoing;
+    private final ResponseMemoryLimit memoryLimit;
     /** Each client and its network, oldest first. */
     private final Map<Socket, InetAddress> clients = new LinkedHashMap<>();
 
@@ -75,7 +75,7 @@ final class HttpServer implements AutoCloseable {
         this.server = new ServerSocket(listen.getPort(), BACKLOG, listen.getAddress());
         this.handler = handler;
         this.refusals = refusals;
-        this.outgoing = new ResponseMemoryLimit(refusals);
+        this.memoryLimit = new ResponseMemoryLimit(refusals);
         deadlines.setRemoveOnCancelPolicy(true);
         requests.execute(this::accept);
     }
@@ -88,9 +88,9 @@ final class HttpServer implements AutoCloseable {
     /** Stops listening and disconnects all clients. */
     @Override
     public void close() {
-        end(server);
+        closeQuietly(server);
         synchronized (clients) {
-            clients.keySet().forEach(HttpServer::end);
+            clients.keySet().forEach(HttpServer::closeQuietly);
         }
         requests.shutdownNow();
         deadlines.shutdownNow();
@@ -100,10 +100,10 @@ final class HttpServer implements AutoCloseable {
         while (!server.isClosed()) {
             try {
                 Socket client = server.accept();
-                Socket surplus = admit(client);
-                if (surplus != null) {
+                Socket evicted = admit(client);
+                if (evicted != null) {
                     refusals.accept(HttpRefusal.TOO_MANY_CONNECTIONS);
-                    cutOff(surplus);
+                    reset(evicted);
                 }
                 requests.execute(() -> serve(client));
             } catch (RejectedExecutionException e) {
@@ -111,7 +111,7 @@ final class HttpServer implements AutoCloseable {
             } catch (IOException e) {
                 // Out of descriptors, most likely: without a pause this loop would take a whole core.
                 try {
-                    Thread.sleep(WITHOUT_DESCRIPTORS);
+                    Thread.sleep(ACCEPT_RETRY_DELAY);
                 } catch (InterruptedException interrupted) {
                     return;
                 }
@@ -129,27 +129,27 @@ final class HttpServer implements AutoCloseable {
             Map<InetAddress, Long> counts = clients.values().stream()
                     .collect(Collectors.groupingBy(Function.identity(), Collectors.counting()));
             long most = Collections.max(counts.values());
-            Socket surplus = clients.entrySet().stream()
+            Socket evicted = clients.entrySet().stream()
                     .filter(each -> counts.getOrDefault(each.getValue(), 0L) == most)
                     .map(Map.Entry::getKey)
                     .findFirst()
                     .orElseThrow();
-            clients.remove(surplus);
-            return surplus;
+            clients.remove(evicted);
+            return evicted;
         }
     }
 
     /** Closes with a TCP reset, so that the kernel keeps no state for the connection. */
-    private static void cutOff(Socket client) {
+    private static void reset(Socket client) {
         try {
             client.setSoLinger(true, 0);
         } catch (IOException e) {
             // The socket is already closed.
         }
-        end(client);
+        closeQuietly(client);
     }
 
-    /** An IPv4 address, or the /64 in which an IPv6 host can have as many addresses as it likes. */
+    /** An IPv4 address, or the /64 of an IPv6 address, because one host can use any address in it. */
     private static InetAddress network(InetAddress address) {
         if (!(address instanceof Inet6Address)) {
             return address;
@@ -167,15 +167,15 @@ final class HttpServer implements AutoCloseable {
         try (client) {
             client.setTcpNoDelay(true);
             @Nullable String head;
-            Future<?> deadline = closeAfter(client, REQUEST_LIMIT);
+            Future<?> deadline = closeAfter(client, REQUEST_TIMEOUT);
             try {
                 head = readHead(client.getInputStream());
             } finally {
                 deadline.cancel(false);
             }
-            deadline = closeAfter(client, ANSWER_LIMIT);
+            deadline = closeAfter(client, RESPONSE_TIMEOUT);
             try {
-                HttpExchange exchange = new HttpExchange(client, head, outgoing);
+                HttpExchange exchange = new HttpExchange(client, head, memoryLimit);
                 handler.answer(exchange);
                 exchange.finish();
             } finally {
@@ -194,8 +194,8 @@ final class HttpServer implements AutoCloseable {
         }
     }
 
-    private Future<?> closeAfter(Socket client, Duration limit) {
-        return deadlines.schedule(() -> end(client), limit.toMillis(), TimeUnit.MILLISECONDS);
+    private Future<?> closeAfter(Socket client, Duration timeout) {
+        return deadlines.schedule(() -> closeQuietly(client), timeout.toMillis(), TimeUnit.MILLISECONDS);
     }
 
     /** The request up to the empty line; null if that does not come within {@link #MAX_REQUEST}. */
@@ -209,15 +209,15 @@ final class HttpServer implements AutoCloseable {
             }
             int from = Math.max(0, length - 3);
             length += read;
-            String news = new String(head, from, length - from, StandardCharsets.ISO_8859_1);
-            if (news.contains("\r\n\r\n") || news.contains("\n\n")) {
+            String tail = new String(head, from, length - from, StandardCharsets.ISO_8859_1);
+            if (tail.contains("\r\n\r\n") || tail.contains("\n\n")) {
                 return new String(head, 0, length, StandardCharsets.ISO_8859_1);
             }
         }
         return null;
     }
 
-    private static void end(AutoCloseable socket) {
+    private static void closeQuietly(AutoCloseable socket) {
         try {
             socket.close();
         } catch (Exception e) {

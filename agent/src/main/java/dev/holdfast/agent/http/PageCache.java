@@ -11,8 +11,8 @@ import org.jspecify.annotations.Nullable;
  * about a tenth of a core if a build takes up to 50 ms, and a single client gets current data.
  */
 final class PageCache {
-    private static final int REST = 10;
-    private static final long LONGEST_REST_NANOS = Duration.ofMillis(500).toNanos();
+    private static final int CACHE_TIME_FACTOR = 10;
+    private static final long MAX_CACHE_NANOS = Duration.ofMillis(500).toNanos();
 
     private final Supplier<Pages.Page> source;
     private @Nullable Answer latest;
@@ -41,7 +41,7 @@ final class PageCache {
             answer = new Answer(source.get());
             latest = answer;
             long end = System.nanoTime();
-            freshUntil = end + Math.min(LONGEST_REST_NANOS, REST * (end - start));
+            freshUntil = end + Math.min(MAX_CACHE_NANOS, CACHE_TIME_FACTOR * (end - start));
         }
         return answer;
     }

@@ -16,7 +16,7 @@ import java.util.function.Consumer;
  */
 final class ResponseMemoryLimit {
     /** The limit for all unread responses, in bytes. */
-    static final long MOST_BYTES = 8 << 20;
+    static final long MAX_BYTES = 8 << 20;
 
     /** A write that fails after this long counts as a slow reader, not as a normal disconnect. */
     private static final long SLOW_NANOS = 2_000_000_000L;
@@ -34,36 +34,36 @@ final class ResponseMemoryLimit {
     /** Sends a part of an array that may be shared with other clients. */
     void write(Socket client, byte[] bytes, int offset, int length) throws IOException {
         long start = System.nanoTime();
-        boolean well = false;
-        enter(client, bytes);
+        boolean written = false;
+        register(client, bytes);
         try {
             client.getOutputStream().write(bytes, offset, length);
-            well = true;
+            written = true;
         } finally {
-            boolean cutOff = !leave(client);
-            if (!well && (cutOff || System.nanoTime() - start > SLOW_NANOS)) {
+            boolean evicted = !unregister(client);
+            if (!written && (evicted || System.nanoTime() - start > SLOW_NANOS)) {
                 refusals.accept(HttpRefusal.SLOW_READER);
             }
         }
     }
 
-    private synchronized void enter(Socket client, byte[] bytes) throws IOException {
+    private synchronized void register(Socket client, byte[] bytes) throws IOException {
         unread.put(client, bytes);
-        Iterator<Socket> longest = unread.keySet().iterator();
-        while (unread.size() > 1 && size() > MOST_BYTES) {
-            Socket slow = longest.next();
-            longest.remove();
+        Iterator<Socket> oldestFirst = unread.keySet().iterator();
+        while (unread.size() > 1 && size() > MAX_BYTES) {
+            Socket slow = oldestFirst.next();
+            oldestFirst.remove();
             slow.close();
         }
     }
 
-    private synchronized boolean leave(Socket client) {
+    private synchronized boolean unregister(Socket client) {
         return unread.remove(client) != null;
     }
 
     private long size() {
-        Set<byte[]> different = Collections.newSetFromMap(new IdentityHashMap<>());
-        different.addAll(unread.values());
-        return different.stream().mapToLong(bytes -> bytes.length).sum();
+        Set<byte[]> distinct = Collections.newSetFromMap(new IdentityHashMap<>());
+        distinct.addAll(unread.values());
+        return distinct.stream().mapToLong(bytes -> bytes.length).sum();
     }
 }

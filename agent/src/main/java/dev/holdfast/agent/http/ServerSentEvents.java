@@ -18,13 +18,13 @@ public final class ServerSentEvents {
     private static final Logger LOG = LoggerFactory.getLogger(ServerSentEvents.class);
 
     /** Below {@link HttpServer}'s limit of 30 s, with room for a last write. */
-    static final Duration LIFE = Duration.ofSeconds(25);
+    static final Duration STREAM_LIFETIME = Duration.ofSeconds(25);
 
     /** The longest time between two events. After 1.5 s without one, the page treats the host as unreachable. */
-    private static final Duration BEAT = Duration.ofSeconds(1);
+    private static final Duration HEARTBEAT_INTERVAL = Duration.ofSeconds(1);
 
     private static final HttpExchange.Part BEGIN = new HttpExchange.Part("retry: 500\n\n");
-    private static final HttpExchange.Part ALL_IS_AS_BEFORE = new HttpExchange.Part("event: beat\ndata: 1\n\n");
+    private static final HttpExchange.Part HEARTBEAT = new HttpExchange.Part("event: beat\ndata: 1\n\n");
 
     private final Feed feed;
     private final Map<HttpRefusal, Long> refusals = new EnumMap<>(HttpRefusal.class);
@@ -44,18 +44,18 @@ public final class ServerSentEvents {
 
     /** Streams events until the stream's lifetime ends or the client disconnects. */
     void serve(HttpExchange exchange) throws IOException {
-        long end = System.nanoTime() + LIFE.toNanos();
+        long end = System.nanoTime() + STREAM_LIFETIME.toNanos();
         try {
             exchange.begin(200);
             exchange.part(BEGIN);
-            long told = 0;
-            for (long left = LIFE.toNanos(); left > 0; left = end - System.nanoTime()) {
-                Optional<Feed.Version> version = feed.next(told, Duration.ofNanos(Math.min(left, BEAT.toNanos())));
+            long lastSent = 0;
+            for (long left = STREAM_LIFETIME.toNanos(); left > 0; left = end - System.nanoTime()) {
+                Optional<Feed.Version> version = feed.next(lastSent, Duration.ofNanos(Math.min(left, HEARTBEAT_INTERVAL.toNanos())));
                 if (version.isPresent()) {
-                    told = version.get().number();
-                    exchange.part(shared(version.get()));
+                    lastSent = version.get().number();
+                    exchange.part(encoded(version.get()));
                 } else {
-                    exchange.part(ALL_IS_AS_BEFORE);
+                    exchange.part(HEARTBEAT);
                 }
             }
             exchange.part(HttpExchange.Part.LAST);
@@ -64,8 +64,8 @@ public final class ServerSentEvents {
         }
     }
 
-    /** All readers of a version are sent the same bytes. */
-    private synchronized HttpExchange.Part shared(Feed.Version version) {
+    /** Encodes each version once, so that all clients share the bytes. */
+    private synchronized HttpExchange.Part encoded(Feed.Version version) {
         HttpExchange.Part part = latestPart;
         if (part == null || version.number() != latestNumber) {
             part = new HttpExchange.Part("event: cluster\ndata: " + version.json() + "\n\n");
@@ -99,10 +99,10 @@ public final class ServerSentEvents {
         /**
          * Waits for a version newer than the given one. Several virtual threads may call this at once.
          *
-         * @param than a version number; 0 accepts any version
-         * @param limit how long to wait
+         * @param afterVersion a version number; 0 accepts any version
+         * @param timeout how long to wait
          * @return empty if there was none in time
          */
-        Optional<Version> next(long than, Duration limit) throws InterruptedException;
+        Optional<Version> next(long afterVersion, Duration timeout) throws InterruptedException;
     }
 }

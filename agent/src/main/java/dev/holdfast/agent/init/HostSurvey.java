@@ -50,12 +50,12 @@ public record HostSurvey(
         List<IpAddress> nodeAddresses,
         boolean inSwarm) {
     /** Three adverts at keepalived's default of one each second, plus a margin. */
-    private static final Duration LISTEN = Duration.ofMillis(3_200);
+    private static final Duration LISTEN_TIME = Duration.ofMillis(3_200);
 
     /** Extra time if a host has the address but sent no advert: its interval may be longer. */
-    private static final Duration LISTEN_ON = Duration.ofSeconds(7);
+    private static final Duration EXTRA_LISTEN_TIME = Duration.ofSeconds(7);
 
-    private static final Duration ANSWER = Duration.ofMillis(500);
+    private static final Duration PING_TIMEOUT = Duration.ofMillis(500);
 
     private static final Set<IpAddress> UNSPECIFIED = Set.of(IpAddress.parse("0.0.0.0"), IpAddress.parse("::"));
 
@@ -79,15 +79,15 @@ public record HostSurvey(
      * @param docker where the engine listens
      * @throws EngineException if the kernel does not list its interfaces
      */
-    public static HostSurvey look(URI docker) throws EngineException {
+    public static HostSurvey collect(URI docker) throws EngineException {
         boolean reachable = !"unix".equals(docker.getScheme()) || Files.exists(Path.of(docker.getPath()));
         List<SwarmNode> nodes = List.of();
         boolean inSwarm = false;
         if (reachable) {
             try (DockerSwarmGateway gateway = new DockerSwarmGateway(docker)) {
-                EngineReplies seen = gateway.observe();
-                nodes = swarmNodes(seen);
-                inSwarm = seen.info() instanceof ApiReply.Ok<EngineInfo>(EngineInfo info)
+                EngineReplies replies = gateway.observe();
+                nodes = swarmNodes(replies);
+                inSwarm = replies.info() instanceof ApiReply.Ok<EngineInfo>(EngineInfo info)
                         && !info.nodeId().isEmpty();
             }
         }
@@ -101,8 +101,8 @@ public record HostSurvey(
                 inSwarm);
     }
 
-    private static List<SwarmNode> swarmNodes(EngineReplies seen) {
-        return seen.nodes() instanceof ApiReply.Ok<List<SwarmNode>>(List<SwarmNode> nodes)
+    private static List<SwarmNode> swarmNodes(EngineReplies replies) {
+        return replies.nodes() instanceof ApiReply.Ok<List<SwarmNode>>(List<SwarmNode> nodes)
                 ? nodes.stream()
                         .filter(node -> !node.hostname().isEmpty())
                         .sorted(Comparator.comparing((SwarmNode node) -> !node.isManagerByRole())
@@ -111,7 +111,7 @@ public record HostSurvey(
                 : List.of();
     }
 
-    /** A manager that was made with {@code --advertise-addr} unset may report 0.0.0.0, or nothing. */
+    /** A manager created without {@code --advertise-addr} may report 0.0.0.0, or nothing. */
     private static Stream<IpAddress> address(SwarmNode node) {
         try {
             IpAddress address = IpAddress.parse(node.address());
@@ -122,7 +122,7 @@ public record HostSurvey(
     }
 
     /**
-     * Finds out who has an address, here and on an interface's network; takes three seconds, or ten if somebody has it and does not advertise it.
+     * Finds out who has an address, here or in the interface's network. Takes 3 s, or 10 s if a host has it but sends no advert.
      *
      * @throws InitRefusedException if this process may not listen
      */
@@ -130,11 +130,11 @@ public record HostSurvey(
         if (has(Set.of(vip))) {
             return new VipHolderToJoin(holder(vip), Set.of(), false);
         }
-        Set<ObservedAdvert> heard = routersOn(card, vip.family(), LISTEN);
+        Set<ObservedAdvert> heard = routersOn(card, vip.family(), LISTEN_TIME);
         if (heard.stream().anyMatch(router -> router.addresses().contains(vip)) || !answers(vip)) {
             return new VipHolderToJoin(VipHolderToJoin.Here.NOTHING, heard, false);
         }
-        return new VipHolderToJoin(VipHolderToJoin.Here.NOTHING, routersOn(card, vip.family(), LISTEN_ON), true);
+        return new VipHolderToJoin(VipHolderToJoin.Here.NOTHING, routersOn(card, vip.family(), EXTRA_LISTEN_TIME), true);
     }
 
     private static VipHolderToJoin.Here holder(IpAddress own) throws InterruptedException {
@@ -149,9 +149,9 @@ public record HostSurvey(
 
     private static Set<ObservedAdvert> routersOn(NetworkCard card, IpFamily family, Duration howLong)
             throws InitRefusedException, InterruptedException {
-        Transport.Multicast usual = new Transport.Multicast(Optional.empty());
+        Transport.Multicast defaultMulticast = new Transport.Multicast(Optional.empty());
         try {
-            return NetworkScan.overhear(card.index(), family, Set.of(usual.group(family)), howLong);
+            return NetworkScan.overhear(card.index(), family, Set.of(defaultMulticast.group(family)), howLong);
         } catch (EngineException e) {
             throw new InitRefusedException(
                     InitRefusal.CAN_NOT_LISTEN,
@@ -162,8 +162,8 @@ public record HostSurvey(
     private static boolean answers(IpAddress vip) {
         try {
             return vip.family() == IpFamily.IPV4
-                    ? ArpPing.answers(vip, ANSWER)
-                    : vip.toInetAddress().isReachable((int) ANSWER.toMillis());
+                    ? ArpPing.answers(vip, PING_TIMEOUT)
+                    : vip.toInetAddress().isReachable((int) PING_TIMEOUT.toMillis());
         } catch (IOException | UncheckedIOException | SystemCallException e) {
             return false;
         }

@@ -16,13 +16,13 @@ import java.util.Optional;
 import java.util.stream.Collectors;
 
 /**
- * What goes into the file.
+ * The configuration file that {@code holdfast init} writes.
  *
  * @param addresses the virtual address, and others of the same virtual router
- * @param interfaceName where
+ * @param interfaceName the network interface
  * @param wireless whether that interface is a Wi-Fi card
  * @param virtualRouterId 1..255
- * @param settings what the other hosts of the virtual router have
+ * @param settings the settings that all hosts of the virtual router share
  * @param priorities by node; a single one is this host's
  * @param peers all hosts' addresses, as far as known
  * @param unicast whether adverts go to each of them
@@ -48,7 +48,7 @@ public record InitConfigFile(
         peers = List.copyOf(peers);
     }
 
-    /** Whether only the owner may read the file. */
+    /** If true, only the owner may read the file. */
     public boolean holdsPassword() {
         return password().isPresent();
     }
@@ -74,7 +74,7 @@ public record InitConfigFile(
 
                 %s}
                 """.formatted(
-                        isForAll()
+                        isForAllNodes()
                                 ? "This file is the same on all nodes."
                                 : "This file is for this node: holdfast init writes one on each.",
                         interfaceName,
@@ -83,19 +83,19 @@ public record InitConfigFile(
                                 .map(vip -> "\"" + vip.address() + "/" + vip.prefixLength() + "\"")
                                 .collect(Collectors.joining(", ")),
                         priority(),
-                        shared(),
-                        adverts() + wifi(),
-                        following(),
+                        sharedSettings(),
+                        unicastPeers() + wifi(),
+                        swarmTracking(),
                         healing());
     }
 
     /** Whether all nodes can use the same file. */
-    public boolean isForAll() {
+    public boolean isForAllNodes() {
         return priorities.size() > 1;
     }
 
     private String priority() {
-        if (!isForAll()) {
+        if (!isForAllNodes()) {
             return """
 
                         # A different number on each node. The highest one that is alive has the address.
@@ -114,7 +114,7 @@ public record InitConfigFile(
     }
 
     /** The shared settings that differ from the defaults. */
-    private String shared() {
+    private String sharedSettings() {
         List<String> lines = new ArrayList<>();
         if (settings.version() == 3 && addresses.getFirst().address().family() == IpFamily.IPV4) {
             lines.add("version = 3");
@@ -137,7 +137,7 @@ public record InitConfigFile(
                 .map(text -> text.replaceFirst("\0+$", ""));
     }
 
-    private String adverts() {
+    private String unicastPeers() {
         if (peers.isEmpty()) {
             return "";
         }
@@ -161,7 +161,7 @@ public record InitConfigFile(
                 """;
     }
 
-    private String following() {
+    private String swarmTracking() {
         String later = !docker ? "" : """
 
                     # As soon as this node is in a Swarm, remove the next #. Otherwise the address stays here when Docker is down.

@@ -18,12 +18,12 @@ import java.util.stream.Stream;
 
 /** The default answers of {@code holdfast init}. Pure. */
 public final class InitDefaults {
-    private static final int USUAL_ID = 51;
-    private static final int LARGEST_ID = 255;
-    private static final int HIGHEST_PRIORITY = 100;
+    private static final int DEFAULT_VRID = 51;
+    private static final int MAX_VRID = 255;
+    private static final int FIRST_NODE_PRIORITY = 100;
     private static final int STEP = 10;
     /** Priority 255 is reserved for the owner of an address. */
-    private static final int LARGEST_PRIORITY = 254;
+    private static final int MAX_PRIORITY = 254;
 
     private InitDefaults() {}
 
@@ -121,13 +121,13 @@ public final class InitDefaults {
             return List.of();
         }
         IpFamily family = master.source().family();
-        Predicate<IpAddress> near = address -> card.addresses().stream().anyMatch(own -> own.networkContains(address));
+        Predicate<IpAddress> inOwnSubnet = address -> card.addresses().stream().anyMatch(own -> own.networkContains(address));
         Stream<IpAddress> others = known.stream()
                 .map(OtherHost::addresses)
                 .filter(addresses -> !addresses.contains(master.source()))
                 .flatMap(addresses ->
                         addresses.stream()
-                                .filter(near)
+                                .filter(inOwnSubnet)
                                 .findFirst()
                                 .or(() -> addresses.stream().findFirst())
                                 .stream());
@@ -146,9 +146,9 @@ public final class InitDefaults {
     /** A virtual router id that was not heard. */
     public static int virtualRouterId(Collection<ObservedAdvert> heard) {
         Set<Integer> used = heard.stream().map(ObservedAdvert::virtualRouterId).collect(Collectors.toSet());
-        int candidate = USUAL_ID;
-        while (used.contains(candidate) && used.size() < LARGEST_ID) {
-            candidate = candidate % LARGEST_ID + 1;
+        int candidate = DEFAULT_VRID;
+        while (used.contains(candidate) && used.size() < MAX_VRID) {
+            candidate = candidate % MAX_VRID + 1;
         }
         return candidate;
     }
@@ -162,8 +162,8 @@ public final class InitDefaults {
      */
     public static Map<String, Integer> priorities(List<String> nodes) {
         Map<String, Integer> priorities = new LinkedHashMap<>();
-        int step = Math.clamp(HIGHEST_PRIORITY / Math.max(1, nodes.size()), 1, STEP);
-        int next = Math.max(HIGHEST_PRIORITY, nodes.size());
+        int step = Math.clamp(FIRST_NODE_PRIORITY / Math.max(1, nodes.size()), 1, STEP);
+        int next = Math.max(FIRST_NODE_PRIORITY, nodes.size());
         for (String node : nodes) {
             int equals = node.indexOf('=');
             String name = (equals < 0 ? node : node.substring(0, equals)).strip();
@@ -187,7 +187,7 @@ public final class InitDefaults {
 
     private static int priority(String text) {
         int priority = text.matches("\\d{1,3}") ? Integer.parseInt(text) : 0;
-        if (priority < 1 || priority > LARGEST_PRIORITY) {
+        if (priority < 1 || priority > MAX_PRIORITY) {
             throw new IllegalArgumentException("\"" + text + "\" is not a priority of 1..254");
         }
         return priority;

@@ -25,7 +25,7 @@ public final class InitRefusedException extends Exception {
         ADDRESS_IS_HERE,
         /** Somebody has the address, and no advertisement of it arrives. */
         ADDRESS_TAKEN,
-        /** Virtual routers that don't understand each other advertise the address. */
+        /** Virtual routers with different ids or settings advertise the address. */
         SEVERAL_ROUTERS,
         /** The advertisements are signed, or their password can't be read. */
         ADVERTS_SIGNED,
@@ -35,7 +35,7 @@ public final class InitRefusedException extends Exception {
         OTHER_ID,
         /** Unicast was requested, and the address is advertised by multicast. */
         OTHER_TRANSPORT,
-        /** The address is advertised by unicast, and it is not known to whom. */
+        /** The address is advertised by unicast, and the peers are unknown. */
         PEERS_UNKNOWN,
         /** This process may not listen to advertisements. */
         CAN_NOT_LISTEN;

@@ -21,18 +21,18 @@ import java.util.concurrent.TimeoutException;
 /**
  * A host that an agent knows.
  *
- * @param addresses its own ones, at most eight
+ * @param addresses its own addresses, at most eight
  * @param name empty if its agent does not answer
- * @param priority for the address that was asked about; 0 if it has no part in it or does not answer
+ * @param priority for the address that was asked about; 0 if it has no such instance or does not answer
  */
 public record OtherHost(List<IpAddress> addresses, String name, int priority) {
     private static final int PORT = 9651;
     private static final int CONNECT_MILLIS = 1000;
-    private static final int MOST_BYTES = 4 << 20;
-    private static final int MOST_HOSTS = 64;
-    private static final int MOST_ADDRESSES = 8;
+    private static final int MAX_BYTES = 4 << 20;
+    private static final int MAX_HOSTS = 64;
+    private static final int MAX_ADDRESSES = 8;
     /** An agent waits four seconds for the others. */
-    private static final Duration LIMIT = Duration.ofSeconds(5);
+    private static final Duration TIMEOUT = Duration.ofSeconds(5);
 
     /** Copies the list. */
     public OtherHost {
@@ -49,12 +49,12 @@ public record OtherHost(List<IpAddress> addresses, String name, int priority) {
             http.setInstanceFollowRedirects(false);
             http.setConnectTimeout(CONNECT_MILLIS);
             try (InputStream body = http.getInputStream()) {
-                return body.readNBytes(MOST_BYTES);
+                return body.readNBytes(MAX_BYTES);
             }
         });
         Thread.startVirtualThread(answer);
         try {
-            return read(new ObjectMapper().readTree(answer.get(LIMIT.toMillis(), TimeUnit.MILLISECONDS)), vip);
+            return read(new ObjectMapper().readTree(answer.get(TIMEOUT.toMillis(), TimeUnit.MILLISECONDS)), vip);
         } catch (ExecutionException | TimeoutException | IOException e) {
             return List.of();
         } finally {
@@ -66,7 +66,7 @@ public record OtherHost(List<IpAddress> addresses, String name, int priority) {
     static List<OtherHost> read(JsonNode cluster, IpAddress vip) {
         List<OtherHost> hosts = new ArrayList<>();
         for (JsonNode agent : cluster.path("agents")) {
-            if (hosts.size() == MOST_HOSTS) {
+            if (hosts.size() == MAX_HOSTS) {
                 break;
             }
             JsonNode status = agent.path("status");
@@ -86,11 +86,11 @@ public record OtherHost(List<IpAddress> addresses, String name, int priority) {
         return hosts;
     }
 
-    /** The agent that was asked calls its own host "this host". */
+    /** Skips text that is not an address, such as "this host". */
     private static void add(JsonNode text, List<IpAddress> addresses) {
         try {
             IpAddress address = IpAddress.parse(text.asText());
-            if (addresses.size() < MOST_ADDRESSES && !addresses.contains(address)) {
+            if (addresses.size() < MAX_ADDRESSES && !addresses.contains(address)) {
                 addresses.add(address);
             }
         } catch (IllegalArgumentException e) {

@@ -9,10 +9,10 @@ import java.util.Optional;
 import java.util.Set;
 
 /**
- * What was found out about a virtual address before this host gets it too.
+ * Who has a virtual address before this host joins.
  *
- * @param here what has it on this host
- * @param heard the advertisements that arrive, of other addresses too
+ * @param here its holder on this host
+ * @param heard all received adverts, also those for other addresses
  * @param answers whether some other host answers for it
  */
 public record VipHolderToJoin(Here here, Set<ObservedAdvert> heard, boolean answers) {
@@ -34,11 +34,11 @@ public record VipHolderToJoin(Here here, Set<ObservedAdvert> heard, boolean answ
     }
 
     /**
-     * The virtual router that this host must join, by an advertisement of its MASTER; empty if nobody has the address.
+     * Returns an advert of the MASTER that this host must join; empty if nobody has the address.
      *
      * @param id the virtual router id that was requested
      * @param unicast whether unicast was requested
-     * @throws InitRefusedException if it can't be known how to join
+     * @throws InitRefusedException if this host can't join safely
      */
     public Optional<ObservedAdvert> toJoin(IpAddress vip, Optional<Integer> id, boolean unicast)
             throws InitRefusedException {
@@ -103,7 +103,7 @@ public record VipHolderToJoin(Here here, Set<ObservedAdvert> heard, boolean answ
         return Optional.of(master);
     }
 
-    /** Anybody can send an advertisement. Refuses one with a further address that would cut this host off if it became a virtual one. */
+    /** Refuses an advert that also lists this host's address or gateway. Anybody can forge one, and joining would cut this host off. */
     public static void checkAddresses(ObservedAdvert master, IpAddress vip, HostSurvey host)
             throws InitRefusedException {
         for (IpAddress address : master.addresses()) {

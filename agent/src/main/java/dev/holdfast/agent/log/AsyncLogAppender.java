@@ -24,12 +24,12 @@ public final class AsyncLogAppender extends AppenderBase<ILoggingEvent> {
     /** Marks lines that the rate limit does not apply to. */
     public static final Marker ALWAYS = MarkerFactory.getMarker("ALWAYS");
 
-    private static final long LONGEST_WAIT_NANOS = TimeUnit.MINUTES.toNanos(1);
+    private static final long MAX_WAIT_NANOS = TimeUnit.MINUTES.toNanos(1);
 
     private final BlockingQueue<LogLine> lines;
     private final @Nullable LogLimit limit;
     private final PrintStream out;
-    private final Function<LogLine, String> form;
+    private final Function<LogLine, String> formatter;
     private final Thread writer;
     private volatile boolean stopping;
     private long reportedDrops = DROPPED.get();
@@ -38,11 +38,11 @@ public final class AsyncLogAppender extends AppenderBase<ILoggingEvent> {
      * @param out where the lines go
      * @param capacity how many lines may wait
      * @param limit the rate limit; null for none
-     * @param form how a line is written
+     * @param formatter how a line is written
      */
-    AsyncLogAppender(PrintStream out, int capacity, @Nullable LogLimit limit, Function<LogLine, String> form) {
+    AsyncLogAppender(PrintStream out, int capacity, @Nullable LogLimit limit, Function<LogLine, String> formatter) {
         this.out = out;
-        this.form = form;
+        this.formatter = formatter;
         this.lines = new ArrayBlockingQueue<>(capacity);
         this.limit = limit;
         this.writer = Thread.ofPlatform().name("log").daemon().unstarted(this::write);
@@ -94,7 +94,7 @@ public final class AsyncLogAppender extends AppenderBase<ILoggingEvent> {
                 continue;
             }
             if (limit != null) {
-                limit.leftOut(System.nanoTime(), stopping).forEach(this::print);
+                limit.suppressedSummaries(System.nanoTime(), stopping).forEach(this::print);
             }
             if (line != null) {
                 emit(line);
@@ -106,8 +106,8 @@ public final class AsyncLogAppender extends AppenderBase<ILoggingEvent> {
 
     private long untilNextReport() {
         return limit == null
-                ? LONGEST_WAIT_NANOS
-                : Math.min(LONGEST_WAIT_NANOS, limit.untilNextReport(System.nanoTime()));
+                ? MAX_WAIT_NANOS
+                : Math.min(MAX_WAIT_NANOS, limit.untilNextReport(System.nanoTime()));
     }
 
     private void emit(LogLine line) {
@@ -120,7 +120,7 @@ public final class AsyncLogAppender extends AppenderBase<ILoggingEvent> {
     }
 
     private void print(LogLine line) {
-        byte[] bytes = (form.apply(line) + "\n").getBytes(StandardCharsets.UTF_8);
+        byte[] bytes = (formatter.apply(line) + "\n").getBytes(StandardCharsets.UTF_8);
         out.write(bytes, 0, bytes.length);
         out.flush();
     }

@@ -15,15 +15,15 @@ import org.jspecify.annotations.Nullable;
  */
 final class LogLimit {
     /** The maximum number of lines per kind and period. */
-    static final int MOST = 100;
+    static final int MAX_LINES = 100;
 
     static final long FIRST_PERIOD_NANOS = Duration.ofSeconds(10).toNanos();
     static final long LONGEST_PERIOD_NANOS = Duration.ofMinutes(10).toNanos();
 
     /** Libraries may build an unlimited number of different format strings. */
-    private static final int MOST_KINDS = 500;
+    private static final int MAX_KINDS = 500;
 
-    private static final String OTHERS = "";
+    private static final String OVERFLOW_KIND = "";
 
     private final Map<String, Kind> kinds = new HashMap<>();
 
@@ -53,12 +53,12 @@ final class LogLimit {
         }
         String text = String.valueOf(event.getMessage());
         Kind kind = kinds.computeIfAbsent(
-                kinds.containsKey(text) || kinds.size() < MOST_KINDS ? text : OTHERS, _ -> new Kind(now));
+                kinds.containsKey(text) || kinds.size() < MAX_KINDS ? text : OVERFLOW_KIND, _ -> new Kind(now));
         if (now - kind.end >= 0 && kind.last == null) {
             kind.startPeriod(now, FIRST_PERIOD_NANOS);
         }
         kind.count++;
-        if (kind.count <= MOST) {
+        if (kind.count <= MAX_LINES) {
             return true;
         }
         kind.last = event;
@@ -70,14 +70,14 @@ final class LogLimit {
      *
      * @param all whether to include periods that are not over
      */
-    synchronized List<LogLine> leftOut(long now, boolean all) {
+    synchronized List<LogLine> suppressedSummaries(long now, boolean all) {
         List<LogLine> reports = new ArrayList<>();
         for (Kind kind : kinds.values()) {
             ILoggingEvent last = kind.last;
             if (last != null && (all || now - kind.end >= 0)) {
                 reports.add(LogLine.now(
                         last.getLevel(),
-                        (kind.count - MOST) + " more lines of this kind were left out, the last: "
+                        (kind.count - MAX_LINES) + " more lines of this kind were left out, the last: "
                                 + last.getFormattedMessage()));
                 kind.startPeriod(now, Math.min(LONGEST_PERIOD_NANOS, 2 * kind.period));
             }
@@ -85,7 +85,7 @@ final class LogLimit {
         return reports;
     }
 
-    /** Nanoseconds until {@link #leftOut} has a summary; {@code Long.MAX_VALUE} if nothing was left out. */
+    /** Nanoseconds until {@link #suppressedSummaries} has a summary; {@code Long.MAX_VALUE} if nothing was left out. */
     synchronized long untilNextReport(long now) {
         return kinds.values().stream()
                 .filter(kind -> kind.last != null)

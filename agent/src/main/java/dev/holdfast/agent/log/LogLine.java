@@ -10,14 +10,14 @@ import java.time.format.DateTimeFormatterBuilder;
 /**
  * A line of the log. Always one line, whatever the message holds.
  *
- * @param text the message, and the cause in words
+ * @param text the message, and the exception if there is one
  */
 record LogLine(long millis, Level level, String text) {
     private static final DateTimeFormatter TIME =
             new DateTimeFormatterBuilder().appendInstant(3).toFormatter();
 
     /** Longer text is truncated, because external input can have any length. */
-    private static final int MOST_CHARACTERS = 2_000;
+    private static final int MAX_CHARACTERS = 2_000;
 
     static LogLine of(ILoggingEvent event) {
         IThrowableProxy cause = event.getThrowableProxy();
@@ -34,7 +34,7 @@ record LogLine(long millis, Level level, String text) {
     }
 
     /** For files and terminals: the time in UTC, the level, the text. */
-    String dated() {
+    String withTimestamp() {
         StringBuilder line = new StringBuilder(text.length() + 32);
         TIME.formatTo(Instant.ofEpochMilli(millis), line);
         return line.append(' ')
@@ -66,7 +66,7 @@ record LogLine(long millis, Level level, String text) {
 
     /** Replaces control characters, which could forge a log line or control the terminal. */
     private static String printable(String text) {
-        int length = Math.min(text.length(), MOST_CHARACTERS);
+        int length = Math.min(text.length(), MAX_CHARACTERS);
         StringBuilder line = new StringBuilder(length + 3);
         for (int i = 0; i < length; i++) {
             char c = text.charAt(i);

@@ -18,17 +18,17 @@ import org.slf4j.LoggerFactory;
  * stderr is systemd's journal.
  */
 public final class LogSetup extends ContextAwareBase implements Configurator {
-    private static final int WAITING_LINES = 4096;
+    private static final int QUEUE_CAPACITY = 4096;
 
     @Override
     public ExecutionStatus configure(LoggerContext context) {
-        // Without a listener, logback loads all time zones for a report about itself that is empty.
+        // Without a listener, logback loads all time zones to print an empty status report.
         context.getStatusManager().add(new NopStatusListener());
         AsyncLogAppender appender = new AsyncLogAppender(
                 System.err,
-                WAITING_LINES,
+                QUEUE_CAPACITY,
                 new LogLimit(),
-                journalReads(System.getenv("JOURNAL_STREAM")) ? LogLine::forJournal : LogLine::dated);
+                journalReads(System.getenv("JOURNAL_STREAM")) ? LogLine::forJournal : LogLine::withTimestamp);
         appender.setContext(context);
         appender.start();
         Logger root = context.getLogger(Logger.ROOT_LOGGER_NAME);

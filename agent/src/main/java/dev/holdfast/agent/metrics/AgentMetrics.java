@@ -45,8 +45,8 @@ import java.util.function.Supplier;
 import java.util.stream.Stream;
 
 /**
- * The metrics. Those of Holdfast are made from one {@link AgentStatus} per scrape, so that they agree with each other and an
- * instance that a reload removed is gone at once; the JVM's come from micrometer.
+ * Builds Holdfast's metrics from one {@link AgentStatus} per scrape, so they are consistent and a removed instance disappears at once.
+ * The JVM's metrics come from micrometer.
  */
 public final class AgentMetrics {
     private final Supplier<Optional<AgentStatus>> source;
@@ -76,8 +76,8 @@ public final class AgentMetrics {
     }
 
     /**
-     * Everything in Prometheus' text format. Written on a platform thread: on a virtual one the JDK's BufferedWriter begins small and
-     * grows by each word, which is 16 MB of garbage a scrape, and four collections.
+     * Returns all metrics in Prometheus' text format. Uses a platform thread: on a virtual one, the JDK's BufferedWriter starts small and
+     * grows with each write. That costs 16 MB of garbage and four collections per scrape.
      *
      * @throws IllegalStateException if the calling thread is interrupted
      */
@@ -100,16 +100,16 @@ public final class AgentMetrics {
         Optional<List<Problem>> between = betweenHosts.get();
         Optional<AgentStatus> status = source.get();
         samples.gauge("holdfast_up", "1 if the event loop answered this scrape").add(status.isPresent() ? 1 : 0);
-        status.ifPresent(seen -> {
-            samples.gauge("holdfast_build_info", "1, with the running version").add(1, "version", seen.version());
-            problems(samples, seen, between);
-            vrrp(samples, seen);
-            trackers(samples, seen);
-            hooks(samples, seen);
-            swarm(samples, seen);
-            managers(samples, seen);
-            peers(samples, seen.peers());
-            process(samples, seen);
+        status.ifPresent(snapshot -> {
+            samples.gauge("holdfast_build_info", "1, with the running version").add(1, "version", snapshot.version());
+            problems(samples, snapshot, between);
+            vrrp(samples, snapshot);
+            trackers(samples, snapshot);
+            hooks(samples, snapshot);
+            swarm(samples, snapshot);
+            managers(samples, snapshot);
+            peers(samples, snapshot.peers());
+            process(samples, snapshot);
         });
         if (keepalivedNames.getAsBoolean()) {
             KeepalivedExporterMetrics.add(samples, status);
@@ -136,9 +136,9 @@ public final class AgentMetrics {
         Samples.Family transitions = samples.counter("holdfast_vrrp_transitions", "How often a state was entered");
         Samples.Family sent = samples.counter("holdfast_vrrp_adverts_sent", "Advertisements sent");
         Samples.Family received = samples.counter("holdfast_vrrp_adverts_received", "Advertisements accepted");
-        Samples.Family resigned =
+        Samples.Family resignationsSent =
                 samples.counter("holdfast_vrrp_resignations_sent", "Advertisements sent with priority 0");
-        Samples.Family resignations =
+        Samples.Family resignationsReceived =
                 samples.counter("holdfast_vrrp_resignations_received", "Advertisements accepted with priority 0");
         Samples.Family rejected = samples.counter("holdfast_vrrp_rejected", "Datagrams refused");
         Samples.Family conflict =
@@ -167,8 +167,8 @@ public final class AgentMetrics {
             }
             sent.add(vrrp.advertsSent(), "instance", name);
             received.add(vrrp.advertsReceived(), "instance", name);
-            resigned.add(vrrp.resignationsSent(), "instance", name);
-            resignations.add(vrrp.resignationsReceived(), "instance", name);
+            resignationsSent.add(vrrp.resignationsSent(), "instance", name);
+            resignationsReceived.add(vrrp.resignationsReceived(), "instance", name);
             conflict.add(vrrp.conflicts().size(), "instance", name);
             conflicts.add(vrrp.conflictsFound(), "instance", name);
             for (RejectReason reason : RejectReason.values()) {
@@ -278,19 +278,19 @@ public final class AgentMetrics {
                 "holdfast_swarm_managers_wanted", "Wanted number of managers; 0 if Holdfast does not maintain it");
         Samples.Family repairs = samples.counter("holdfast_swarm_repairs", "Calls that change who is a manager");
         Samples.Family once = samples.gauge("holdfast_swarm_once_tasks", "Tasks here that must not run twice");
-        status.managers().ifPresent(kept -> {
+        status.managers().ifPresent(managersStatus -> {
             for (OnceKeeper.State state : OnceKeeper.State.values()) {
                 once.add(
-                        kept.tasks().stream()
+                        managersStatus.tasks().stream()
                                 .filter(task -> task.task() == MaintenanceTask.ONCE
                                         && task.plan().equals(state.label()))
                                 .count(),
                         "state",
                         state.label());
             }
-            wanted.add(kept.wanted());
+            wanted.add(managersStatus.wanted());
             for (Action action : Action.REPAIRS) {
-                Journal.Count count = kept.repairs().getOrDefault(action, Journal.Count.NONE);
+                Journal.Count count = managersStatus.repairs().getOrDefault(action, Journal.Count.NONE);
                 repairs.add(count.succeeded(), "action", action.label(), "result", "success");
                 repairs.add(count.failed(), "action", action.label(), "result", "failure");
             }

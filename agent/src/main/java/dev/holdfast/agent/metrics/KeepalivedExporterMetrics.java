@@ -19,10 +19,10 @@ final class KeepalivedExporterMetrics {
     /** @param status empty if the agent does not answer */
     static void add(Samples samples, Optional<AgentStatus> status) {
         samples.gauge("keepalived_up", "1 if the agent answered this scrape").add(status.isPresent() ? 1 : 0);
-        status.ifPresent(seen -> {
-            states(samples, seen);
-            counters(samples, seen);
-            scripts(samples, seen);
+        status.ifPresent(snapshot -> {
+            states(samples, snapshot);
+            counters(samples, snapshot);
+            scripts(samples, snapshot);
         });
     }
 
@@ -45,7 +45,7 @@ final class KeepalivedExporterMetrics {
         }
     }
 
-    /** As keepalived writes it: without the prefix of a host address. */
+    /** As keepalived writes it: without the prefix length if that is /32 or /128. */
     private static String text(VipAddress vip) {
         return vip.prefixLength() == vip.address().family().addressBytes() * 8
                 ? vip.address().toString()

@@ -18,7 +18,7 @@ final class Samples {
         /**
          * One more sample.
          *
-         * @param labels names and values in turn
+         * @param labels name, value, name, value, and so on
          */
         void add(long value, String... labels);
     }

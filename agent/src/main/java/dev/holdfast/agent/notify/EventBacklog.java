@@ -18,19 +18,19 @@ final class EventBacklog {
     record Entry(long lostBefore, StampedEvent event) {}
 
     private final int capacity;
-    private final Runnable lost;
+    private final Runnable onDrop;
     private final Deque<StampedEvent> waiting = new ArrayDeque<>();
-    private long missing;
+    private long dropped;
     private boolean closed;
 
     /**
      * Creates an empty queue.
      *
-     * @param lost called once for each event that is dropped
+     * @param onDrop called once for each event that is dropped
      */
-    EventBacklog(int capacity, Runnable lost) {
+    EventBacklog(int capacity, Runnable onDrop) {
         this.capacity = capacity;
-        this.lost = lost;
+        this.onDrop = onDrop;
     }
 
     /** Returns at once. */
@@ -40,8 +40,8 @@ final class EventBacklog {
         }
         if (waiting.size() >= capacity) {
             waiting.removeFirst();
-            missing++;
-            lost.run();
+            dropped++;
+            onDrop.run();
         }
         waiting.addLast(event);
         notifyAll();
@@ -55,8 +55,8 @@ final class EventBacklog {
         if (waiting.isEmpty()) {
             return Optional.empty();
         }
-        Entry entry = new Entry(missing, waiting.removeFirst());
-        missing = 0;
+        Entry entry = new Entry(dropped, waiting.removeFirst());
+        dropped = 0;
         return Optional.of(entry);
     }
 

@@ -22,18 +22,18 @@ import org.slf4j.LoggerFactory;
  */
 final class EventFifo implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(EventFifo.class);
-    private static final Duration LAST_LINES = Duration.ofMillis(200);
+    private static final Duration FLUSH_TIMEOUT = Duration.ofMillis(200);
 
     private final Path path;
     private final EventBacklog backlog;
     private final Thread writer;
 
     /** Starts writing. If the FIFO can't be used, logs an error and counts the events as lost. */
-    EventFifo(Path path, EventBacklog backlog, Runnable lost) {
+    EventFifo(Path path, EventBacklog backlog, Runnable onDrop) {
         this.path = path;
         this.backlog = backlog;
         // Use a platform thread: a write to a full pipe would block a carrier that virtual threads share.
-        this.writer = Thread.ofPlatform().daemon().name("notify-fifo").start(() -> work(lost));
+        this.writer = Thread.ofPlatform().daemon().name("notify-fifo").start(() -> work(onDrop));
     }
 
     Path path() {
@@ -49,7 +49,7 @@ final class EventFifo implements AutoCloseable {
     public void close() {
         backlog.close();
         try {
-            if (!writer.join(LAST_LINES)) {
+            if (!writer.join(FLUSH_TIMEOUT)) {
                 writer.interrupt();
             }
         } catch (InterruptedException e) {
@@ -58,7 +58,7 @@ final class EventFifo implements AutoCloseable {
         }
     }
 
-    private void work(Runnable lost) {
+    private void work(Runnable onDrop) {
         try (FileChannel fifo = open(path)) {
             for (Optional<EventBacklog.Entry> entry = backlog.take(); entry.isPresent(); entry = backlog.take()) {
                 // Shorter than PIPE_BUF: the kernel writes all of it or nothing.
@@ -74,14 +74,14 @@ final class EventFifo implements AutoCloseable {
                 return;
             }
             LOG.error("The notify FIFO {} can't be used: {}", path, e.toString());
-            drop(lost);
+            drop(onDrop);
         }
     }
 
-    private void drop(Runnable lost) {
+    private void drop(Runnable onDrop) {
         try {
             for (Optional<EventBacklog.Entry> entry = backlog.take(); entry.isPresent(); entry = backlog.take()) {
-                lost.run();
+                onDrop.run();
             }
         } catch (InterruptedException e) {
             // Closed.

@@ -15,20 +15,20 @@ import org.jspecify.annotations.Nullable;
 /** Publishes transitions, and priority changes if configured, to a FIFO and a Unix socket. */
 public final class EventPublisher implements AutoCloseable {
     /** How many events may wait for one reader. */
-    public static final int WAITING_EVENTS = 1024;
+    public static final int BACKLOG_CAPACITY = 1024;
 
     private final int capacity;
     private final Clock clock;
     private final LongAdder fifoLost = new LongAdder();
     private final LongAdder socketLost = new LongAdder();
-    private final Map<String, StampedEvent> last = new LinkedHashMap<>();
+    private final Map<String, StampedEvent> lastTransitions = new LinkedHashMap<>();
     private final List<EventBacklog> readers = new ArrayList<>();
     private @Nullable EventFifo fifo;
     private @Nullable EventSocket socket;
 
-    /** A stream that nobody reads yet. */
+    /** Starts without a FIFO and without a socket. */
     public EventPublisher() {
-        this(WAITING_EVENTS, Clock.systemUTC());
+        this(BACKLOG_CAPACITY, Clock.systemUTC());
     }
 
     EventPublisher(int capacity, Clock clock) {
@@ -40,9 +40,9 @@ public final class EventPublisher implements AutoCloseable {
     public synchronized void publish(NotifyEvent event) {
         StampedEvent stamped = new StampedEvent(clock.instant(), event);
         if (event.state() == NotifyEvent.State.STOP) {
-            last.remove(event.subject());
+            lastTransitions.remove(event.subject());
         } else if (event.state().isTransition()) {
-            last.put(event.subject(), stamped);
+            lastTransitions.put(event.subject(), stamped);
         }
         readers.forEach(reader -> reader.add(stamped));
         if (fifo != null) {
@@ -98,7 +98,7 @@ public final class EventPublisher implements AutoCloseable {
 
     private synchronized EventBacklog subscribe() {
         EventBacklog reader = new EventBacklog(capacity, socketLost::increment);
-        last.values().forEach(reader::add);
+        lastTransitions.values().forEach(reader::add);
         readers.add(reader);
         return reader;
     }

@@ -25,7 +25,7 @@ import org.slf4j.LoggerFactory;
 final class EventSocket implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(EventSocket.class);
     private static final int MAX_CLIENTS = 16;
-    private static final Duration LAST_LINES = Duration.ofMillis(200);
+    private static final Duration FLUSH_TIMEOUT = Duration.ofMillis(200);
 
     private final ServerSocketChannel server;
     private final Supplier<EventBacklog> subscribe;
@@ -52,7 +52,7 @@ final class EventSocket implements AutoCloseable {
     public void close() {
         closeQuietly(server);
         clients.forEach(client -> client.backlog().close());
-        long deadline = System.nanoTime() + LAST_LINES.toNanos();
+        long deadline = System.nanoTime() + FLUSH_TIMEOUT.toNanos();
         for (Client client : clients) {
             try {
                 client.writer().join(Duration.ofNanos(Math.max(0, deadline - System.nanoTime())));
@@ -78,7 +78,7 @@ final class EventSocket implements AutoCloseable {
                 LOG.warn("the event socket can't accept a connection: {}", e.getMessage());
                 try {
                     // Out of descriptors, most likely: without a pause this loop would take a whole core.
-                    Thread.sleep(LAST_LINES);
+                    Thread.sleep(FLUSH_TIMEOUT);
                 } catch (InterruptedException interrupted) {
                     return;
                 }
@@ -105,7 +105,7 @@ final class EventSocket implements AutoCloseable {
                 unsubscribe.accept(backlog);
                 backlog.close();
                 try {
-                    writer.join(LAST_LINES);
+                    writer.join(FLUSH_TIMEOUT);
                 } catch (InterruptedException e) {
                     Thread.currentThread().interrupt();
                 }

@@ -37,8 +37,8 @@ public final class HookCounters {
         dropped.merge(instance, 1L, Long::sum);
     }
 
-    /** Forgets the failures of a directory that could be listed, and of the programs that are no longer in it. */
-    void listed(String instance, Path directory, List<Path> programs) {
+    /** After a successful listing, forgets the failures of the directory and of programs that left it. */
+    void forgetRemovedPrograms(String instance, Path directory, List<Path> programs) {
         failing.keySet()
                 .removeIf(key -> key.instance().equals(instance)
                         && key.belongsTo(directory)

@@ -28,14 +28,14 @@ import org.slf4j.LoggerFactory;
 final class HookQueue {
     private static final Logger LOG = LoggerFactory.getLogger(HookQueue.class);
 
-    private static final Pattern LEFTOVER = Pattern.compile("^\\.|~$|\\.(?:bak|dpkg-\\w+|rpm(?:new|orig|save)|swp)$");
+    private static final Pattern IGNORED_FILE = Pattern.compile("^\\.|~$|\\.(?:bak|dpkg-\\w+|rpm(?:new|orig|save)|swp)$");
 
     /** In effect, no timeout. */
-    private static final Duration FOR_EVER = Duration.ofDays(36_500);
+    private static final Duration NO_TIMEOUT = Duration.ofDays(36_500);
 
     /** The progress of one hook. */
-    private record Turn(CountDownLatch begun, CountDownLatch ended) {
-        Turn() {
+    private record Progress(CountDownLatch begun, CountDownLatch ended) {
+        Progress() {
             this(new CountDownLatch(1), new CountDownLatch(1));
         }
     }
@@ -46,7 +46,7 @@ final class HookQueue {
     /** The threads of waiting and running hooks, oldest first. */
     private final Set<Thread> threads = new LinkedHashSet<>();
 
-    private Turn last = new Turn();
+    private Progress last = new Progress();
     private boolean closed;
 
     HookQueue(String subject, int capacity, HookCounters counters) {
@@ -67,7 +67,7 @@ final class HookQueue {
         if (closed) {
             return;
         }
-        long latest = System.nanoTime() + wait.toNanos();
+        long startDeadline = System.nanoTime() + wait.toNanos();
         for (Hook hook : hooks) {
             if (threads.size() >= capacity) {
                 Thread oldest = threads.iterator().next();
@@ -76,28 +76,28 @@ final class HookQueue {
                 counters.dropped(subject);
                 LOG.warn("({}) more than {} hooks are waiting or running: stopping the oldest", subject, capacity);
             }
-            Turn before = last;
-            Turn turn = new Turn();
-            last = turn;
+            Progress previous = last;
+            Progress progress = new Progress();
+            last = progress;
             Thread thread = Thread.ofVirtual()
                     .name("notify-" + subject)
-                    .unstarted(() -> take(turn, before, latest, event, hook, arguments));
+                    .unstarted(() -> awaitPreviousAndRun(progress, previous, startDeadline, event, hook, arguments));
             threads.add(thread);
             thread.start();
         }
     }
 
-    private void take(Turn turn, Turn before, long latest, NotifyEvent event, Hook hook, List<String> arguments) {
+    private void awaitPreviousAndRun(Progress progress, Progress previous, long startDeadline, NotifyEvent event, Hook hook, List<String> arguments) {
         try {
-            before.begun().await();
-            if (!before.ended().await(latest - System.nanoTime(), TimeUnit.NANOSECONDS)) {
+            previous.begun().await();
+            if (!previous.ended().await(startDeadline - System.nanoTime(), TimeUnit.NANOSECONDS)) {
                 LOG.info(
                         "({}) hook {} for {} starts although the previous hook is still running",
                         subject,
                         hook.command().program(),
                         event.state());
             }
-            turn.begun().countDown();
+            progress.begun().countDown();
             run(event, hook, arguments);
         } catch (InterruptedException e) {
             // The agent is stopping, or the queue is full and this hook is the oldest.
@@ -105,8 +105,8 @@ final class HookQueue {
             counters.failed(subject, hook.command().program(), event.state() + " failed: " + e);
             LOG.error("({}) hook {} for {} failed", subject, hook.command().program(), event.state(), e);
         } finally {
-            turn.begun().countDown();
-            turn.ended().countDown();
+            progress.begun().countDown();
+            progress.ended().countDown();
             synchronized (this) {
                 threads.remove(Thread.currentThread());
             }
@@ -151,12 +151,12 @@ final class HookQueue {
             runOne(event, hook, command, arguments);
             return;
         }
-        List<String> own = command.argv().subList(1, command.argv().size());
+        List<String> hookArguments = command.argv().subList(1, command.argv().size());
         for (Path program : programs(command.program())) {
             runOne(
                     event,
                     hook,
-                    new Command(Stream.concat(Stream.of(program.toString()), own.stream())
+                    new Command(Stream.concat(Stream.of(program.toString()), hookArguments.stream())
                             .toList()),
                     arguments);
         }
@@ -171,10 +171,10 @@ final class HookQueue {
             List<Path> programs = files.filter(Files::isRegularFile)
                     .filter(Files::isExecutable)
                     .filter(file ->
-                            !LEFTOVER.matcher(file.getFileName().toString()).find())
+                            !IGNORED_FILE.matcher(file.getFileName().toString()).find())
                     .sorted(Comparator.comparing(file -> file.getFileName().toString()))
                     .toList();
-            counters.listed(subject, directory, programs);
+            counters.forgetRemovedPrograms(subject, directory, programs);
             return programs;
         } catch (IOException | UncheckedIOException e) {
             counters.failed(subject, directory, "each state failed: the directory can't be listed: " + e);
@@ -191,7 +191,7 @@ final class HookQueue {
                 new Command(argv),
                 hook.user(),
                 hook.writers(),
-                hook.timeout().orElse(FOR_EVER),
+                hook.timeout().orElse(NO_TIMEOUT),
                 result -> report(event, command, result));
     }
 

@@ -13,7 +13,7 @@ import java.util.concurrent.ConcurrentHashMap;
 /** Turns transitions into runs of the configured hooks. {@link #transition} never blocks and may be called on the event loop. */
 public final class NotifyHooks {
     /** How many hooks of an instance may wait or run. */
-    public static final int MOST_HOOKS = 64;
+    public static final int MAX_HOOKS = 64;
 
     private final int capacity;
     private final HookCounters counters = new HookCounters();
@@ -22,7 +22,7 @@ public final class NotifyHooks {
 
     /** Uses the default limit. */
     public NotifyHooks() {
-        this(MOST_HOOKS);
+        this(MAX_HOOKS);
     }
 
     NotifyHooks(int capacity) {
@@ -60,7 +60,7 @@ public final class NotifyHooks {
     public void transition(NotifyEvent event) {
         NotifyConfig config = hooks.getOrDefault(event.subject(), NotifyConfig.NONE);
         // As in keepalived, hooks for a specific state get no extra arguments, so they can be any program.
-        add(event, own(config, event.state()), List.of(), config.longestWait());
+        add(event, hooksForState(config, event.state()), List.of(), config.longestWait());
         add(event, config.any(), event.arguments(), config.longestWait());
     }
 
@@ -71,7 +71,7 @@ public final class NotifyHooks {
         }
     }
 
-    private static List<Hook> own(NotifyConfig config, NotifyEvent.State state) {
+    private static List<Hook> hooksForState(NotifyConfig config, NotifyEvent.State state) {
         return switch (state) {
             case MASTER -> config.master();
             case BACKUP -> config.backup();
@@ -89,10 +89,10 @@ public final class NotifyHooks {
     /**
      * Stops accepting hooks, runs the queued ones, and kills those that do not end in time.
      *
-     * @param patience the total time limit for all hooks
+     * @param timeout the total time limit for all hooks
      */
-    public void close(Duration patience) throws InterruptedException {
-        long deadline = System.nanoTime() + patience.toNanos();
+    public void close(Duration timeout) throws InterruptedException {
+        long deadline = System.nanoTime() + timeout.toNanos();
         List<HookQueue> all = new ArrayList<>(queues.values());
         all.forEach(HookQueue::close);
         for (HookQueue queue : all) {

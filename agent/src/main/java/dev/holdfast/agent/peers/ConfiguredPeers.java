@@ -33,7 +33,7 @@ record ConfiguredPeers(
     }
 
     /**
-     * Builds the directory.
+     * Works out which agents count and which can only be asked.
      *
      * @param unicastPeers of all instances
      * @param others addresses that the Swarm names
@@ -46,11 +46,11 @@ record ConfiguredPeers(
             Predicate<InetSocketAddress> isSelf) {
         int port = config.listen().getPort();
         Collection<InetSocketAddress> named =
-                config.agents().isEmpty() ? at(oneFamily(unicastPeers), port) : config.agents();
+                config.agents().isEmpty() ? withPort(oneFamily(unicastPeers), port) : config.agents();
         Set<InetSocketAddress> counting = new LinkedHashSet<>(named);
         counting.removeIf(isSelf);
-        Set<InetSocketAddress> found = new LinkedHashSet<>(at(unicastPeers, port));
-        found.addAll(at(others, port));
+        Set<InetSocketAddress> found = new LinkedHashSet<>(withPort(unicastPeers, port));
+        found.addAll(withPort(others, port));
         found.removeIf(address -> isSelf.test(address)
                 || counting.stream().anyMatch(one -> one.getAddress().equals(address.getAddress())));
         // This agent counts itself even if it is not listed. Too high a count is safe; too low a count is not.
@@ -68,7 +68,7 @@ record ConfiguredPeers(
         return all;
     }
 
-    private static List<InetSocketAddress> at(Collection<InetAddress> addresses, int port) {
+    private static List<InetSocketAddress> withPort(Collection<InetAddress> addresses, int port) {
         return addresses.stream()
                 .distinct()
                 .map(address -> new InetSocketAddress(address, port))

@@ -29,26 +29,26 @@ public final class OwnReport {
             boolean master,
             Optional<HealStatus> status,
             Optional<SwarmHealer.Poll> poll,
-            StateVersion lineage,
+            StateVersion stateVersion,
             long nowNanos) {
         if (poll.isEmpty()) {
-            return new AgentReport(node, master, null, 0, "", "", "", "", lineage, false, null, null);
+            return new AgentReport(node, master, null, 0, "", "", "", "", stateVersion, false, null, null);
         }
-        SwarmSnapshot seen = poll.get().snapshot();
-        long watched = seen.observedNanos() - poll.get().stateSinceNanos();
+        SwarmSnapshot snapshot = poll.get().snapshot();
+        long stateAgeNanos = snapshot.observedNanos() - poll.get().stateSinceNanos();
         // Do not report a stale state: the engine may be hanging.
-        boolean fresh = nowNanos - seen.observedNanos() <= SwarmSnapshot.MAX_AGE.toNanos();
-        @Nullable SwarmState state = fresh ? seen.state() : null;
+        boolean fresh = nowNanos - snapshot.observedNanos() <= SwarmSnapshot.MAX_AGE.toNanos();
+        @Nullable SwarmState state = fresh ? snapshot.state() : null;
         return new AgentReport(
                 node,
                 master,
                 state,
-                fresh ? Math.max(0, TimeUnit.NANOSECONDS.toMillis(watched)) : 0,
-                seen.nodeId(),
-                seen.nodeAddress(),
+                fresh ? Math.max(0, TimeUnit.NANOSECONDS.toMillis(stateAgeNanos)) : 0,
+                snapshot.nodeId(),
+                snapshot.nodeAddress(),
                 status.map(HealStatus::clusterId).orElse(""),
-                fresh ? seen.leader().map(Manager::id).orElse("") : "",
-                lineage,
+                fresh ? snapshot.leader().map(Manager::id).orElse("") : "",
+                stateVersion,
                 poll.get().everInSwarm(),
                 status.map(HealStatus::mode).orElse(HealMode.OBSERVE) == HealMode.OBSERVE,
                 fresh ? status.map(HealStatus::runningServices).orElse(null) : null);

@@ -46,13 +46,13 @@ import org.jspecify.annotations.Nullable;
 public final class PeerCodec {
     private static final String TYPE = "type";
     private static final String BODY = "body";
-    private static final int MOST_DEPTH = 16;
+    private static final int MAX_DEPTH = 16;
 
     /** Longer strings are truncated. */
-    private static final int MOST_CHARACTERS = 1_000;
+    private static final int MAX_CHARACTERS = 1_000;
 
     /** Enough for the longest normal message. A message made of brackets would take 25 times its length in memory. */
-    private static final int MOST_TOKENS = 16_000;
+    private static final int MAX_TOKENS = 16_000;
 
     private static final Pattern UNPRINTABLE = Pattern.compile("[\\p{C}\\p{Zl}\\p{Zp}]");
 
@@ -61,8 +61,8 @@ public final class PeerCodec {
 
     private static final JsonMapper JSON = JsonMapper.builder(JsonFactory.builder()
                     .streamReadConstraints(StreamReadConstraints.builder()
-                            .maxNestingDepth(MOST_DEPTH)
-                            .maxTokenCount(MOST_TOKENS)
+                            .maxNestingDepth(MAX_DEPTH)
+                            .maxTokenCount(MAX_TOKENS)
                             .build())
                     .enable(StreamReadFeature.STRICT_DUPLICATE_DETECTION)
                     // Otherwise Jackson caches thousands of field names that a peer invents.
@@ -95,7 +95,7 @@ public final class PeerCodec {
 
         @Override
         public String deserialize(JsonParser parser, DeserializationContext context) throws IOException {
-            return plain(super.deserialize(parser, context));
+            return sanitize(super.deserialize(parser, context));
         }
     }
 
@@ -109,9 +109,9 @@ public final class PeerCodec {
     private PeerCodec() {}
 
     /** {@return the text on one line, without control characters, and truncated if it is long} */
-    public static String plain(String text) {
-        String cut = text.length() <= MOST_CHARACTERS ? text : text.substring(0, MOST_CHARACTERS) + "...";
-        return UNPRINTABLE.matcher(cut).replaceAll("?");
+    public static String sanitize(String text) {
+        String truncated = text.length() <= MAX_CHARACTERS ? text : text.substring(0, MAX_CHARACTERS) + "...";
+        return UNPRINTABLE.matcher(truncated).replaceAll("?");
     }
 
     /** The text is not a valid message. */
@@ -192,14 +192,14 @@ public final class PeerCodec {
             requireComplete(message, kind.getSimpleName());
             return message;
         } catch (JsonProcessingException e) {
-            throw malformed(quotable(kind, e.getOriginalMessage()));
+            throw malformed(safeErrorMessage(kind, e.getOriginalMessage()));
         } catch (IOException | IllegalArgumentException | ArithmeticException e) {
-            throw malformed(quotable(kind, String.valueOf(e.getMessage())));
+            throw malformed(safeErrorMessage(kind, String.valueOf(e.getMessage())));
         }
     }
 
     /** Jackson's message quotes the input, which may contain a join token. */
-    private static String quotable(@Nullable Class<?> kind, String message) {
+    private static String safeErrorMessage(@Nullable Class<?> kind, String message) {
         return kind == PeerReply.Tokens.class ? "Tokens that can't be read" : firstLine(message);
     }
 
@@ -215,7 +215,7 @@ public final class PeerCodec {
             return;
         }
         for (RecordComponent component : value.getClass().getRecordComponents()) {
-            Object part = part(value, component);
+            Object part = componentValue(value, component);
             String name = where + "." + component.getName();
             if (!component.getAnnotatedType().isAnnotationPresent(Nullable.class)) {
                 requirePresent(part, name);
@@ -230,7 +230,7 @@ public final class PeerCodec {
         }
     }
 
-    private static @Nullable Object part(Object value, RecordComponent component) {
+    private static @Nullable Object componentValue(Object value, RecordComponent component) {
         try {
             return component.getAccessor().invoke(value);
         } catch (ReflectiveOperationException e) {
@@ -244,7 +244,7 @@ public final class PeerCodec {
 
     /** Shortens a message that may quote a peer's input to one line. */
     private static String firstLine(String text) {
-        String line = plain(text.lines().findFirst().orElse(""));
+        String line = sanitize(text.lines().findFirst().orElse(""));
         return line.length() <= 160 ? line : line.substring(0, 160) + "...";
     }
 }

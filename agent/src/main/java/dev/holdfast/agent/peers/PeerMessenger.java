@@ -47,35 +47,35 @@ public final class PeerMessenger implements Peers, AutoCloseable {
     /** The time between reports. */
     public static final Duration REPORT_INTERVAL = Duration.ofSeconds(1);
 
-    private static final Duration REPORT_LIMIT = Duration.ofSeconds(2);
+    private static final Duration REPORT_TIMEOUT = Duration.ofSeconds(2);
 
     /** Short, because shutdown waits for it. */
-    private static final Duration GOODBYE_LIMIT = Duration.ofMillis(500);
+    private static final Duration GOODBYE_TIMEOUT = Duration.ofMillis(500);
 
     private static final Logger LOG = LoggerFactory.getLogger(PeerMessenger.class);
 
-    private final PeerRequestHandler answers;
+    private final PeerRequestHandler requestHandler;
     private final Supplier<AgentReport> own;
     private final Supplier<Set<InetAddress>> local;
     private final Supplier<Set<InetAddress>> swarm;
     private final PinnedAgentKeys keys;
     private final PeerCounters counters = new PeerCounters();
     private final RequestCounts requests = new RequestCounts();
-    private final PeerReports heard = new PeerReports();
-    private final Set<InetSocketAddress> selves = ConcurrentHashMap.newKeySet();
-    private final Set<String> reporting = ConcurrentHashMap.newKeySet();
+    private final PeerReports reports = new PeerReports();
+    private final Set<InetSocketAddress> ownAddresses = ConcurrentHashMap.newKeySet();
+    private final Set<String> reportsInFlight = ConcurrentHashMap.newKeySet();
     private final Semaphore wake = new Semaphore(0);
-    private volatile @Nullable Wanted wanted;
+    private volatile @Nullable Settings settings;
     private volatile @Nullable PeerChannel channel;
-    private volatile ConfiguredPeers directory = ConfiguredPeers.EMPTY;
+    private volatile ConfiguredPeers configuredPeers = ConfiguredPeers.EMPTY;
     private volatile String fault = "";
     private volatile boolean closed;
     private @Nullable Thread thread;
 
     /** The configured settings. */
-    private record Wanted(
+    private record Settings(
             String node, PeersConfig config, List<InetAddress> unicastPeers, Set<InetAddress> virtualAddresses) {
-        boolean sameChannelAs(@Nullable Wanted other) {
+        boolean sameChannelAs(@Nullable Settings other) {
             return other != null
                     && node.equals(other.node)
                     && config.listen().equals(other.config.listen())
@@ -84,21 +84,21 @@ public final class PeerMessenger implements Peers, AutoCloseable {
     }
 
     /**
-     * A link that does nothing until the first {@link #apply}.
+     * Does nothing until the first {@link #apply}.
      *
-     * @param answers answers the others, see {@link PeerRequestRouter}
+     * @param requestHandler answers the others, see {@link PeerRequestRouter}
      * @param own this agent's report
      * @param local this host's addresses
      * @param swarm where the Swarm's nodes are, see {@link SwarmAddresses}
      * @param keys the keys that identify agents
      */
     public PeerMessenger(
-            PeerRequestHandler answers,
+            PeerRequestHandler requestHandler,
             Supplier<AgentReport> own,
             Supplier<Set<InetAddress>> local,
             Supplier<Set<InetAddress>> swarm,
             PinnedAgentKeys keys) {
-        this.answers = answers;
+        this.requestHandler = requestHandler;
         this.own = own;
         this.local = local;
         this.swarm = swarm;
@@ -117,7 +117,7 @@ public final class PeerMessenger implements Peers, AutoCloseable {
         if (closed) {
             return;
         }
-        wanted = new Wanted(node, config, List.copyOf(unicastPeers), Set.copyOf(virtualAddresses));
+        settings = new Settings(node, config, List.copyOf(unicastPeers), Set.copyOf(virtualAddresses));
         if (thread == null && config.isOn()) {
             thread = Thread.ofPlatform().daemon().name("peers").start(this::run);
         }
@@ -125,16 +125,16 @@ public final class PeerMessenger implements Peers, AutoCloseable {
     }
 
     private void run() {
-        @Nullable Wanted running = null;
+        @Nullable Settings running = null;
         while (!closed) {
-            Wanted now = wanted;
+            Settings current = settings;
             try {
-                if (now != null && !now.sameChannelAs(running)) {
-                    reopen(now);
-                    running = now;
+                if (current != null && !current.sameChannelAs(running)) {
+                    reopen(current);
+                    running = current;
                 }
-                if (now != null) {
-                    round(now);
+                if (current != null) {
+                    round(current);
                 }
             } catch (RuntimeException e) {
                 LOG.error("Peers: a round failed; trying again", e);
@@ -150,24 +150,24 @@ public final class PeerMessenger implements Peers, AutoCloseable {
         }
     }
 
-    private synchronized void reopen(Wanted now) {
+    private synchronized void reopen(Settings current) {
         closeChannel();
-        selves.clear();
-        if (closed || !now.config().isOn()) {
-            directory = ConfiguredPeers.EMPTY;
+        ownAddresses.clear();
+        if (closed || !current.config().isOn()) {
+            configuredPeers = ConfiguredPeers.EMPTY;
             return;
         }
         try {
-            PeerChannel fresh = new PeerChannel(
-                    now.node(),
-                    now.config().listen(),
-                    now.config().secrets(),
+            PeerChannel newChannel = new PeerChannel(
+                    current.node(),
+                    current.config().listen(),
+                    current.config().secrets(),
                     keys,
                     this::answer,
                     counters,
                     PeerLimits.DEFAULT);
-            fresh.start();
-            channel = fresh;
+            newChannel.start();
+            channel = newChannel;
             fault = "";
         } catch (GeneralSecurityException e) {
             fault = "the channel can't be opened: " + e.getMessage();
@@ -176,7 +176,7 @@ public final class PeerMessenger implements Peers, AutoCloseable {
     }
 
     /** Updates the addresses to connect to, and sends a report to each connected agent. */
-    private void round(Wanted now) {
+    private void round(Settings current) {
         PeerChannel open = channel;
         if (open == null) {
             return;
@@ -185,41 +185,41 @@ public final class PeerMessenger implements Peers, AutoCloseable {
         states.stream()
                 .filter(state -> state.refusal() == PeerRefusal.SELF)
                 .map(PeerState::address)
-                .forEach(selves::add);
-        heard.makeRoom(
+                .forEach(ownAddresses::add);
+        reports.makeRoom(
                 states.stream().map(PeerState::name).filter(Objects::nonNull).collect(Collectors.toSet()));
-        Set<InetAddress> here = local.get();
-        int port = now.config().listen().getPort();
+        Set<InetAddress> localAddresses = local.get();
+        int port = current.config().listen().getPort();
         Set<InetAddress> others = new HashSet<>(swarm.get());
-        others.removeAll(now.virtualAddresses());
+        others.removeAll(current.virtualAddresses());
         ConfiguredPeers next = ConfiguredPeers.of(
-                now.config(),
-                now.unicastPeers(),
+                current.config(),
+                current.unicastPeers(),
                 others,
                 address ->
-                        selves.contains(address) || (address.getPort() == port && here.contains(address.getAddress())));
-        directory = next;
+                        ownAddresses.contains(address) || (address.getPort() == port && localAddresses.contains(address.getAddress())));
+        configuredPeers = next;
         open.connect(next.all());
         states.stream()
                 .filter(PeerState::connected)
                 .map(PeerState::name)
                 .filter(Objects::nonNull)
                 .distinct()
-                .filter(reporting::add)
-                .forEach(name -> Thread.startVirtualThread(() -> report(name)));
+                .filter(reportsInFlight::add)
+                .forEach(name -> Thread.startVirtualThread(() -> sendReport(name)));
     }
 
-    private void report(String name) {
+    private void sendReport(String name) {
         try {
-            var _ = ask(name, new PeerRequest.Report(own.get()), REPORT_LIMIT);
+            var _ = ask(name, new PeerRequest.Report(own.get()), REPORT_TIMEOUT);
         } finally {
-            reporting.remove(name);
+            reportsInFlight.remove(name);
         }
     }
 
     @Override
     public int configured() {
-        return directory.configured();
+        return configuredPeers.configured();
     }
 
     @Override
@@ -228,51 +228,51 @@ public final class PeerMessenger implements Peers, AutoCloseable {
         return open != null
                 && open.peers().stream()
                         .anyMatch(state -> agent.equals(state.name())
-                                && directory.counting().contains(state.address()));
+                                && configuredPeers.counting().contains(state.address()));
     }
 
     @Override
     public Roster roster() {
         PeerChannel open = channel;
-        Wanted now = wanted;
-        ConfiguredPeers known = directory;
-        if (open == null || now == null) {
+        Settings current = settings;
+        ConfiguredPeers known = configuredPeers;
+        if (open == null || current == null) {
             return Roster.NONE;
         }
-        List<String> silent = PeerStatusRows.of(open.peers(), known.counting(), heard.all(), System.nanoTime()).stream()
-                .filter(peer -> peer.counts() && !isHeard(peer))
+        List<String> silent = PeerStatusRows.of(open.peers(), known.counting(), reports.all(), System.nanoTime()).stream()
+                .filter(peer -> peer.counts() && !hasRecentReport(peer))
                 .map(peer -> (peer.name().isEmpty() ? peer.address() : peer.name())
                         + (peer.reason().isEmpty() ? "" : " (" + peer.reason() + ")"))
                 .toList();
         return new Roster(
-                now.node(),
+                current.node(),
                 known.own().map(own -> own.getAddress().getHostAddress()).orElse(""),
                 silent);
     }
 
-    private static boolean isHeard(PeersStatus.Peer peer) {
+    private static boolean hasRecentReport(PeersStatus.Peer peer) {
         return peer.heardSecondsAgo().orElse(Long.MAX_VALUE) <= SwarmSnapshot.MAX_AGE.toSeconds();
     }
 
     @Override
-    public String beside(Endpoint manager) {
+    public String agentAt(Endpoint manager) {
         PeerChannel open = channel;
         if (open == null) {
             return "";
         }
-        String there = open.peers().stream()
+        String agentAtAddress = open.peers().stream()
                 .filter(state -> state.address().getAddress().equals(manager.address()))
                 .sorted(Comparator.comparing(state -> !state.connected()))
                 .map(PeerState::name)
                 .filter(Objects::nonNull)
                 .findFirst()
                 .orElse("");
-        if (!there.isEmpty()) {
-            return there;
+        if (!agentAtAddress.isEmpty()) {
+            return agentAtAddress;
         }
         // Agents may listen on a different network than the Swarm. Then accept an agent that reports this node address,
         // if only one does.
-        List<String> claims = heard.all().stream()
+        List<String> claims = reports.all().stream()
                 .map(Heard::report)
                 .filter(report -> report.nodeAddress().equals(manager.host()) && counts(report.agent()))
                 .map(AgentReport::agent)
@@ -282,24 +282,24 @@ public final class PeerMessenger implements Peers, AutoCloseable {
 
     @Override
     public List<Heard> heard() {
-        return heard.all();
+        return reports.all();
     }
 
     @Override
     public Map<String, Long> left() {
-        return heard.left();
+        return reports.left();
     }
 
     @Override
     public Map<String, String> expectedBack(long lostNanos) {
-        return heard.expectedBack(lostNanos, System.nanoTime());
+        return reports.expectedBack(lostNanos, System.nanoTime());
     }
 
     @Override
-    public PeerReply ask(String agent, PeerRequest request, Duration within) {
+    public PeerReply ask(String agent, PeerRequest request, Duration timeout) {
         PeerReply reply;
         try {
-            reply = exchange(agent, request, within);
+            reply = exchange(agent, request, timeout);
         } catch (RuntimeException e) {
             LOG.error("Peers: a request to {} failed", agent, e);
             reply = new PeerReply.NoAnswer("failed: " + e);
@@ -308,19 +308,19 @@ public final class PeerMessenger implements Peers, AutoCloseable {
         return reply;
     }
 
-    private PeerReply exchange(String agent, PeerRequest request, Duration within) {
+    private PeerReply exchange(String agent, PeerRequest request, Duration timeout) {
         PeerChannel open = channel;
         if (open == null) {
             return new PeerReply.NoAnswer("the channel between the agents is not open");
         }
-        return switch (open.ask(agent, PeerCodec.encode(request), within)) {
+        return switch (open.ask(agent, PeerCodec.encode(request), timeout)) {
             case ChannelResponse.None(PeerRefusal reason, String detail) ->
                 new PeerReply.NoAnswer(detail.isEmpty() ? reason.text() : reason.text() + ": " + detail);
-            case ChannelResponse.Answer(String body) -> understood(agent, body);
+            case ChannelResponse.Answer(String body) -> decodeReply(agent, body);
         };
     }
 
-    private PeerReply understood(String agent, String body) {
+    private PeerReply decodeReply(String agent, String body) {
         PeerReply reply;
         try {
             reply = PeerCodec.reply(body);
@@ -333,7 +333,7 @@ public final class PeerMessenger implements Peers, AutoCloseable {
                 counters.count(PeerRefusal.BAD_NAME);
                 return new PeerReply.NoAnswer("it reported for another agent");
             }
-            heard.hear(theirs);
+            reports.recordReport(theirs);
         }
         return reply;
     }
@@ -343,17 +343,17 @@ public final class PeerMessenger implements Peers, AutoCloseable {
         PeerReply reply;
         try {
             PeerRequest request = PeerCodec.request(text);
-            if (request instanceof PeerRequest.Report(AgentReport mine)) {
-                if (!mine.agent().equals(from)) {
+            if (request instanceof PeerRequest.Report(AgentReport theirReport)) {
+                if (!theirReport.agent().equals(from)) {
                     return PeerCodec.encode(refused(PeerRefusal.BAD_NAME, "a report for another agent"));
                 }
-                heard.hear(mine);
+                reports.recordReport(theirReport);
             }
             if (request instanceof PeerRequest.Leaving || request instanceof PeerRequest.HandedOver) {
-                heard.leave(from, request instanceof PeerRequest.Leaving);
+                reports.recordGoodbye(from, request instanceof PeerRequest.Leaving);
                 return PeerCodec.encode(new PeerReply.Done(""));
             }
-            reply = answers.answer(from, request);
+            reply = requestHandler.answer(from, request);
         } catch (PeerCodec.UnreadableException e) {
             reply = refused(e.refusal(), String.valueOf(e.getMessage()));
         } catch (RuntimeException e) {
@@ -378,21 +378,21 @@ public final class PeerMessenger implements Peers, AutoCloseable {
     /** {@return the status of the channel and of the other agents} */
     public PeersStatus status() {
         PeerChannel open = channel;
-        Wanted now = wanted;
-        if (now == null || !now.config().isOn()) {
+        Settings current = settings;
+        if (current == null || !current.config().isOn()) {
             return PeersStatus.OFF;
         }
-        String trouble = open == null ? fault : open.fault();
-        ConfiguredPeers known = directory;
+        String currentFault = open == null ? fault : open.fault();
+        ConfiguredPeers known = configuredPeers;
         return new PeersStatus(
                 true,
-                trouble.isEmpty()
-                        ? "listening at " + PeerStatusRows.text(now.config().listen())
-                        : trouble,
+                currentFault.isEmpty()
+                        ? "listening at " + PeerStatusRows.text(current.config().listen())
+                        : currentFault,
                 // Before the first round, use the number of configured agents.
-                known.equals(ConfiguredPeers.EMPTY) ? now.config().agents().size() : known.configured(),
+                known.equals(ConfiguredPeers.EMPTY) ? current.config().agents().size() : known.configured(),
                 PeerStatusRows.of(
-                        open == null ? List.of() : open.peers(), known.counting(), heard.all(), System.nanoTime()),
+                        open == null ? List.of() : open.peers(), known.counting(), reports.all(), System.nanoTime()),
                 requests.all(),
                 counters.all());
     }
@@ -408,24 +408,24 @@ public final class PeerMessenger implements Peers, AutoCloseable {
 
     /**
      * Tells the other agents that this host is going into maintenance, so they expect it back. Blocks for up to
-     * {@link #GOODBYE_LIMIT}.
+     * {@link #GOODBYE_TIMEOUT}.
      */
     public void announceHandOver() {
         announce(new PeerRequest.HandedOver());
     }
 
-    private void announce(PeerRequest news) {
+    private void announce(PeerRequest announcement) {
         PeerChannel open = channel;
         if (open == null) {
             return;
         }
-        try (ExecutorService each = Executors.newVirtualThreadPerTaskExecutor()) {
+        try (ExecutorService threads = Executors.newVirtualThreadPerTaskExecutor()) {
             open.peers().stream()
                     .filter(PeerState::connected)
                     .map(PeerState::name)
                     .filter(Objects::nonNull)
                     .distinct()
-                    .forEach(name -> each.execute(() -> ask(name, news, GOODBYE_LIMIT)));
+                    .forEach(name -> threads.execute(() -> ask(name, announcement, GOODBYE_TIMEOUT)));
         }
     }
 

@@ -16,32 +16,32 @@ import org.jspecify.annotations.Nullable;
 /** Keeps the latest report of each agent, and which agents are temporarily away. */
 public final class PeerReports {
     /** More agents than any cluster has. Anyone with the secret could invent unlimited names. */
-    private static final int MOST = 256;
+    private static final int MAX_AGENTS = 256;
 
-    private static final Duration ON_ITS_WAY = Duration.ofSeconds(1);
+    private static final Duration MAX_TRANSIT_TIME = Duration.ofSeconds(1);
 
     /** A host can take several minutes to shut down, mainly because of its Docker engine. */
-    public static final Duration GOODBYE_LASTS = Duration.ofMinutes(5);
+    public static final Duration GOODBYE_VALIDITY = Duration.ofMinutes(5);
 
     /** An engine is usually back within this time after an upgrade or restart. */
-    private static final Duration ENGINE_RETURNS = Duration.ofMinutes(3);
+    private static final Duration ENGINE_RESTART_TIME = Duration.ofMinutes(3);
 
     private final SortedMap<String, Heard> reports = new TreeMap<>();
     private final Map<String, Long> left = new HashMap<>();
     private final Map<String, Long> handedOver = new HashMap<>();
 
-    synchronized void hear(AgentReport report) {
+    synchronized void recordReport(AgentReport report) {
         String agent = report.agent();
         // A report that was in transit when the agent announced its shutdown does not mean that it is back.
-        left.computeIfPresent(agent, (_, at) -> System.nanoTime() - at < ON_ITS_WAY.toNanos() ? at : null);
-        if (reports.containsKey(agent) || reports.size() < MOST) {
+        left.computeIfPresent(agent, (_, at) -> System.nanoTime() - at < MAX_TRANSIT_TIME.toNanos() ? at : null);
+        if (reports.containsKey(agent) || reports.size() < MAX_AGENTS) {
             reports.put(agent, new Heard(report, System.nanoTime()));
         }
     }
 
     /** Drops unexpected agents when the table is full, so that invented names can't keep out real agents. */
     synchronized void makeRoom(Set<String> expected) {
-        if (reports.size() >= MOST) {
+        if (reports.size() >= MAX_AGENTS) {
             reports.keySet().retainAll(expected);
             left.keySet().retainAll(expected);
             handedOver.keySet().retainAll(expected);
@@ -49,9 +49,9 @@ public final class PeerReports {
     }
 
     /** Records that an agent is shutting down, or that it has handed over its address at an operator's request. */
-    synchronized void leave(String agent, boolean ends) {
+    synchronized void recordGoodbye(String agent, boolean isShutdown) {
         if (reports.containsKey(agent)) {
-            (ends ? left : handedOver).put(agent, System.nanoTime());
+            (isShutdown ? left : handedOver).put(agent, System.nanoTime());
         }
     }
 
@@ -64,12 +64,12 @@ public final class PeerReports {
     synchronized Map<String, String> expectedBack(long lostNanos, long nowNanos) {
         Map<String, String> expected = new HashMap<>();
         reports.forEach((agent, last) -> {
-            if (isLate(left.get(agent), lostNanos)) {
+            if (isRecent(left.get(agent), lostNanos)) {
                 expected.put(agent, "was shut down");
-            } else if (isLate(handedOver.get(agent), lostNanos)) {
+            } else if (isRecent(handedOver.get(agent), lostNanos)) {
                 expected.put(agent, "has handed its address over");
             } else if (last.report().state() == SwarmState.DOCKER_DOWN
-                    && last.report().stateMillis() < ENGINE_RETURNS.toMillis()
+                    && last.report().stateMillis() < ENGINE_RESTART_TIME.toMillis()
                     && nowNanos - last.atNanos() <= SwarmSnapshot.MAX_AGE.toNanos()) {
                 expected.put(agent, "restarts its engine");
             }
@@ -77,8 +77,8 @@ public final class PeerReports {
         return expected;
     }
 
-    private static boolean isLate(@Nullable Long at, long lostNanos) {
-        return at != null && lostNanos - at <= GOODBYE_LASTS.toNanos();
+    private static boolean isRecent(@Nullable Long at, long lostNanos) {
+        return at != null && lostNanos - at <= GOODBYE_VALIDITY.toNanos();
     }
 
     synchronized List<Heard> all() {

@@ -22,7 +22,7 @@ public final class SwarmAddresses {
 
     /** {@return the addresses of all nodes last known} */
     public synchronized Set<InetAddress> of(Optional<HealStatus> status, Optional<SwarmHealer.Poll> poll) {
-        Set<InetAddress> told = poll.stream()
+        Set<InetAddress> listed = poll.stream()
                 .flatMap(latest -> latest.snapshot().nodes().stream())
                 .map(SwarmNode::address)
                 .map(address -> Endpoint.parse(address, Endpoint.SWARM_PORT))
@@ -30,8 +30,8 @@ public final class SwarmAddresses {
                 .map(Endpoint::address)
                 .filter(Objects::nonNull)
                 .collect(Collectors.toSet());
-        if (!told.isEmpty()) {
-            nodes = told;
+        if (!listed.isEmpty()) {
+            nodes = listed;
         }
         Set<InetAddress> all = new LinkedHashSet<>(nodes);
         managers(status, poll).stream()

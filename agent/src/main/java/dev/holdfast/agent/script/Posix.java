@@ -45,7 +45,7 @@ final class Posix {
         }
     }
 
-    /** The two descriptors of a pipe, which no other process inherits. */
+    /** A close-on-exec pipe: {@code out} is the read end, {@code in} the write end. */
     record Pipe(int out, int in) implements AutoCloseable {
         /** The end to read from, as a file. */
         File source() {

@@ -9,7 +9,7 @@ public sealed interface ScriptResult {
         return false;
     }
 
-    /** The result in a few words, which everybody may read. */
+    /** The result in a few words, without secrets. */
     String describe();
 
     /** The last line that it wrote to stderr, in at most {@link StderrTail#LONGEST_LINE} printable characters; or empty. */

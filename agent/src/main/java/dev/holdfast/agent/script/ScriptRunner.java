@@ -23,7 +23,7 @@ public final class ScriptRunner {
     private static final Map<String, String> ENVIRONMENT = Map.of("PATH", UnsafeScriptPath.SEARCH_PATH, "HOME", "/");
 
     /** How long to wait for stderr after a script exits. The full wait happens only if a child keeps stderr open. */
-    private static final Duration LAST_WORDS = Duration.ofMillis(100);
+    private static final Duration STDERR_WAIT = Duration.ofMillis(100);
 
     private ScriptRunner() {}
 
@@ -31,8 +31,8 @@ public final class ScriptRunner {
      * Runs the command on the calling thread; blocks until the process is gone.
      *
      * @param user whom to run it as; empty for the agent's own user
-     * @param writers who else may be able to change it if it runs as root
-     * @param limit when it is killed
+     * @param writers who may have write access to it if it runs as root
+     * @param timeout when it is killed
      * @param outcome receives the result once: when the script exits, or at the timeout, even if the kernel can't kill
      *     it
      * @throws InterruptedException if the thread was interrupted; the script and its children are killed, and
@@ -42,15 +42,15 @@ public final class ScriptRunner {
             Command command,
             Optional<String> user,
             ScriptWritePolicy writers,
-            Duration limit,
+            Duration timeout,
             Consumer<? super ScriptResult> outcome)
             throws InterruptedException {
         Process process;
         boolean ownGroup;
         StderrTail errors;
         try {
-            Posix.User runner = user(user);
-            Optional<UnsafeScriptPath> unsafe = runner.isRoot()
+            Posix.User runAs = user(user);
+            Optional<UnsafeScriptPath> unsafe = runAs.isRoot()
                     ? UnsafeScriptPath.of(command).filter(found -> !writers.accept(found.who()))
                     : Optional.empty();
             if (unsafe.isPresent()) {
@@ -58,9 +58,9 @@ public final class ScriptRunner {
                         unsafe.get().text() + "; " + unsafe.get().remedy()));
                 return;
             }
-            Optional<String> setsid = tool("setsid");
+            Optional<String> setsid = findTool("setsid");
             ownGroup = setsid.isPresent();
-            List<String> line = commandLine(command, runner, setsid);
+            List<String> line = commandLine(command, runAs, setsid);
             errors = new StderrTail();
             try (errors) {
                 process = start(line, errors.sink());
@@ -70,9 +70,9 @@ public final class ScriptRunner {
             return;
         }
         try {
-            if (process.waitFor(limit.toNanos(), TimeUnit.NANOSECONDS)) {
+            if (process.waitFor(timeout.toNanos(), TimeUnit.NANOSECONDS)) {
                 int status = process.exitValue();
-                outcome.accept(new ScriptResult.Exited(status, status == 0 ? "" : errors.lastLine(LAST_WORDS)));
+                outcome.accept(new ScriptResult.Exited(status, status == 0 ? "" : errors.lastLine(STDERR_WAIT)));
                 return;
             }
         } catch (InterruptedException e) {
@@ -82,7 +82,7 @@ public final class ScriptRunner {
             throw e;
         }
         kill(process, ownGroup);
-        outcome.accept(new ScriptResult.TimedOut(limit, errors.lastLine(Duration.ZERO)));
+        outcome.accept(new ScriptResult.TimedOut(timeout, errors.lastLine(Duration.ZERO)));
         process.waitFor();
     }
 
@@ -106,21 +106,21 @@ public final class ScriptRunner {
                 .orElseThrow(() -> new IOException("this host has no user \"" + name.get() + "\""));
     }
 
-    private static List<String> commandLine(Command command, Posix.User runner, Optional<String> setsid)
+    private static List<String> commandLine(Command command, Posix.User runAs, Optional<String> setsid)
             throws IOException {
         if (!Files.exists(command.program())) {
             throw new IOException(command.program() + " does not exist");
         }
         List<String> line = new ArrayList<>();
         setsid.ifPresent(line::add);
-        if (isSpared()) {
-            tool("choom").ifPresent(choom -> line.addAll(List.of(choom, "-n", "0", "--")));
+        if (isOomProtected()) {
+            findTool("choom").ifPresent(choom -> line.addAll(List.of(choom, "-n", "0", "--")));
         }
-        if (runner.uid() != Posix.effectiveUser()) {
+        if (runAs.uid() != Posix.effectiveUser()) {
             line.addAll(List.of(
-                    tool("setpriv").orElseThrow(() -> new IOException("running it as another user needs setpriv")),
-                    "--reuid=" + runner.uid(),
-                    "--regid=" + runner.gid(),
+                    findTool("setpriv").orElseThrow(() -> new IOException("running it as another user needs setpriv")),
+                    "--reuid=" + runAs.uid(),
+                    "--regid=" + runAs.gid(),
                     "--init-groups",
                     "--"));
         }
@@ -129,7 +129,7 @@ public final class ScriptRunner {
     }
 
     /** Whether this process is protected from the OOM killer. Scripts must not inherit that protection. */
-    private static boolean isSpared() {
+    private static boolean isOomProtected() {
         try {
             return Files.readString(Path.of("/proc/self/oom_score_adj")).startsWith("-");
         } catch (IOException e) {
@@ -147,7 +147,7 @@ public final class ScriptRunner {
         descendants.forEach(ProcessHandle::destroyForcibly);
     }
 
-    private static Optional<String> tool(String name) {
+    private static Optional<String> findTool(String name) {
         for (String folder : List.of("/usr/bin/", "/bin/", "/usr/sbin/", "/sbin/")) {
             if (Files.isExecutable(Path.of(folder + name))) {
                 return Optional.of(folder + name);

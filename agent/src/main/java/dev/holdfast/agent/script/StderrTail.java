@@ -18,22 +18,22 @@ final class StderrTail implements AutoCloseable {
     /** How many characters of a line are kept. */
     static final int LONGEST_LINE = 200;
 
-    private static final int KEPT = 1024;
+    private static final int TAIL_BYTES = 1024;
 
     /** Limits the readers. Each uses a thread and a descriptor for as long as a service started by the script runs. */
-    private static final Semaphore FREE = new Semaphore(64);
+    private static final Semaphore READER_SLOTS = new Semaphore(64);
 
     private static final Pattern COLOURS = Pattern.compile("\u001b\\[[0-9;?]*[ -/]*[@-~]");
     private static final Pattern UNPRINTABLE = Pattern.compile("[\\p{C}\\p{Zl}\\p{Zp}\\s]+");
 
-    private final byte[] end = new byte[KEPT];
+    private final byte[] tail = new byte[TAIL_BYTES];
     private int length;
     private Posix.@Nullable Pipe pipe;
-    private @Nullable Thread listener;
+    private @Nullable Thread reader;
 
     /** Starts reading if a thread and a descriptor are available. */
     StderrTail() {
-        if (!FREE.tryAcquire()) {
+        if (!READER_SLOTS.tryAcquire()) {
             return;
         }
         Posix.Pipe opened = Posix.pipe().orElse(null);
@@ -44,9 +44,9 @@ final class StderrTail implements AutoCloseable {
             InputStream source = new FileInputStream(opened.source());
             pipe = opened;
             // Use a platform thread: reading a pipe would block the carrier of a virtual thread.
-            listener = Thread.ofPlatform().daemon().name("stderr").start(() -> listen(source));
+            reader = Thread.ofPlatform().daemon().name("stderr").start(() -> readUntilClosed(source));
         } catch (IOException e) {
-            FREE.release();
+            READER_SLOTS.release();
             if (opened != null) {
                 opened.close();
             }
@@ -67,8 +67,8 @@ final class StderrTail implements AutoCloseable {
         }
     }
 
-    private void listen(InputStream source) {
-        byte[] chunk = new byte[16 * KEPT];
+    private void readUntilClosed(InputStream source) {
+        byte[] chunk = new byte[16 * TAIL_BYTES];
         try (source) {
             for (int read = source.read(chunk); read >= 0; read = source.read(chunk)) {
                 keep(chunk, read);
@@ -76,30 +76,30 @@ final class StderrTail implements AutoCloseable {
         } catch (IOException e) {
             // Nothing more can be read.
         } finally {
-            FREE.release();
+            READER_SLOTS.release();
         }
     }
 
     private synchronized void keep(byte[] chunk, int read) {
-        int fresh = Math.min(read, KEPT);
-        int old = Math.min(length, KEPT - fresh);
-        System.arraycopy(end, length - old, end, 0, old);
-        System.arraycopy(chunk, read - fresh, end, old, fresh);
+        int fresh = Math.min(read, TAIL_BYTES);
+        int old = Math.min(length, TAIL_BYTES - fresh);
+        System.arraycopy(tail, length - old, tail, 0, old);
+        System.arraycopy(chunk, read - fresh, tail, old, fresh);
         length = old + fresh;
     }
 
     /**
      * The last line so far that is not blank, without control characters.
      *
-     * @param patience how long to wait for more output
+     * @param timeout how long to wait for more output
      */
-    String lastLine(Duration patience) throws InterruptedException {
-        if (listener != null && patience.isPositive()) {
-            listener.join(patience);
+    String lastLine(Duration timeout) throws InterruptedException {
+        if (reader != null && timeout.isPositive()) {
+            reader.join(timeout);
         }
         String text;
         synchronized (this) {
-            text = new String(end, 0, length, StandardCharsets.UTF_8);
+            text = new String(tail, 0, length, StandardCharsets.UTF_8);
         }
         return COLOURS.matcher(text)
                 .replaceAll("")

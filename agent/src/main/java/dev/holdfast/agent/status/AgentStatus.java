@@ -19,7 +19,7 @@ import java.util.Optional;
  *
  * @param node this host's name among the agents
  * @param version the program's version
- * @param configuration what the agent runs
+ * @param configuration the configuration in use
  * @param instances in the order of the configuration
  * @param vrrp the state of the engine and the sync groups
  * @param strayRejects refused datagrams that belong to no instance, by interface
@@ -57,7 +57,7 @@ public record AgentStatus(
      * The configuration in use.
      *
      * @param file where it was read
-     * @param warnings what {@code check} says of it
+     * @param warnings the warnings of {@code check}
      * @param refused the first fault of a newer file that is not used
      */
     public record Configuration(String file, List<ConfigWarning> warnings, Optional<String> refused) {
@@ -70,7 +70,7 @@ public record AgentStatus(
     /**
      * One virtual router and what it tracks.
      *
-     * @param vrrp what the engine says
+     * @param vrrp the status from the VRRP engine
      * @param trackers in the order of the configuration
      */
     public record Instance(InstanceStatus vrrp, List<TrackerEffect> trackers) {

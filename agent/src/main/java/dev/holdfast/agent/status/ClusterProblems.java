@@ -38,15 +38,15 @@ public final class ClusterProblems {
             ProblemKind.HEALING_BLOCKED);
 
     /** Two hosts may both be MASTER for a moment while one takes over. */
-    private static final Duration SETTLED = Duration.ofSeconds(4);
+    private static final Duration SETTLE_TIME = Duration.ofSeconds(4);
 
-    /** HTTP's dates have whole seconds, and an answer may take two. */
+    /** The HTTP Date header has whole seconds, and an answer may take two seconds. */
     private static final long TOLERATED_SKEW_SECONDS = 5;
 
     /** The maximum number of problems shown for one host, and also for all addresses. */
-    public static final int MOST_OF_A_HOST = 50;
+    public static final int MAX_PROBLEMS_PER_HOST = 50;
 
-    private static final int LONGEST_TEXT = 1_000;
+    private static final int MAX_TEXT_LENGTH = 1_000;
     private static final String DOCTOR = "sudo holdfast doctor   # on each of them";
 
     private final JsonNode all;
@@ -54,10 +54,10 @@ public final class ClusterProblems {
     private final List<Problem> problems = new ArrayList<>();
     private final List<String> silent = new ArrayList<>();
 
-    /** One cause that hits many addresses is one problem. */
+    /** Groups addresses, so that one cause gives one problem even if it affects many addresses. */
     private final Map<Finding, List<String>> addressesByFinding = new LinkedHashMap<>();
 
-    /** A problem with a gap for the addresses, between {@code before} and {@code after}. */
+    /** A problem whose text is {@code before}, then the addresses, then {@code after}. */
     private record Finding(ProblemKind kind, String before, String after, String remedy) {}
 
     private ClusterProblems(JsonNode all, Instant now) {
@@ -66,7 +66,7 @@ public final class ClusterProblems {
     }
 
     /**
-     * {@return the problems that no single agent reports of itself}
+     * {@return the problems that only a comparison of the agents shows}
      *
      * @param all an object with {@code agents}, each with a {@code status} or an {@code error}
      */
@@ -97,41 +97,41 @@ public final class ClusterProblems {
             agent.path("status")
                     .path("problems")
                     .valueStream()
-                    .limit(MOST_OF_A_HOST)
+                    .limit(MAX_PROBLEMS_PER_HOST)
                     .forEach(problem -> {
-                        ObjectNode told = problems.addObject().put("host", host);
+                        ObjectNode entry = problems.addObject().put("host", host);
                         for (String field : List.of("code", "severity", "subject", "text")) {
-                            told.put(field, problem.path(field).asText());
+                            entry.put(field, problem.path(field).asText());
                         }
                         if (seesLeader.isPresent()
                                 && problem.path("code").asText().equals(ProblemKind.SWARM_NO_LEADER.label())) {
-                            told.put("subject", host)
+                            entry.put("subject", host)
                                     .put(
                                             "text",
                                             host + " has no contact with the Swarm's leader, which " + seesLeader.get()
                                                     + " sees");
                         }
                         // Users paste the remedy into a shell, so it must come from this host.
-                        told.put(
+                        entry.put(
                                 "remedy",
                                 isHere ? problem.path("remedy").asText() : "sudo holdfast doctor   # on " + host);
                     });
         }
-        all.putArray("problems").addAll(onceAndErrorsFirst(problems));
+        all.putArray("problems").addAll(deduplicateAndSort(problems));
         return all;
     }
 
     /** Each manager reports the problems of the Swarm. The MASTER's text is the longest, because it adds what healing does. */
-    private static List<JsonNode> onceAndErrorsFirst(ArrayNode problems) {
-        Map<Object, JsonNode> once = new LinkedHashMap<>();
+    private static List<JsonNode> deduplicateAndSort(ArrayNode problems) {
+        Map<Object, JsonNode> unique = new LinkedHashMap<>();
         for (JsonNode problem : problems) {
-            once.merge(
+            unique.merge(
                     problem.path("subject").asText().equals("swarm") ? problem.path("code") : problem,
                     problem,
                     BinaryOperator.maxBy(Comparator.comparingInt(
                             each -> each.path("text").asText().length())));
         }
-        return once.values().stream()
+        return unique.values().stream()
                 .sorted(Comparator.comparing(
                         each -> !each.path("severity").asText().equals("error")))
                 .toList();
@@ -156,21 +156,21 @@ public final class ClusterProblems {
         addressesByFinding.forEach((finding, addresses) -> problems.add(new Problem(
                 finding.kind(),
                 addresses.getFirst(),
-                finding.before() + SharedAddresses.inShort(addresses) + finding.after(),
+                finding.before() + SharedAddresses.summarize(addresses) + finding.after(),
                 finding.remedy())));
         return problems;
     }
 
     private void add(ProblemKind kind, String before, SharedAddresses shared, String after, String remedy) {
-        Finding finding = new Finding(kind, cut(before), cut(after), remedy);
-        if (addressesByFinding.size() < MOST_OF_A_HOST || addressesByFinding.containsKey(finding)) {
+        Finding finding = new Finding(kind, truncate(before), truncate(after), remedy);
+        if (addressesByFinding.size() < MAX_PROBLEMS_PER_HOST || addressesByFinding.containsKey(finding)) {
             addressesByFinding.computeIfAbsent(finding, _ -> new ArrayList<>()).addAll(shared.addresses());
         }
     }
 
     /** Limits the length, because the text contains input from other hosts. */
-    private static String cut(String text) {
-        return text.length() <= LONGEST_TEXT ? text : text.substring(0, LONGEST_TEXT) + "... ";
+    private static String truncate(String text) {
+        return text.length() <= MAX_TEXT_LENGTH ? text : text.substring(0, MAX_TEXT_LENGTH) + "... ";
     }
 
     private void addSilent(JsonNode agent) {
@@ -238,7 +238,7 @@ public final class ClusterProblems {
                         host,
                         host + " could not heal the Swarm, because it has no usable witness: "
                                 + witness.path("detail").asText(),
-                        edit("swarm.heal.witnesses"))));
+                        editCommand("swarm.heal.witnesses"))));
     }
 
     private void checkNames() {
@@ -259,13 +259,13 @@ public final class ClusterProblems {
 
     private void checkHolders(SharedAddresses shared) {
         List<Member> masters = shared.in("MASTER");
-        List<Member> lasting = masters.stream().filter(this::isSettled).toList();
-        if (lasting.size() > 1) {
+        List<Member> settledMasters = masters.stream().filter(this::isSettled).toList();
+        if (settledMasters.size() > 1) {
             add(
                     ProblemKind.TWO_MASTERS,
-                    hosts(lasting) + (lasting.size() == 2 ? " both hold " : " all hold "),
+                    hosts(settledMasters) + (settledMasters.size() == 2 ? " both hold " : " all hold "),
                     shared,
-                    ", because they don't hear each other" + difference(lasting),
+                    ", because they don't hear each other" + difference(settledMasters),
                     DOCTOR);
         }
         if (masters.isEmpty()
@@ -298,7 +298,7 @@ public final class ClusterProblems {
     private boolean isSettled(Member member) {
         Instant theirNow =
                 now.plusSeconds(member.agent().path("clockSkewSeconds").asLong());
-        return age(member.instance().path("since"), theirNow).compareTo(SETTLED) >= 0;
+        return age(member.instance().path("since"), theirNow).compareTo(SETTLE_TIME) >= 0;
     }
 
     private static Duration age(JsonNode instant, Instant now) {
@@ -339,7 +339,7 @@ public final class ClusterProblems {
                     " may not hear each other after a take-over: unicast on "
                             + hosts(unicast.getOrDefault(true, List.of())) + ", multicast on "
                             + hosts(unicast.getOrDefault(false, List.of())),
-                    edit("use unicast on all hosts or on none"));
+                    editCommand("use unicast on all hosts or on none"));
         }
     }
 
@@ -353,7 +353,7 @@ public final class ClusterProblems {
                                 hosts(equal) + " have the same priority for ",
                                 shared,
                                 ", " + priority + ": their addresses decide which of them takes over",
-                                edit("priority, on one of them"));
+                                editCommand("priority, on one of them"));
                     }
                 });
     }
@@ -379,7 +379,7 @@ public final class ClusterProblems {
                         "a failed check can never move ",
                         shared,
                         ": " + why,
-                        edit("weight, on all hosts")));
+                        editCommand("weight, on all hosts")));
     }
 
     private static PriorityRange range(Member member) {
@@ -394,7 +394,7 @@ public final class ClusterProblems {
     }
 
     /** The first agent is this host, so its file name is safe in a command. */
-    private String edit(String what) {
+    private String editCommand(String what) {
         return "sudoedit " + all.at("/agents/0/status/config/file").asText("/etc/holdfast/holdfast.conf") + "   # "
                 + what;
     }

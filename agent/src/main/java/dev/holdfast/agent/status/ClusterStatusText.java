@@ -14,7 +14,7 @@ import java.util.stream.Collectors;
 /** Formats the cluster as text: who holds which address, who is next, and the state of each host. */
 public final class ClusterStatusText {
     /** With more instances, a host's line shows only their number. */
-    private static final int MOST_NAMES = 3;
+    private static final int MAX_NAMES = 3;
 
     private ClusterStatusText() {}
 
@@ -22,7 +22,7 @@ public final class ClusterStatusText {
      * Lays out what the agent gathered: {@code agents}, each with an {@code address} and either a {@code status} or an
      * {@code error}.
      *
-     * @param clock this moment, and the time zone to show
+     * @param clock the current time, and the time zone to show
      * @return lines that end with a newline
      */
     public static String of(JsonNode all, Clock clock) {
@@ -136,7 +136,7 @@ public final class ClusterStatusText {
     }
 
     private static String instances(List<JsonNode> instances) {
-        return instances.size() > MOST_NAMES
+        return instances.size() > MAX_NAMES
                 ? instances.size() + " instances"
                 : instances.stream().map(ClusterStatusText::withFault).collect(Collectors.joining(" and "));
     }
@@ -171,7 +171,7 @@ public final class ClusterStatusText {
                 .map(SharedAddresses::hostName)
                 .collect(Collectors.joining(" and "));
         if (silent.isEmpty()) {
-            HostStatusText.spare(text, swarm);
+            HostStatusText.failureTolerance(text, swarm);
         } else {
             text.append("  this may be out of date: the agent of " + silent
                     + " does not respond, and Docker needs up to 45 s to notice a lost manager\n");

@@ -91,10 +91,10 @@ public final class HealJson {
         }
         BrokenNodeDiagnosis diagnosis = heal.diagnosis();
         if (diagnosis != null) {
-            ObjectNode told = node.putObject("diagnosis")
+            ObjectNode diagnosisJson = node.putObject("diagnosis")
                     .put("reason", diagnosis.reason().label())
                     .put("text", diagnosis.text());
-            strings(told.putArray("steps"), diagnosis.steps());
+            strings(diagnosisJson.putArray("steps"), diagnosis.steps());
         }
         ArrayNode conditions = node.putArray("conditions");
         heal.conditions()
@@ -156,24 +156,24 @@ public final class HealJson {
     }
 
     /** What {@code heal now} would do. */
-    public static ObjectNode preview(Situation now) {
-        SwarmSnapshot seen = now.snapshot();
-        Plan order = Conditions.order(now);
+    public static ObjectNode preview(Situation situation) {
+        SwarmSnapshot snapshot = situation.snapshot();
+        Plan order = Conditions.order(situation);
         ObjectNode node = NODES.objectNode()
-                .put("state", seen == null ? null : seen.state().name())
-                .put("detail", seen == null ? "" : seen.detail())
+                .put("state", snapshot == null ? null : snapshot.state().name())
+                .put("detail", snapshot == null ? "" : snapshot.detail())
                 .put("wouldForce", order instanceof Plan.Act)
                 .put("advertise", order instanceof Plan.Act force ? force.subject() : null)
                 .put("reason", order.reasonLabel())
                 .put("explanation", order.explanation());
         ArrayNode managers = node.putArray("managers");
-        now.membership()
+        situation.membership()
                 .others()
                 .forEach(manager -> managers.addObject()
                         .put("name", manager.displayName())
-                        .put("answer", now.answer(manager).label()));
+                        .put("answer", situation.answer(manager).label()));
         ArrayNode overruled = node.putArray("overruled");
-        List<Plan> objections = order instanceof Plan.Act ? Conditions.overruled(now) : List.of();
+        List<Plan> objections = order instanceof Plan.Act ? Conditions.overruled(situation) : List.of();
         objections.forEach(
                 plan -> overruled.addObject().put("reason", plan.reasonLabel()).put("text", plan.explanation()));
         return node;

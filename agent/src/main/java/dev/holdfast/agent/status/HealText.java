@@ -6,7 +6,7 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.stream.Collectors;
 
-/** Healing in plain words, from what {@link StatusJson} and {@link HealJson} made. */
+/** Formats the healing JSON from {@link StatusJson} and {@link HealJson} as text. */
 public final class HealText {
     private HealText() {}
 
@@ -63,7 +63,7 @@ public final class HealText {
         String policy = "policy: " + swarm.path("policy").asText();
         return swarm.path("policySetAt").isTextual()
                 ? policy + " (set by an operator at "
-                        + second(swarm.path("policySetAt").asText()) + "; configured: "
+                        + withoutFraction(swarm.path("policySetAt").asText()) + "; configured: "
                         + swarm.path("configuredPolicy").asText() + ")\n"
                 : policy + "\n";
     }
@@ -74,8 +74,8 @@ public final class HealText {
         }
         String reason = swarm.path("reason").asText();
         String when = swarm.path("waitingUntil").isTextual()
-                ? " at " + second(swarm.path("waitingUntil").asText())
-                        + inSome(swarm.path("waitingUntil").asText(), now)
+                ? " at " + withoutFraction(swarm.path("waitingUntil").asText())
+                        + timeLeft(swarm.path("waitingUntil").asText(), now)
                 : "";
         return switch (swarm.path("plan").asText()) {
             case "nothing-to-do" ->
@@ -149,7 +149,7 @@ public final class HealText {
                 : text + "; none on record";
     }
 
-    /** What is wrong with this host's part in the Swarm, and the commands that help. */
+    /** What is wrong with this host's Swarm node, and the commands that help. */
     private static void diagnosis(StringBuilder text, JsonNode diagnosis) {
         if (diagnosis.isObject()) {
             text.append("Problem on this host [")
@@ -194,8 +194,8 @@ public final class HealText {
             String hostname = manager.path("hostname").asText();
             text.append("Manager: ")
                     .append(hostname.isEmpty() ? manager.path("id").asText() : hostname)
-                    .append(comma(manager.path("endpoint").asText("")))
-                    .append(comma(manager.path("reachability").asText()))
+                    .append(withComma(manager.path("endpoint").asText("")))
+                    .append(withComma(manager.path("reachability").asText()))
                     .append('\n');
         }
     }
@@ -211,7 +211,7 @@ public final class HealText {
             default -> event;
         };
         String detail = line.path("detail").asText();
-        return second(line.path("at").asText()) + " " + what + (detail.isEmpty() ? "" : ": " + detail);
+        return withoutFraction(line.path("at").asText()) + " " + what + (detail.isEmpty() ? "" : ": " + detail);
     }
 
     /** What {@code heal now} would do, shown before the user confirms. */
@@ -234,11 +234,11 @@ public final class HealText {
                             })
                     .append('\n');
         }
-        for (JsonNode gate : preview.path("overruled")) {
+        for (JsonNode overruled : preview.path("overruled")) {
             text.append("Condition [")
-                    .append(gate.path("reason").asText())
+                    .append(overruled.path("reason").asText())
                     .append("]: ")
-                    .append(gate.path("text").asText())
+                    .append(overruled.path("text").asText())
                     .append("; heal now overrides it\n");
         }
         if (preview.path("wouldForce").asBoolean()) {
@@ -274,11 +274,11 @@ public final class HealText {
         };
     }
 
-    private static String comma(String text) {
+    private static String withComma(String text) {
         return text.isEmpty() ? "" : ", " + text;
     }
 
-    private static String second(String instant) {
+    private static String withoutFraction(String instant) {
         return instant.replaceFirst("\\.\\d+Z$", "Z");
     }
 
@@ -290,7 +290,7 @@ public final class HealText {
         }
     }
 
-    private static String inSome(String instant, Instant now) {
+    private static String timeLeft(String instant, Instant now) {
         try {
             Duration left = Duration.between(now, Instant.parse(instant));
             return left.isPositive() ? " (in " + span(left) + ")" : " (now, with the engine's next answer)";

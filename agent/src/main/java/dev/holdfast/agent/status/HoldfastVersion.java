@@ -5,7 +5,7 @@ import java.io.InputStream;
 import java.io.UncheckedIOException;
 import java.nio.charset.StandardCharsets;
 
-/** The version that the build wrote beside the classes. */
+/** Holdfast's version, from a resource that the build writes. */
 public final class HoldfastVersion {
     private static final String CURRENT = read();
 

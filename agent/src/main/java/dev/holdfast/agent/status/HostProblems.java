@@ -25,12 +25,12 @@ import java.util.Set;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
-/** What an agent knows to be wrong with its own host. Pure. */
+/** Finds the problems of this host in its agent's status. Has no side effects. */
 public final class HostProblems {
     private static final String DOCTOR = "sudo holdfast doctor";
 
     /** The warnings of {@code check} that count as problems. The others are only notes. */
-    private static final Set<WarningReason> SHOWN = EnumSet.of(
+    private static final Set<WarningReason> PROBLEM_WARNINGS = EnumSet.of(
             WarningReason.NODE_WITHOUT_PRIORITY,
             WarningReason.EQUAL_PRIORITIES,
             WarningReason.NO_PEERS,
@@ -69,11 +69,11 @@ public final class HostProblems {
         this.status = status;
     }
 
-    /** {@return all of them, the worst first} */
+    /** {@return all problems, the worst first} */
     public static List<Problem> of(AgentStatus status) {
         HostProblems found = new HostProblems(status);
-        status.instances().forEach(instance -> found.instance(instance.vrrp(), instance.trackers()));
-        found.configuration(status.configuration());
+        status.instances().forEach(instance -> found.checkInstance(instance.vrrp(), instance.trackers()));
+        found.checkConfiguration(status.configuration());
         status.hooks()
                 .failing()
                 .forEach(hook -> found.add(
@@ -85,8 +85,8 @@ public final class HostProblems {
                     "the port for metrics, page and other agents can't be opened; another program may have it",
                     "sudo ss -ltnp 'sport = :9651'");
         }
-        status.swarm().ifPresent(found::swarm);
-        status.managers().ifPresent(managers -> managers.tasks().forEach(found::once));
+        status.swarm().ifPresent(found::checkSwarm);
+        status.managers().ifPresent(managers -> managers.tasks().forEach(found::checkOnceTask));
         return found.problems.stream()
                 .sorted(Comparator.comparing(problem -> problem.kind().severity()))
                 .toList();
@@ -96,7 +96,7 @@ public final class HostProblems {
         problems.add(new Problem(kind, subject, text, remedy));
     }
 
-    private void instance(InstanceStatus vrrp, List<TrackerEffect> trackers) {
+    private void checkInstance(InstanceStatus vrrp, List<TrackerEffect> trackers) {
         String name = vrrp.spec().name();
         vrrp.conflicts()
                 .forEach(conflict -> add(
@@ -116,7 +116,7 @@ public final class HostProblems {
             add(
                     ProblemKind.INSTANCE_FAULT,
                     name,
-                    name + " can't hold " + some(vrrp.spec().addresses()) + " on " + status.node() + ": " + why,
+                    name + " can't hold " + summarize(vrrp.spec().addresses()) + " on " + status.node() + ": " + why,
                     DOCTOR);
         }
         vrrp.refused().stream()
@@ -124,8 +124,8 @@ public final class HostProblems {
                 .forEach(sender -> add(
                         ProblemKind.ADVERTS_REFUSED,
                         sender.host().toString(),
-                        said(sender, name) + ", so " + status.node() + " does not hear it and both may hold "
-                                + some(vrrp.spec().addresses()),
+                        describeRefusal(sender, name) + ", so " + status.node() + " does not hear it and both may hold "
+                                + summarize(vrrp.spec().addresses()),
                         "sudoedit " + status.configuration().file() + "   # use the same settings on both hosts"));
         vrrp.clock()
                 .ifPresent(clock -> add(
@@ -135,7 +135,7 @@ public final class HostProblems {
                         "sudo timedatectl set-ntp true   # on both hosts"));
     }
 
-    private static String said(RefusedSender sender, String instance) {
+    private static String describeRefusal(RefusedSender sender, String instance) {
         String host = sender.host() + " ";
         return switch (sender.reason()) {
             case AUTH_TYPE, AUTH_DATA -> host + "uses another password for " + instance;
@@ -157,14 +157,14 @@ public final class HostProblems {
         };
     }
 
-    private static String some(List<VipAddress> addresses) {
+    private static String summarize(List<VipAddress> addresses) {
         return addresses.isEmpty()
                 ? "its addresses"
                 : addresses.getFirst().address()
                         + (addresses.size() == 1 ? "" : " and " + (addresses.size() - 1) + " more");
     }
 
-    private void configuration(AgentStatus.Configuration configuration) {
+    private void checkConfiguration(AgentStatus.Configuration configuration) {
         configuration
                 .refused()
                 .ifPresent(fault -> add(
@@ -178,7 +178,7 @@ public final class HostProblems {
     /** {@return the warnings of {@code check} that count as problems} */
     public static List<Problem> ofWarnings(List<ConfigWarning> warnings, String file) {
         return warnings.stream()
-                .filter(warning -> SHOWN.contains(warning.reason()))
+                .filter(warning -> PROBLEM_WARNINGS.contains(warning.reason()))
                 .map(warning -> new Problem(
                         warning.reason() == WarningReason.SCRIPT_FORCES_SWARM
                                 ? ProblemKind.SCRIPT_FORCES_SWARM
@@ -189,7 +189,7 @@ public final class HostProblems {
                 .toList();
     }
 
-    private void swarm(HealStatus swarm) {
+    private void checkSwarm(HealStatus swarm) {
         BrokenNodeDiagnosis diagnosis = swarm.diagnosis();
         if (diagnosis != null) {
             add(
@@ -232,10 +232,10 @@ public final class HostProblems {
                             shared ? text : "seen from " + status.node() + ": " + text,
                             "sudo holdfast test"));
         }
-        managers(swarm);
+        checkManagers(swarm);
     }
 
-    private void once(ManagersStatus.Task task) {
+    private void checkOnceTask(ManagersStatus.Task task) {
         if (task.task() == ManagersStatus.MaintenanceTask.ONCE
                 && !task.plan().equals(OnceKeeper.State.RUNNING.label())) {
             boolean frozen = task.plan().equals(OnceKeeper.State.FROZEN.label());
@@ -248,7 +248,7 @@ public final class HostProblems {
     }
 
     /** Warns if one more failure loses the quorum. A Swarm with a single manager gets no warning, because that is obvious. */
-    private void managers(HealStatus swarm) {
+    private void checkManagers(HealStatus swarm) {
         List<Manager> managers = swarm.managers();
         if (swarm.leader() == null || managers.size() < 2) {
             return;

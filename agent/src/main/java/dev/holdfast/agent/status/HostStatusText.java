@@ -22,7 +22,7 @@ public final class HostStatusText {
     private HostStatusText() {}
 
     /**
-     * Lays out what {@link StatusJson} made.
+     * Formats the JSON from {@link StatusJson}.
      *
      * @return lines that end with a newline
      */
@@ -40,12 +40,12 @@ public final class HostStatusText {
         groups(text, status.path("groups"), clock);
         if (status.path("startsAt").isTextual()) {
             text.append("\nAll instances only listen until ")
-                    .append(local(status.path("startsAt").asText(), 0, clock))
+                    .append(localTime(status.path("startsAt").asText(), 0, clock))
                     .append(" (startup-delay)\n");
         }
         problems(text, status.path("problems"));
-        status.path("instances").forEach(instance -> remarks(text, instance));
-        strays(text, status.path("strayRejects"));
+        status.path("instances").forEach(instance -> instanceDetails(text, instance));
+        strayRejects(text, status.path("strayRejects"));
         swarm(text, status.path("swarm"));
         text.append(tasks(status.path("managers")));
         peers(text, status.path("peers"));
@@ -85,7 +85,7 @@ public final class HostStatusText {
         table(text, rows);
     }
 
-    private static void remarks(StringBuilder text, JsonNode instance) {
+    private static void instanceDetails(StringBuilder text, JsonNode instance) {
         String name = instance.path("name").asText();
         text.append('\n')
                 .append(name)
@@ -135,7 +135,7 @@ public final class HostStatusText {
                 .collect(Collectors.joining(", "));
     }
 
-    private static void strays(StringBuilder text, JsonNode interfaces) {
+    private static void strayRejects(StringBuilder text, JsonNode interfaces) {
         interfaces.properties().forEach(entry -> {
             String refused = refusals(entry.getValue());
             if (!refused.isEmpty()) {
@@ -148,7 +148,7 @@ public final class HostStatusText {
         });
     }
 
-    /** What is wrong, in the words that {@code doctor} uses. */
+    /** The problems, in the same format as {@code doctor}. */
     static void problems(StringBuilder text, JsonNode problems) {
         text.append(problems.isEmpty() ? "" : "\n");
         Problem.read(problems).forEach(problem -> text.append(problem.lines()));
@@ -156,7 +156,7 @@ public final class HostStatusText {
 
     /** The age, and the time in the reader's time zone. */
     static String ago(String instant, long clockSkewSeconds, Clock clock) {
-        String local = local(instant, clockSkewSeconds, clock);
+        String local = localTime(instant, clockSkewSeconds, clock);
         if (local.equals(instant)) {
             return instant;
         }
@@ -176,7 +176,7 @@ public final class HostStatusText {
     }
 
     /** The time, with the date unless it is today. Returns invalid input unchanged. */
-    private static String local(String instant, long clockSkewSeconds, Clock clock) {
+    private static String localTime(String instant, long clockSkewSeconds, Clock clock) {
         try {
             ZonedDateTime time =
                     Instant.parse(instant).minusSeconds(clockSkewSeconds).atZone(clock.getZone());
@@ -225,11 +225,11 @@ public final class HostStatusText {
                     .append(suffix(manager.path("reachability").asText()))
                     .append('\n');
         });
-        spare(text, swarm);
+        failureTolerance(text, swarm);
     }
 
     /** How many managers may still fail; a majority of them must stay up. */
-    static void spare(StringBuilder text, JsonNode swarm) {
+    static void failureTolerance(StringBuilder text, JsonNode swarm) {
         JsonNode managers = swarm.path("managers");
         if (!swarm.path("leader").isTextual() || managers.isEmpty()) {
             return;

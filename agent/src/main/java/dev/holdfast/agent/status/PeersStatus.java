@@ -37,12 +37,12 @@ public record PeersStatus(
      * Another agent, or an address where one is expected.
      *
      * @param name empty before it was ever reached
-     * @param address where it is asked; empty if it is only heard
+     * @param address where it is asked; empty if only its reports are known
      * @param counts whether it counts for a majority
      * @param connected whether it can be asked now
      * @param heardSecondsAgo when it last reported; empty if it never did
      * @param master whether it said it is MASTER
-     * @param swarmState what it said of its engine; empty if nothing
+     * @param swarmState the Swarm state that it reported; empty if none
      * @param reason why it can't be asked; empty if it can
      */
     public record Peer(

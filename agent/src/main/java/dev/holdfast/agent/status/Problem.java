@@ -7,7 +7,7 @@ import java.util.List;
 /**
  * Something that is wrong now.
  *
- * @param kind what kind of thing
+ * @param kind the kind of problem
  * @param subject the address, instance, host, file or program that it is about
  * @param text what is wrong, as a sentence
  * @param remedy the command that fixes it; empty if it goes away by itself

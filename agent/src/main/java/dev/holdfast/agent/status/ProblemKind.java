@@ -13,7 +13,7 @@ public enum ProblemKind {
     ADVERTS_REFUSED(Severity.ERROR),
     /** No host holds the address. */
     NO_MASTER(Severity.ERROR),
-    /** The host that holds an address is the last that can. */
+    /** No other host could take over the address from its MASTER. */
     NOBODY_TAKES_OVER(Severity.WARNING),
     /** An instance can't hold its addresses on this host. */
     INSTANCE_FAULT(Severity.WARNING),
@@ -35,7 +35,7 @@ public enum ProblemKind {
     CONFIGURATION_REFUSED(Severity.ERROR),
     /** Something in the configuration does not fit this host. */
     CONFIGURATION(Severity.WARNING),
-    /** A script re-forms a Swarm by force, which can destroy a healthy one. */
+    /** A script forces a new Swarm cluster, which can destroy a healthy one. */
     SCRIPT_FORCES_SWARM(Severity.ERROR),
     /** A hook failed when it ran last. */
     HOOK_FAILED(Severity.WARNING),

@@ -23,7 +23,7 @@ import java.util.stream.Stream;
 public record SharedAddresses(List<String> addresses, List<Member> members) {
 
     /** The maximum number of addresses to compare, this host's first. Another host could send any number. */
-    private static final int MOST = 2048;
+    private static final int MAX_ADDRESSES = 2048;
 
     /** IPv4 before IPv6, each in numeric order. Text that is no address comes last. */
     static final Comparator<String> BY_ADDRESS = Comparator.comparing(SharedAddresses::sortKey);
@@ -67,7 +67,7 @@ public record SharedAddresses(List<String> addresses, List<Member> members) {
                 Stream.of("addresses", "excludedAddresses")
                         .flatMap(list -> instance.path(list).valueStream())
                         .map(vip -> key(vip.asText(), member))
-                        .filter(vip -> byAddress.size() < MOST || byAddress.containsKey(vip))
+                        .filter(vip -> byAddress.size() < MAX_ADDRESSES || byAddress.containsKey(vip))
                         .filter(ofThisHost::add)
                         .forEach(vip -> byAddress
                                 .computeIfAbsent(vip, _ -> new ArrayList<>())
@@ -119,10 +119,10 @@ public record SharedAddresses(List<String> addresses, List<Member> members) {
 
     /** {@return the addresses in a few words, for example "10.0.0.70 and 2 more"} */
     public String text() {
-        return inShort(addresses);
+        return summarize(addresses);
     }
 
-    static String inShort(List<String> addresses) {
+    static String summarize(List<String> addresses) {
         return addresses.getFirst() + (addresses.size() == 1 ? "" : " and " + (addresses.size() - 1) + " more");
     }
 

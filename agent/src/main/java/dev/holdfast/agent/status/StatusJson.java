@@ -53,9 +53,9 @@ public final class StatusJson {
         return root;
     }
 
-    /** Removes counters, empty lists, usual settings and older events from a status. {@return the same object} */
+    /** Removes counters, empty lists, default settings and older events from a status. {@return the same object} */
     public static ObjectNode minimal(ObjectNode status) {
-        ObjectNode usual = NODES.objectNode()
+        ObjectNode defaults = NODES.objectNode()
                 .put("trackInterface", true)
                 .put("preempt", true)
                 .put("downTimerAdverts", 3);
@@ -71,7 +71,7 @@ public final class StatusJson {
                             "hooks"))
                     .removeIf(field -> field.isContainerNode() && field.isEmpty())
                     .properties()
-                    .removeAll(usual.properties());
+                    .removeAll(defaults.properties());
         }
         List<JsonNode> latest = status.path("timeline").valueStream().limit(10).toList();
         status.putArray("timeline").addAll(latest);

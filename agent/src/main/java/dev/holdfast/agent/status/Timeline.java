@@ -17,7 +17,7 @@ public final class Timeline {
     public static final int CAPACITY = 200;
 
     /** A smaller difference is only the delay between reading the two clocks. */
-    private static final Duration STEP = Duration.ofSeconds(1);
+    private static final Duration MIN_CLOCK_STEP = Duration.ofSeconds(1);
 
     private final InstantSource clock;
     private final LongSupplier monotonic;
@@ -76,9 +76,9 @@ public final class Timeline {
     }
 
     /** Shifts all entries when the wall clock is set. A host without a hardware clock boots with an old time. */
-    private void followClock() {
+    private void adjustToClockStep() {
         Duration moved = Duration.between(origin, originNow());
-        if (moved.abs().compareTo(STEP) >= 0) {
+        if (moved.abs().compareTo(MIN_CLOCK_STEP) >= 0) {
             origin = origin.plus(moved);
             entries = entries.stream()
                     .map(entry -> entry.movedBy(moved))
@@ -88,7 +88,7 @@ public final class Timeline {
 
     /** Remembers something that happens now. Never blocks for long; may be called on the event loop. */
     public synchronized void add(Kind kind, String subject, String what, String reason, String detail) {
-        followClock();
+        adjustToClockStep();
         if (entries.size() == CAPACITY) {
             entries.removeLast();
         }
@@ -97,7 +97,7 @@ public final class Timeline {
 
     /** The newest first. */
     public synchronized List<Entry> latest() {
-        followClock();
+        adjustToClockStep();
         return List.copyOf(entries);
     }
 }

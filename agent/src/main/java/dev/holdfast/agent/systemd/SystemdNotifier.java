@@ -24,7 +24,7 @@ public final class SystemdNotifier {
     private final String socket;
 
     private final Optional<Duration> watchdog;
-    private final AtomicBoolean complained = new AtomicBoolean();
+    private final AtomicBoolean warned = new AtomicBoolean();
 
     private SystemdNotifier(String socket, Optional<Duration> watchdog) {
         this.socket = socket;
@@ -100,9 +100,9 @@ public final class SystemdNotifier {
         }
         try {
             UnixDatagram.send(socket, text);
-            complained.set(false);
+            warned.set(false);
         } catch (SystemCallException | IllegalArgumentException e) {
-            if (!complained.getAndSet(true)) {
+            if (!warned.getAndSet(true)) {
                 LOG.warn("Can't notify the service manager at {}: {}", SOCKET, e.getMessage());
             }
         }

@@ -7,7 +7,7 @@ import java.util.stream.Collectors;
 /** The roles of all instances in one line that stays short. */
 public final class SystemdStatusLine {
     /** With more instances than this, the line shows counts instead of names. */
-    private static final int NAMED = 4;
+    private static final int MAX_NAMED_INSTANCES = 4;
 
     private SystemdStatusLine() {}
 
@@ -17,7 +17,7 @@ public final class SystemdStatusLine {
      * @param roles the role of each instance, by name
      */
     public static String of(Map<String, ? extends Enum<?>> roles) {
-        if (roles.size() <= NAMED) {
+        if (roles.size() <= MAX_NAMED_INSTANCES) {
             return roles.entrySet().stream()
                     .sorted(Map.Entry.comparingByKey())
                     .map(role -> role.getKey() + " " + role.getValue())

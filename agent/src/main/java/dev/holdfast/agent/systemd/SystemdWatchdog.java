@@ -8,32 +8,32 @@ import java.util.function.Supplier;
 
 /** Sends the service manager four keep-alives per watchdog period, and the agent's status when it changes. */
 public final class SystemdWatchdog implements AutoCloseable {
-    private static final Duration WITHOUT_WATCHDOG = Duration.ofMinutes(1);
+    private static final Duration PERIOD_WITHOUT_WATCHDOG = Duration.ofMinutes(1);
 
     private final SystemdNotifier manager;
-    private final BooleanSupplier well;
+    private final BooleanSupplier healthy;
     private final Supplier<String> status;
     private final Duration period;
     private final Semaphore changes = new Semaphore(0);
-    private String told = "";
-    private volatile boolean leaving;
+    private String lastStatus = "";
+    private volatile boolean stopping;
     private volatile boolean closed;
 
-    private SystemdWatchdog(SystemdNotifier manager, BooleanSupplier well, Supplier<String> status) {
+    private SystemdWatchdog(SystemdNotifier manager, BooleanSupplier healthy, Supplier<String> status) {
         this.manager = manager;
-        this.well = well;
+        this.healthy = healthy;
         this.status = status;
-        this.period = manager.watchdog().map(limit -> limit.dividedBy(4)).orElse(WITHOUT_WATCHDOG);
+        this.period = manager.watchdog().map(limit -> limit.dividedBy(4)).orElse(PERIOD_WITHOUT_WATCHDOG);
     }
 
     /**
      * Starts the heartbeat if there is a service manager.
      *
-     * @param well whether the event loop answers; may block
+     * @param healthy whether the event loop answers; may block
      * @param status one line for people
      */
-    public static SystemdWatchdog start(SystemdNotifier manager, BooleanSupplier well, Supplier<String> status) {
-        SystemdWatchdog heartbeat = new SystemdWatchdog(manager, well, status);
+    public static SystemdWatchdog start(SystemdNotifier manager, BooleanSupplier healthy, Supplier<String> status) {
+        SystemdWatchdog heartbeat = new SystemdWatchdog(manager, healthy, status);
         if (manager.isPresent()) {
             // Use a platform thread: it must run even if all carriers of virtual threads are blocked.
             Thread.ofPlatform().daemon().name("heartbeat").start(heartbeat::work);
@@ -50,9 +50,9 @@ public final class SystemdWatchdog implements AutoCloseable {
      * Reports shutdown and stops checking the event loop. Shutdown has its own time limit, and the watchdog must not
      * interrupt a hand-over.
      */
-    public void leaving() {
+    public void stopping() {
         manager.stopping();
-        leaving = true;
+        stopping = true;
         changes.release();
     }
 
@@ -67,11 +67,11 @@ public final class SystemdWatchdog implements AutoCloseable {
         while (!closed) {
             if (System.nanoTime() - next >= 0) {
                 next = System.nanoTime() + period.toNanos();
-                if (manager.watchdog().isPresent() && (leaving || well.getAsBoolean())) {
+                if (manager.watchdog().isPresent() && (stopping || healthy.getAsBoolean())) {
                     manager.alive();
                 }
             }
-            tellStatus();
+            sendStatusIfChanged();
             try {
                 if (changes.tryAcquire(Math.max(0, next - System.nanoTime()), TimeUnit.NANOSECONDS)) {
                     changes.drainPermits();
@@ -82,10 +82,10 @@ public final class SystemdWatchdog implements AutoCloseable {
         }
     }
 
-    private void tellStatus() {
-        String now = leaving ? "leaving" : status.get();
-        if (!now.equals(told)) {
-            told = now;
+    private void sendStatusIfChanged() {
+        String now = stopping ? "leaving" : status.get();
+        if (!now.equals(lastStatus)) {
+            lastStatus = now;
             manager.status(now);
         }
     }

@@ -28,7 +28,7 @@ record FileProbe(FileConfig config) implements Probe.Configured {
     private static final BigInteger MIN = BigInteger.valueOf(Integer.MIN_VALUE);
     private static final BigInteger MAX = BigInteger.valueOf(Integer.MAX_VALUE);
 
-    /** A number times weight of this or less is a fault. */
+    /** If number times weight is this or less, it is a fault. */
     private static final int FAULT = -TrackerState.MAX_WEIGHT;
 
     @Override
@@ -46,7 +46,7 @@ record FileProbe(FileConfig config) implements Probe.Configured {
     }
 
     @Override
-    public void look(Consumer<ProbeResult> outcome) throws IOException {
+    public void check(Consumer<ProbeResult> outcome) throws IOException {
         Path file = config.file();
         try {
             if (Files.exists(file) && !Files.isRegularFile(file)) {
@@ -82,8 +82,8 @@ record FileProbe(FileConfig config) implements Probe.Configured {
             return new TrackerState(name, 0, tracked.reverse(), value == 0);
         }
         long product = (long) value * tracked.weight() * (tracked.reverse() ? -1 : 1);
-        int cut = Math.clamp(product, FAULT, -FAULT - 1);
+        int clamped = Math.clamp(product, FAULT, -FAULT - 1);
         // A weight counts while up if positive, while down if negative; a weight of 0 is a fault while down.
-        return cut == FAULT ? new TrackerState(name, 0, false, false) : new TrackerState(name, cut, false, cut >= 0);
+        return clamped == FAULT ? new TrackerState(name, 0, false, false) : new TrackerState(name, clamped, false, clamped >= 0);
     }
 }

@@ -35,8 +35,8 @@ final class InterfaceProbe implements Probe {
     }
 
     @Override
-    public void look(Consumer<ProbeResult> outcome) throws InterruptedException {
-        LinkState now = interfaces.awaitOther(name, last);
+    public void check(Consumer<ProbeResult> outcome) throws InterruptedException {
+        LinkState now = interfaces.awaitChange(name, last);
         last = now;
         outcome.accept(ProbeResult.of(now == LinkState.UP, now.text()));
     }
@@ -62,9 +62,9 @@ final class InterfaceProbe implements Probe {
         }
 
         /** Waits until the state of an interface differs from the given one. */
-        synchronized LinkState awaitOther(String name, @Nullable LinkState than) throws InterruptedException {
+        synchronized LinkState awaitChange(String name, @Nullable LinkState previous) throws InterruptedException {
             LinkState now = state(name);
-            while (now == than) {
+            while (now == previous) {
                 wait();
                 now = state(name);
             }

@@ -45,11 +45,11 @@ public final class LatestSwarmSnapshot {
     }
 
     /** Waits for a result that is newer than the given one. */
-    synchronized Poll awaitOther(@Nullable Poll than) throws InterruptedException {
+    synchronized Poll awaitNewer(@Nullable Poll previous) throws InterruptedException {
         Poll now = latest;
         while (now == null
-                || (than != null
-                        && now.snapshot().observedNanos() == than.snapshot().observedNanos())) {
+                || (previous != null
+                        && now.snapshot().observedNanos() == previous.snapshot().observedNanos())) {
             wait();
             now = latest;
         }

@@ -43,9 +43,9 @@ sealed interface Probe permits Probe.Configured, InterfaceProbe, SwarmProbe {
      * Checks once, and returns when the next check may start.
      *
      * @param outcome receives the result once; not called if there is no result
-     * @throws IOException if there is no result because of a fault; the last result stays
+     * @throws IOException if an error prevents a result; the last result stays
      */
-    void look(Consumer<ProbeResult> outcome) throws IOException, InterruptedException;
+    void check(Consumer<ProbeResult> outcome) throws IOException, InterruptedException;
 
     /** Creates the probe for a configured tracker. */
     static Probe of(TrackerConfig config) {

@@ -24,22 +24,22 @@ record ProcessProbe(ProcessConfig config) implements Probe.Configured {
 
     @Override
     public int rise() {
-        return looks(config.forkDelay());
+        return checksFor(config.forkDelay());
     }
 
     @Override
     public int fall() {
-        return looks(config.terminateDelay());
+        return checksFor(config.terminateDelay());
     }
 
     /** The number of checks in a row that span the delay. */
-    private int looks(Duration delay) {
+    private int checksFor(Duration delay) {
         long interval = config.interval().toNanos();
         return Math.toIntExact(1 + (delay.toNanos() + interval - 1) / interval);
     }
 
     @Override
-    public void look(Consumer<ProbeResult> outcome) {
+    public void check(Consumer<ProbeResult> outcome) {
         int count = 0;
         try (DirectoryStream<Path> processes = Files.newDirectoryStream(PROC, ProcessProbe::isProcess)) {
             for (Path process : processes) {
@@ -51,9 +51,9 @@ record ProcessProbe(ProcessConfig config) implements Probe.Configured {
             outcome.accept(ProbeResult.of(false, "/proc can't be read: " + e.getMessage()));
             return;
         }
-        boolean well = count >= config.quorum()
+        boolean passed = count >= config.quorum()
                 && config.quorumMax().map(Integer.valueOf(count)::compareTo).orElse(0) <= 0;
-        outcome.accept(ProbeResult.of(well, count + " running" + (well ? "" : ", wanted: " + wanted())));
+        outcome.accept(ProbeResult.of(passed, count + " running" + (passed ? "" : ", wanted: " + wanted())));
     }
 
     private String wanted() {

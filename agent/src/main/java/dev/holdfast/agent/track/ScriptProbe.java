@@ -21,16 +21,16 @@ record ScriptProbe(ScriptConfig config) implements Probe.Configured {
     }
 
     @Override
-    public void look(Consumer<ProbeResult> outcome) throws InterruptedException {
+    public void check(Consumer<ProbeResult> outcome) throws InterruptedException {
         ScriptRunner.run(
                 config.command(),
                 config.user(),
                 config.writers(),
                 config.timeout(),
-                (ScriptResult result) -> outcome.accept(reading(result)));
+                (ScriptResult result) -> outcome.accept(toProbeResult(result)));
     }
 
-    private static ProbeResult reading(ScriptResult result) {
+    private static ProbeResult toProbeResult(ScriptResult result) {
         return new ProbeResult(
                 !(result instanceof ScriptResult.Unsafe), result.success(), 0, result.describe(), result.explain());
     }

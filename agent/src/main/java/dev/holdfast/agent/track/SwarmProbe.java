@@ -24,15 +24,15 @@ import org.jspecify.annotations.Nullable;
  *
  * <p><b>It never blocks healing.</b> Only a MASTER heals, so the effects of a lost quorum must not put all hosts into
  * FAULT. Examples are a node that the last leader marked as down, and a port whose service can't be moved. So while the
- * engine reports no leader, only Docker itself can cause a fault, and earlier failures no longer count. But the ports count if another agent sees a leader, or is MASTER
- * and can heal. Bootstrap also
- * needs a MASTER, so a host that waits for its first Swarm is healthy.
+ * engine reports no leader, only Docker itself can cause a fault, and earlier failures no longer count. But the ports count if
+ * another agent sees a leader, or is MASTER and can heal. Bootstrap also needs a MASTER, so a host that waits for its first
+ * Swarm is healthy.
  *
  * <p><b>An unknown state changes nothing.</b> Examples are an election, a starting manager, and a socket that this
  * process may not use.
  */
 final class SwarmProbe implements Probe {
-    private static final int PORT_LIMIT_MILLIS = 1000;
+    private static final int CONNECT_TIMEOUT_MILLIS = 1000;
 
     private final String name;
     private final SwarmTracking tracking;
@@ -72,8 +72,8 @@ final class SwarmProbe implements Probe {
     }
 
     @Override
-    public void look(Consumer<ProbeResult> outcome) throws InterruptedException {
-        LatestSwarmSnapshot.Poll seen = polls.awaitOther(last);
+    public void check(Consumer<ProbeResult> outcome) throws InterruptedException {
+        LatestSwarmSnapshot.Poll seen = polls.awaitNewer(last);
         last = seen;
         Optional<ProbeResult> reading = name.equals(SwarmTracking.LEADER)
                 ? leader(seen.snapshot())
@@ -173,7 +173,7 @@ final class SwarmProbe implements Probe {
      */
     private static boolean answers(int port) {
         try (Socket socket = new Socket()) {
-            socket.connect(new InetSocketAddress(InetAddress.ofLiteral("127.0.0.1"), port), PORT_LIMIT_MILLIS);
+            socket.connect(new InetSocketAddress(InetAddress.ofLiteral("127.0.0.1"), port), CONNECT_TIMEOUT_MILLIS);
             return true;
         } catch (IOException e) {
             return false;

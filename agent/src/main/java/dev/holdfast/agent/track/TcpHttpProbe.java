@@ -33,7 +33,7 @@ record TcpHttpProbe(CheckConfig config) implements Probe.Configured {
     private static final long MAX_BODY = 1 << 20;
 
     @Override
-    public void look(Consumer<ProbeResult> outcome) throws InterruptedException {
+    public void check(Consumer<ProbeResult> outcome) throws InterruptedException {
         Callable<ProbeResult> attempt = switch (config.target()) {
             case CheckConfig.Http http -> () -> get(http);
             case CheckConfig.Tcp tcp -> () -> connect(tcp.endpoint());
@@ -102,9 +102,9 @@ record TcpHttpProbe(CheckConfig config) implements Probe.Configured {
             if (body != null) {
                 discard(body);
             }
-            boolean well = status >= check.lowest() && status <= check.highest();
+            boolean passed = status >= check.lowest() && status <= check.highest();
             return ProbeResult.of(
-                    well, "status " + status + (well ? "" : ", accepted: " + check.lowest() + ".." + check.highest()));
+                    passed, "status " + status + (passed ? "" : ", accepted: " + check.lowest() + ".." + check.highest()));
         } finally {
             http.disconnect();
         }

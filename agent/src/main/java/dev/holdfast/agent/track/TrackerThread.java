@@ -17,7 +17,7 @@ final class TrackerThread implements AutoCloseable {
     private final Probe probe;
     private final Runnable changed;
     private RiseFall riseFall;
-    private final boolean takesOver;
+    private final boolean replacesAnother;
     private final Thread thread;
     private volatile TrackerStatus status;
 
@@ -31,7 +31,7 @@ final class TrackerThread implements AutoCloseable {
         this.probe = probe;
         this.changed = changed;
         this.riseFall = new RiseFall(probe.rise(), probe.fall());
-        this.takesOver = before != null;
+        this.replacesAnother = before != null;
         TrackerStatus start = before == null ? TrackerStatus.unknown(probe.name(), probe.kind()) : before;
         RiseFall.State state = start.state() == RiseFall.State.UNKNOWN ? probe.initialState() : start.state();
         if (state != RiseFall.State.UNKNOWN) {
@@ -71,11 +71,11 @@ final class TrackerThread implements AutoCloseable {
     private void work() {
         long next = System.nanoTime();
         try {
-            if (!takesOver) {
+            if (!replacesAnother) {
                 probe.prepare();
             }
             while (!Thread.interrupted()) {
-                look();
+                check();
                 next = Math.max(next + probe.interval().toNanos(), System.nanoTime());
                 for (long left = next - System.nanoTime(); left > 0; left = next - System.nanoTime()) {
                     if (Thread.currentThread().isInterrupted()) {
@@ -90,9 +90,9 @@ final class TrackerThread implements AutoCloseable {
     }
 
     /** Counts an exception as a failed check. Otherwise the thread would end and leave a stale result. */
-    private void look() throws InterruptedException {
+    private void check() throws InterruptedException {
         try {
-            probe.look(this::record);
+            probe.check(this::record);
         } catch (IOException e) {
             TrackerStatus last = status;
             String why = e instanceof AccessDeniedException ? "permission denied" : e.getMessage();
@@ -107,21 +107,21 @@ final class TrackerThread implements AutoCloseable {
         }
     }
 
-    private void record(ProbeResult reading) {
+    private void record(ProbeResult result) {
         TrackerStatus before = status;
-        if (!reading.counts()) {
+        if (!result.counts()) {
             riseFall = new RiseFall(probe.rise(), probe.fall());
-            status = new TrackerStatus(probe.name(), probe.kind(), riseFall.state(), 0, reading.detail());
+            status = new TrackerStatus(probe.name(), probe.kind(), riseFall.state(), 0, result.detail());
             if (!status.equals(before)) {
-                LOG.warn("{} {} is ignored: {}", title(probe.kind()), probe.name(), reading.log());
+                LOG.warn("{} {} is ignored: {}", title(probe.kind()), probe.name(), result.log());
                 changed.run();
             }
             return;
         }
-        boolean isNew = riseFall.record(reading.success());
-        status = new TrackerStatus(probe.name(), probe.kind(), riseFall.state(), reading.value(), reading.detail());
-        if (isNew || before.value() != reading.value()) {
-            LOG.info("{} {} is {}: {}", title(probe.kind()), probe.name(), riseFall.state(), reading.log());
+        boolean isNew = riseFall.record(result.success());
+        status = new TrackerStatus(probe.name(), probe.kind(), riseFall.state(), result.value(), result.detail());
+        if (isNew || before.value() != result.value()) {
+            LOG.info("{} {} is {}: {}", title(probe.kind()), probe.name(), riseFall.state(), result.log());
             changed.run();
         }
     }

@@ -29,31 +29,31 @@ import org.jspecify.annotations.Nullable;
  * instances use it. A tracker without a result causes no fault and adds no weight.
  *
  * <p>A host that has just started must not take the address from a healthy host before it knows its own health. So an
- * instance does not preempt until all its trackers have a result, or {@link #FIRST_RESULTS} has passed.
+ * instance does not preempt until all its trackers have a result, or {@link #FIRST_RESULTS_TIMEOUT} has passed.
  */
 public final class Trackers implements AutoCloseable {
     /** Short, because the hand-over of addresses waits for it. */
-    private static final Duration END_LIMIT = Duration.ofMillis(500);
+    private static final Duration STOP_TIMEOUT = Duration.ofMillis(500);
 
     /** Longer than a manager needs to rejoin its Swarm. A tracker with no result by then may never have one. */
-    private static final Duration FIRST_RESULTS = Duration.ofMinutes(2);
+    private static final Duration FIRST_RESULTS_TIMEOUT = Duration.ofMinutes(2);
 
     private final BiConsumer<String, EffectivePriority> outcome;
     private final InterfaceProbe.Links interfaces = new InterfaceProbe.Links();
     private final LatestSwarmSnapshot swarm;
-    private final Map<String, EffectivePriority> told = new ConcurrentHashMap<>();
+    private final Map<String, EffectivePriority> published = new ConcurrentHashMap<>();
     private Map<Probe, TrackerThread> running = Map.of();
     private List<InstanceConfig> instances = List.of();
     /** New instances that still wait for the first result of a tracker. */
-    private final Set<String> beginning = new HashSet<>();
+    private final Set<String> awaitingFirstResults = new HashSet<>();
 
-    private Map<Thing, Probe> configured = Map.of();
+    private Map<TrackerId, Probe> configured = Map.of();
     private boolean closed;
 
     /** Identifies a tracker independently of its settings. */
-    private record Thing(TrackerKind kind, String name) {
-        static Thing of(Probe probe) {
-            return new Thing(probe.kind(), probe.name());
+    private record TrackerId(TrackerKind kind, String name) {
+        static TrackerId of(Probe probe) {
+            return new TrackerId(probe.kind(), probe.name());
         }
     }
 
@@ -80,35 +80,35 @@ public final class Trackers implements AutoCloseable {
             return;
         }
         Set<String> before = instances.stream().map(InstanceConfig::name).collect(Collectors.toSet());
-        configured = config.trackers().stream().map(Probe::of).collect(Collectors.toMap(Thing::of, probe -> probe));
+        configured = config.trackers().stream().map(Probe::of).collect(Collectors.toMap(TrackerId::of, probe -> probe));
         instances = config.groupedInstances();
         instances.stream()
                 .map(InstanceConfig::name)
                 .filter(name -> !before.contains(name))
-                .forEach(this::begin);
+                .forEach(this::startFirstResultsTimer);
         Map<Probe, TrackerThread> old = new HashMap<>(running);
-        Map<Thing, TrackerStatus> known = byThing(old.values());
+        Map<TrackerId, TrackerStatus> known = statusById(old.values());
         Map<Probe, TrackerThread> now = new HashMap<>();
         List<TrackerThread> fresh = new ArrayList<>();
         instances.stream().flatMap(this::probes).distinct().forEach(probe -> {
             TrackerThread tracker = old.remove(probe);
             if (tracker == null) {
-                tracker = new TrackerThread(probe, known.get(Thing.of(probe)), this::tell);
+                tracker = new TrackerThread(probe, known.get(TrackerId.of(probe)), this::publish);
                 fresh.add(tracker);
             }
             now.put(probe, tracker);
         });
         running = now;
         old.values().forEach(TrackerThread::close);
-        told.keySet().retainAll(instances.stream().map(InstanceConfig::name).toList());
+        published.keySet().retainAll(instances.stream().map(InstanceConfig::name).toList());
         // Report to all instances: one that the reload recreated does not know its effective priority.
-        tell(true);
+        publish(true);
         fresh.forEach(TrackerThread::start);
     }
 
     /** Returns the effective priority of an instance, or the base priority if the instance is unknown. Never blocks. */
     public EffectivePriority effective(String instance, int base) {
-        return told.getOrDefault(instance, new EffectivePriority(base, List.of()));
+        return published.getOrDefault(instance, new EffectivePriority(base, List.of()));
     }
 
     /**
@@ -130,14 +130,14 @@ public final class Trackers implements AutoCloseable {
 
     /** Every running tracker. */
     public synchronized List<TrackerStatus> all() {
-        return List.copyOf(byThing(running.values()).values());
+        return List.copyOf(statusById(running.values()).values());
     }
 
     /** If instances track the Swarm with different settings, a DOWN status wins. */
-    private static Map<Thing, TrackerStatus> byThing(Collection<TrackerThread> trackers) {
+    private static Map<TrackerId, TrackerStatus> statusById(Collection<TrackerThread> trackers) {
         return trackers.stream()
                 .collect(Collectors.toMap(
-                        tracker -> Thing.of(tracker.probe()),
+                        tracker -> TrackerId.of(tracker.probe()),
                         TrackerThread::status,
                         (one, other) -> one.state() == RiseFall.State.DOWN ? one : other));
     }
@@ -154,18 +154,18 @@ public final class Trackers implements AutoCloseable {
             instances = List.of();
         }
         // Wait outside the lock, because a tracker may need it.
-        long deadline = System.nanoTime() + END_LIMIT.toNanos();
+        long deadline = System.nanoTime() + STOP_TIMEOUT.toNanos();
         ended.forEach(tracker -> tracker.awaitEnd(deadline - System.nanoTime()));
     }
 
-    private void tell() {
-        tell(false);
+    private void publish() {
+        publish(false);
     }
 
-    private synchronized void tell(boolean all) {
+    private synchronized void publish(boolean all) {
         for (InstanceConfig instance : instances) {
             EffectivePriority now = effective(instance);
-            if (!now.equals(told.put(instance.name(), now)) || all) {
+            if (!now.equals(published.put(instance.name(), now)) || all) {
                 outcome.accept(instance.name(), now);
             }
         }
@@ -187,18 +187,18 @@ public final class Trackers implements AutoCloseable {
         }
         EffectivePriority known = EffectivePriority.of(instance.spec().priority(), states);
         if (complete) {
-            beginning.remove(instance.name());
+            awaitingFirstResults.remove(instance.name());
         }
-        return new EffectivePriority(known.priority(), known.faults(), !beginning.contains(instance.name()));
+        return new EffectivePriority(known.priority(), known.faults(), !awaitingFirstResults.contains(instance.name()));
     }
 
-    private void begin(String instance) {
-        beginning.add(instance);
+    private void startFirstResultsTimer(String instance) {
+        awaitingFirstResults.add(instance);
         Thread.ofVirtual().name("first-results").start(() -> {
-            LockSupport.parkNanos(FIRST_RESULTS.toNanos());
+            LockSupport.parkNanos(FIRST_RESULTS_TIMEOUT.toNanos());
             synchronized (this) {
-                if (beginning.remove(instance)) {
-                    tell();
+                if (awaitingFirstResults.remove(instance)) {
+                    publish();
                 }
             }
         });
@@ -216,7 +216,7 @@ public final class Trackers implements AutoCloseable {
         if (kind == TrackerKind.INTERFACE) {
             return new InterfaceProbe(tracked.name(), interfaces);
         }
-        @Nullable Probe probe = configured.get(new Thing(kind, tracked.name()));
+        @Nullable Probe probe = configured.get(new TrackerId(kind, tracked.name()));
         if (probe == null) {
             throw new IllegalArgumentException("there is no " + kind.label() + " " + tracked.name());
         }

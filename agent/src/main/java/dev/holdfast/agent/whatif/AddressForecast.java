@@ -32,10 +32,10 @@ record AddressForecast(List<String> addresses, List<String> holders, long afterM
             return new AddressForecast(
                     addresses, List.of(), 0, subject + "no client can reach it, because its network is down.");
         }
-        List<Member> able = shared.members().stream()
+        List<Member> eligible = shared.members().stream()
                 .filter(member -> canHold(member, loss))
                 .toList();
-        List<String> masters = able.stream()
+        List<String> masters = eligible.stream()
                 .filter(member -> member.is("MASTER") || loss.hasInterface(member.agent(), member.text("interface")))
                 .map(Member::host)
                 .toList();
@@ -46,16 +46,16 @@ record AddressForecast(List<String> addresses, List<String> holders, long afterM
                     0,
                     subject + String.join(" and ", masters) + " hold it at once, because they can't hear each other.");
         }
-        Optional<String> foreign =
+        Optional<String> externalMaster =
                 shared.heardMaster().filter(master -> shared.in("MASTER").isEmpty() && !loss.has(master));
-        if (foreign.isPresent()) {
+        if (externalMaster.isPresent()) {
             return new AddressForecast(
-                    addresses, List.of(foreign.get()), 0, subject + "stays on " + foreign.get() + ".");
+                    addresses, List.of(externalMaster.get()), 0, subject + "stays on " + externalMaster.get() + ".");
         }
         Optional<Member> master =
-                able.stream().filter(member -> member.is("MASTER")).findFirst();
-        List<Member> candidates = able.stream()
-                .filter(member -> master.isEmpty() || overtakes(member, master.get(), loss))
+                eligible.stream().filter(member -> member.is("MASTER")).findFirst();
+        List<Member> candidates = eligible.stream()
+                .filter(member -> master.isEmpty() || preempts(member, master.get(), loss))
                 .sorted(Comparator.comparingInt(member -> -priority(member, loss)))
                 .toList();
         if (candidates.isEmpty()) {
@@ -66,7 +66,7 @@ record AddressForecast(List<String> addresses, List<String> holders, long afterM
                     subject + (masters.isEmpty() ? "no host can take it." : "stays on " + masters.getFirst() + "."));
         }
         Member next = candidates.getFirst();
-        String equal = candidates.stream()
+        String tiedHosts = candidates.stream()
                 .filter(member -> priority(member, loss) == priority(next, loss))
                 .map(Member::host)
                 .collect(Collectors.joining(" or "));
@@ -76,11 +76,11 @@ record AddressForecast(List<String> addresses, List<String> holders, long afterM
                 List.of(next.host()),
                 millis,
                 String.format(
-                        Locale.ROOT, "%smoves to %s within %.1f s.", subject, equal, Math.ceil(millis / 100.0) / 10));
+                        Locale.ROOT, "%smoves to %s within %.1f s.", subject, tiedHosts, Math.ceil(millis / 100.0) / 10));
     }
 
     /** A BACKUP that already has the higher priority is holding back for a reason, such as a hand-over. */
-    private static boolean overtakes(Member backup, Member master, Loss loss) {
+    private static boolean preempts(Member backup, Member master, Loss loss) {
         return backup.instance().path("preempt").asBoolean(true)
                 && backup.priority() <= master.priority()
                 && priority(backup, loss) > priority(master, loss);
@@ -136,7 +136,7 @@ record AddressForecast(List<String> addresses, List<String> holders, long afterM
                 .mapToInt(tracker -> tracker.path("weight").asInt());
     }
 
-    /** A BACKUP counts in the MASTER's interval (RFC 9568 section 6.1). */
+    /** A BACKUP uses the MASTER's advert interval (RFC 9568 section 6.1). */
     private static long masterDownMillis(Member backup, int priority, SharedAddresses shared) {
         Member master = shared.in("MASTER").stream().findFirst().orElse(backup);
         long interval = TimeUnit.MILLISECONDS.toNanos(

@@ -21,7 +21,7 @@ import java.util.concurrent.TimeUnit;
 record HealingForecast(String host, String plan, String reason, long afterSeconds, String text) {
 
     /** Larger than the number of conditions that can wait. */
-    private static final int MOST_WAITS = 10;
+    private static final int MAX_WAITS = 10;
 
     /** Asks the real {@link Conditions} for each host that is MASTER after the loss. */
     static HealingForecast of(SimulatedOutage outage) {
@@ -42,7 +42,7 @@ record HealingForecast(String host, String plan, String reason, long afterSecond
         long nanos = 0;
         String waited = "";
         Plan plan = Conditions.decide(outage.seenBy(status, nanos));
-        for (int i = 0; i < MOST_WAITS && plan instanceof Plan.Wait wait; i++) {
+        for (int i = 0; i < MAX_WAITS && plan instanceof Plan.Wait wait; i++) {
             nanos = wait.untilNanos();
             waited = wait.reason() == Reason.HOLD
                     ? ""

@@ -16,7 +16,7 @@ import java.util.TreeMap;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
-/** What the user wants to lose: hosts, networks and witnesses, matched against what the agents know. */
+/** The hosts, networks and witnesses whose loss is simulated, matched against what the agents know. */
 final class Loss {
 
     /** All names, addresses and Swarm node ids of the lost hosts and witnesses, in lower case. */
@@ -25,24 +25,24 @@ final class Loss {
     private final Set<IpPrefix> networks = new HashSet<>();
 
     /**
-     * Looks up each word.
+     * Resolves each name to a host, witness or network.
      *
-     * @throws IllegalArgumentException if a word names nothing; the message lists what is accepted
+     * @throws IllegalArgumentException if a name is unknown; the message lists what is accepted
      */
-    Loss(List<String> words, JsonNode cluster, List<Manager> managers, List<Placements.Node> nodes) {
+    Loss(List<String> lostNames, JsonNode cluster, List<Manager> managers, List<Placements.Node> nodes) {
         List<List<String>> hosts = hosts(cluster, managers, nodes);
         Map<String, Set<IpPrefix>> known = networks(cluster);
-        for (String word : words) {
-            if (known.containsKey(word)) {
-                networks.addAll(known.get(word));
-            } else if (hosts.stream().flatMap(List::stream).anyMatch(word::equalsIgnoreCase)) {
-                names.add(lower(word));
+        for (String lostName : lostNames) {
+            if (known.containsKey(lostName)) {
+                networks.addAll(known.get(lostName));
+            } else if (hosts.stream().flatMap(List::stream).anyMatch(lostName::equalsIgnoreCase)) {
+                names.add(lower(lostName));
             } else {
                 String accepted = Stream.concat(hosts.stream().map(List::getFirst), known.keySet().stream())
                         .distinct()
                         .collect(Collectors.joining(", "));
                 throw new IllegalArgumentException(
-                        "no host, witness or network is called '" + word + "'. These are known: " + accepted);
+                        "no host, witness or network is called '" + lostName + "'. These are known: " + accepted);
             }
         }
         // The Swarm and the agent may have different names for one host. A shared id or address links them.
@@ -121,7 +121,7 @@ final class Loss {
                     .forEachEntry((name, addresses) -> addresses
                             .valueStream()
                             .flatMap(address -> parse(address.asText()))
-                            .map(address -> IpPrefix.around(address.address(), address.prefixLength()))
+                            .map(address -> IpPrefix.containing(address.address(), address.prefixLength()))
                             .forEach(prefix -> {
                                 networks.computeIfAbsent(name, _ -> new HashSet<>())
                                         .add(prefix);

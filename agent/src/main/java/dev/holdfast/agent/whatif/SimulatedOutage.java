@@ -42,7 +42,7 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A lost quorum that has not happened, as each surviving agent would see it. Time 0 is when Docker reports that there is no leader.
+ * A simulated quorum loss, as each surviving agent would see it. Time 0 is when Docker reports that there is no leader.
  *
  * @param survivors the status of each agent that still runs
  * @param holders the hosts that hold a virtual address after the loss
@@ -59,26 +59,26 @@ record SimulatedOutage(
         return survivors.stream().filter(this::isMaster).toList();
     }
 
-    /** {@return all that the conditions of one agent would know at that time} */
+    /** {@return the input for one agent's healing conditions at that time} */
     Situation seenBy(JsonNode status, long nanos) {
-        JsonNode setup = status.path("healing");
+        JsonNode healingFacts = status.path("healing");
         String id = nodeId(status);
-        List<WitnessProbe.Answer> witnesses = witnesses(setup);
+        List<WitnessProbe.Answer> witnesses = witnesses(healingFacts);
         return new Situation(
                 status.at("/swarm/enabled").asBoolean(),
                 config(status, witnesses),
                 0L,
                 new SwarmSnapshot(
-                        state(status), "", null, id, setup.path("address").asText(), managers, List.of(), null, nanos),
+                        state(status), "", null, id, healingFacts.path("address").asText(), managers, List.of(), null, nanos),
                 null,
                 0,
                 null,
                 RaftMembership.of(id, managers, managers),
-                new ClusterFacts("", setup.path("autolock").asBoolean(), 0, null),
+                new ClusterFacts("", healingFacts.path("autolock").asBoolean(), 0, null),
                 new Evidence(nanos, sightings(status, nanos), Set.of(), witnesses),
                 peers(status),
                 services(status),
-                advertiseAddress(setup),
+                advertiseAddress(healingFacts),
                 // As if the recent forces had just been made, which gives the longest cooldown.
                 new ForceAttempts(Collections.nCopies(
                         Math.clamp(status.at("/swarm/attempts").asInt(), 0, 100),
@@ -102,38 +102,38 @@ record SimulatedOutage(
     }
 
     private static HealConfig config(JsonNode status, List<WitnessProbe.Answer> witnesses) {
-        HealConfig usual = HealConfig.defaults();
-        JsonNode setup = status.path("healing");
+        HealConfig defaults = HealConfig.defaults();
+        JsonNode healingFacts = status.path("healing");
         return new HealConfig(
                 mode(status),
-                Duration.ofMillis(setup.path("holdMillis").asLong(usual.hold().toMillis())),
+                Duration.ofMillis(healingFacts.path("holdMillis").asLong(defaults.hold().toMillis())),
                 witnesses.stream().map(WitnessProbe.Answer::witness).toList(),
-                usual.backoffMin(),
-                usual.backoffMax(),
-                setup.path("maxAttempts").asInt(usual.maxAttempts()),
+                defaults.backoffMin(),
+                defaults.backoffMax(),
+                healingFacts.path("maxAttempts").asInt(defaults.maxAttempts()),
                 Duration.ofMillis(
-                        setup.path("cooldownMillis").asLong(usual.cooldown().toMillis())),
-                usual.bootGrace(),
+                        healingFacts.path("cooldownMillis").asLong(defaults.cooldown().toMillis())),
+                defaults.bootGrace(),
                 Duration.ofMillis(
-                        setup.path("patienceMillis").asLong(usual.patience().toMillis())),
+                        healingFacts.path("patienceMillis").asLong(defaults.patience().toMillis())),
                 List.of());
     }
 
-    private List<WitnessProbe.Answer> witnesses(JsonNode setup) {
+    private List<WitnessProbe.Answer> witnesses(JsonNode healingFacts) {
         List<WitnessProbe.Answer> answers = new ArrayList<>();
-        for (JsonNode told : setup.path("witnesses")) {
-            String name = told.path("name").asText();
+        for (JsonNode reported : healingFacts.path("witnesses")) {
+            String name = reported.path("name").asText();
             Witness witness = Objects.requireNonNullElse(Witness.parse(name), new Witness.Gateway());
-            WitnessProbe.Outcome now = named(told.path("outcome"), WitnessProbe.Outcome.SILENT);
+            WitnessProbe.Outcome now = parseEnum(reported.path("outcome"), WitnessProbe.Outcome.SILENT);
             // A witness that counts is reached over the Swarm's network, and is lost with it.
             boolean lost = loss.has(name)
                     || (now == WitnessProbe.Outcome.ANSWERED
-                            && loss.hasNetworkOf(setup.path("address").asText()));
+                            && loss.hasNetworkOf(healingFacts.path("address").asText()));
             answers.add(
                     lost
                             ? new WitnessProbe.Answer(witness, WitnessProbe.Outcome.SILENT, name)
                             : new WitnessProbe.Answer(
-                                    witness, now, told.path("detail").asText()));
+                                    witness, now, reported.path("detail").asText()));
         }
         return answers;
     }
@@ -207,11 +207,11 @@ record SimulatedOutage(
                 .outage(0, elsewhere, alive, here, List.of());
     }
 
-    private static AdvertiseAddress advertiseAddress(JsonNode setup) {
-        InetAddress address = AdvertiseAddress.literal(setup.path("address").asText());
-        return address == null || setup.has("addressRefused")
+    private static AdvertiseAddress advertiseAddress(JsonNode healingFacts) {
+        InetAddress address = AdvertiseAddress.literal(healingFacts.path("address").asText());
+        return address == null || healingFacts.has("addressRefused")
                 ? new AdvertiseAddress.Unusable(
-                        named(setup.path("addressRefused"), Reason.ADVERTISE_ADDRESS_UNKNOWN), "")
+                        parseEnum(healingFacts.path("addressRefused"), Reason.ADVERTISE_ADDRESS_UNKNOWN), "")
                 : new AdvertiseAddress.Usable(address);
     }
 
@@ -224,19 +224,19 @@ record SimulatedOutage(
     }
 
     private static SwarmState state(JsonNode status) {
-        SwarmState now = named(status.at("/swarm/state"), SwarmState.DOCKER_DOWN);
+        SwarmState now = parseEnum(status.at("/swarm/state"), SwarmState.DOCKER_DOWN);
         return now == SwarmState.HAS_LEADER ? SwarmState.NO_LEADER : now;
     }
 
     private static HealMode mode(JsonNode status) {
-        return named(status.at("/swarm/policy"), HealMode.OBSERVE);
+        return parseEnum(status.at("/swarm/policy"), HealMode.OBSERVE);
     }
 
     private static String nodeId(JsonNode status) {
         return status.at("/swarm/nodeId").asText();
     }
 
-    private static <E extends Enum<E>> E named(JsonNode name, E otherwise) {
+    private static <E extends Enum<E>> E parseEnum(JsonNode name, E otherwise) {
         return EnumSet.allOf(otherwise.getDeclaringClass()).stream()
                 .filter(constant ->
                         constant.name().equalsIgnoreCase(name.asText().replace('-', '_')))

@@ -80,7 +80,7 @@ class InitCommandTest {
         assertThat(out.toString()).contains("Wrote " + file, "Stop keepalived");
         assertThat(PosixFilePermissions.toString(Files.getPosixFilePermissions(file)))
                 .isEqualTo("rw-------");
-        assertThat(ConfigLoader.judge(file).config().vrrp().specs())
+        assertThat(ConfigLoader.loadForCheck(file).config().vrrp().specs())
                 .singleElement()
                 .satisfies(spec -> assertThat(spec.virtualRouterId()).isEqualTo(51));
     }
@@ -95,7 +95,7 @@ class InitCommandTest {
 
         assertThat(init(new Typist(""), keepalived, file)).isEqualTo(ExitCode.DONE);
 
-        assertThat(ConfigLoader.judge(file).config().vrrp().scripts()).isEmpty();
+        assertThat(ConfigLoader.loadForCheck(file).config().vrrp().scripts()).isEmpty();
         assertThat(err.toString()).contains("/no/such does not exist");
     }
 

@@ -92,7 +92,7 @@ class AuthenticationReaderTest {
         "credential = none, keys.1.credential, LoadCredential=NAME:PATH"
     })
     void aJudgementCanDoWithoutAKeyThatIsElsewhere(String source, String key, String text) throws ConfigException {
-        HoconLoader loader = new HoconLoader(Map.of(), () -> "host").toJudge();
+        HoconLoader loader = new HoconLoader(Map.of(), () -> "host").forCheck();
         LoadedConfig loaded = loader.load("f.conf", """
                 holdfast.vrrp.instances.VI_1 {
                   interface = eth0, virtual-router-id = 51, addresses = ["10.0.0.70/24"]

@@ -58,7 +58,7 @@ public final class ConfigFixtures {
 
     public static NotifyConfig hooks(
             List<Hook> any, List<Hook> master, List<Hook> backup, List<Hook> fault, List<Hook> stop) {
-        return new NotifyConfig(any, master, backup, fault, stop, NotifyConfig.USUAL_WAIT, false);
+        return new NotifyConfig(any, master, backup, fault, stop, NotifyConfig.DEFAULT_WAIT, false);
     }
 
     public static Hook hook(String... argv) {

@@ -31,7 +31,7 @@ class ConfigHostChecksTest {
                 }
                 """);
 
-        assertThat(ConfigHostChecks.of(ConfigLoader.judge(file), Host.ofThisHost()))
+        assertThat(ConfigHostChecks.of(ConfigLoader.loadForCheck(file), Host.ofThisHost()))
                 .extracting(ConfigWarning::key)
                 .containsExactly("vrrp_instance VI_1: interface");
         assertThat(ConfigLoader.isKeepalived(file)).isTrue();
@@ -100,7 +100,7 @@ class ConfigHostChecksTest {
         }
 
         @Override
-        public Optional<UnsafeScriptPath> writable(Command command) {
+        public Optional<UnsafeScriptPath> findUnsafePath(Command command) {
             return command.program().endsWith("open.sh")
                     ? Optional.of(new UnsafeScriptPath(
                             command.program(), ScriptWritePolicy.GROUP, "the user ann can change it", "chown root it"))
@@ -145,7 +145,7 @@ class ConfigHostChecksTest {
                 """);
         Host host = new FakeHost(Set.of("port0", "port1", "eth0"), Set.of(), Set.of(), Map.of(), Set.of());
 
-        assertThat(ConfigHostChecks.lasting(loaded, host))
+        assertThat(ConfigHostChecks.permanentWarnings(loaded, host))
                 .hasSize(2)
                 .allSatisfy(warning -> {
                     assertThat(warning.reason()).isEqualTo(WarningReason.INTERFACE_IS_PORT);

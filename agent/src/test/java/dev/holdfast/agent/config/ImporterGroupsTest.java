@@ -83,7 +83,7 @@ class ImporterGroupsTest {
                                 List.of(),
                                 List.of(),
                                 List.of(),
-                                NotifyConfig.USUAL_WAIT,
+                                NotifyConfig.DEFAULT_WAIT,
                                 true)));
         assertThat(vrrp.startupDelay()).isEqualTo(Duration.ofMillis(5500));
         assertThat(vrrp.instances())

@@ -241,7 +241,7 @@ class ImporterSlipsTest {
         Path file = Files.writeString(folder.resolve("holdfast.conf"), head + BEGIN + "}\n");
         Path including = Files.writeString(folder.resolve("other.conf"), "# as it is\ninclude " + file + "\n");
 
-        assertThat(List.of(ConfigLoader.judge(file), ConfigLoader.judge(including)))
+        assertThat(List.of(ConfigLoader.loadForCheck(file), ConfigLoader.loadForCheck(including)))
                 .extracting(ImporterSlipsTest::held)
                 .containsOnly("VI_1 100 10.0.0.70");
     }

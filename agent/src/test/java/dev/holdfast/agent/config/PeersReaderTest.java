@@ -139,7 +139,7 @@ class PeersReaderTest {
 
     @Test
     void whoeverOnlyJudgesIsWarnedOfASecretThatIsElsewhere() throws Exception {
-        LoadedConfig judged = loader().toJudge().load("f.conf", config("secret.file = \"/no/such/file\""));
+        LoadedConfig judged = loader().forCheck().load("f.conf", config("secret.file = \"/no/such/file\""));
         assertThat(judged.config().peers().isOn()).isTrue();
         assertThat(judged.warnings()).anySatisfy(warning -> {
             assertThat(warning.reason()).isEqualTo(WarningReason.KEY_MISSING);

@@ -75,11 +75,11 @@ class DoctorChecksTest {
 
     @Test
     void anIdIsTakenWhereAnotherRouterAdvertisesOtherAddressesWithIt() {
-        assertThat(OtherRoutersCheck.wire(SPEC, List.of(advert("10.0.0.61", 51, 90, "10.0.0.70")), SETTING))
+        assertThat(OtherRoutersCheck.adverts(SPEC, List.of(advert("10.0.0.61", 51, 90, "10.0.0.70")), SETTING))
                 .isEmpty();
-        assertThat(OtherRoutersCheck.wire(SPEC, List.of(advert("10.0.0.1", 50, 90, "10.0.0.99")), SETTING))
+        assertThat(OtherRoutersCheck.adverts(SPEC, List.of(advert("10.0.0.1", 50, 90, "10.0.0.99")), SETTING))
                 .isEmpty();
-        List<Problem> taken = OtherRoutersCheck.wire(
+        List<Problem> taken = OtherRoutersCheck.adverts(
                 SPEC,
                 List.of(advert("10.0.0.1", 51, 90, "10.0.0.99"), advert("10.0.0.1", 52, 90, "10.0.0.98")),
                 SETTING);
@@ -94,9 +94,9 @@ class DoctorChecksTest {
     void twoWhoAdvertiseTheSameAddressesAreTwoMastersUnlessOneResigns() {
         ObservedAdvert one = advert("10.0.0.61", 51, 90, "10.0.0.70");
         assertThat(labels(
-                        OtherRoutersCheck.wire(SPEC, List.of(one, advert("10.0.0.62", 51, 80, "10.0.0.70")), SETTING)))
+                        OtherRoutersCheck.adverts(SPEC, List.of(one, advert("10.0.0.62", 51, 80, "10.0.0.70")), SETTING)))
                 .containsExactly("two-masters");
-        assertThat(OtherRoutersCheck.wire(SPEC, List.of(one, advert("10.0.0.62", 51, 0, "10.0.0.70")), SETTING))
+        assertThat(OtherRoutersCheck.adverts(SPEC, List.of(one, advert("10.0.0.62", 51, 0, "10.0.0.70")), SETTING))
                 .isEmpty();
     }
 
@@ -168,7 +168,7 @@ class DoctorChecksTest {
     void programs(boolean exists, boolean executable, boolean writable, String expected) {
         assertThat(String.join(
                         " ",
-                        labels(ScriptCheck.judge(new ScriptCheck.Program(
+                        labels(ScriptCheck.check(new ScriptCheck.Program(
                                 Path.of("/x"),
                                 exists,
                                 executable,

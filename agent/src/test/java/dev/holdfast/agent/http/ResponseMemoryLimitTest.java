@@ -17,7 +17,7 @@ import org.junit.jupiter.api.Timeout;
 /** Readers that take nothing. */
 @Timeout(30)
 class ResponseMemoryLimitTest {
-    private static final int QUARTER = (int) (ResponseMemoryLimit.MOST_BYTES / 4);
+    private static final int QUARTER = (int) (ResponseMemoryLimit.MAX_BYTES / 4);
 
     private final AtomicInteger cutOff = new AtomicInteger();
     private final ResponseMemoryLimit outgoing = new ResponseMemoryLimit(_ -> cutOff.incrementAndGet());

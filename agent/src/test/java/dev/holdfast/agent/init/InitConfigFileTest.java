@@ -149,7 +149,7 @@ class InitConfigFileTest {
 
     private HoldfastConfig load(InitConfigFile first) throws Exception {
         Path file = Files.writeString(folder.resolve("holdfast.conf"), first.text());
-        return ConfigLoader.judge(file).config();
+        return ConfigLoader.loadForCheck(file).config();
     }
 
     private static InitConfigFile first(
@@ -203,7 +203,7 @@ class InitConfigFileTest {
         assertThat(load(alone).vrrp().specs().getFirst().preemptDelay()).isZero();
         Path file = Files.writeString(
                 folder.resolve("edited.conf"), alone.text().replace("#preempt-delay", "preempt-delay"));
-        assertThat(ConfigLoader.judge(file).config().vrrp().specs().getFirst().preemptDelay())
+        assertThat(ConfigLoader.loadForCheck(file).config().vrrp().specs().getFirst().preemptDelay())
                 .hasMinutes(1);
     }
 

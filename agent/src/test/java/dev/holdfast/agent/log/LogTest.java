@@ -104,12 +104,12 @@ class LogTest {
         }
         context.stop();
         assertThat(text().lines().filter(line -> line.matches(".*Z WARN  a stranger says \\d+")))
-                .hasSize(LogLimit.MOST);
+                .hasSize(LogLimit.MAX_LINES);
         assertThat(text().lines().filter(line -> line.contains("another kind"))).hasSize(10);
         assertThat(text().lines().filter(line -> line.contains("Entering MASTER STATE")))
                 .hasSize(500);
         assertThat(text())
-                .contains("WARN  " + (5_000 - LogLimit.MOST)
+                .contains("WARN  " + (5_000 - LogLimit.MAX_LINES)
                         + " more lines of this kind were left out, the last: a stranger says 5000\n");
     }
 
@@ -118,11 +118,11 @@ class LogTest {
         LogLimit limit = new LogLimit();
         long start = System.nanoTime();
         long second = start + LogLimit.FIRST_PERIOD_NANOS;
-        assertThat(admitted(limit, start, LogLimit.MOST + 7)).isEqualTo(LogLimit.MOST);
+        assertThat(admitted(limit, start, LogLimit.MAX_LINES + 7)).isEqualTo(LogLimit.MAX_LINES);
         assertThat(limit.untilNextReport(start)).isEqualTo(LogLimit.FIRST_PERIOD_NANOS);
-        assertThat(limit.leftOut(second - 1, false)).isEmpty();
-        assertThat(limit.leftOut(second, false)).singleElement().asString().contains("text=7 more lines");
-        assertThat(admitted(limit, second, LogLimit.MOST + 1)).isEqualTo(LogLimit.MOST);
+        assertThat(limit.suppressedSummaries(second - 1, false)).isEmpty();
+        assertThat(limit.suppressedSummaries(second, false)).singleElement().asString().contains("text=7 more lines");
+        assertThat(admitted(limit, second, LogLimit.MAX_LINES + 1)).isEqualTo(LogLimit.MAX_LINES);
         assertThat(limit.untilNextReport(second)).isEqualTo(2 * LogLimit.FIRST_PERIOD_NANOS);
     }
 
@@ -146,7 +146,7 @@ class LogTest {
     }
 
     private Logger logger(OutputStream to, int capacity, @Nullable LogLimit limit) {
-        return logger(to, capacity, limit, LogLine::dated);
+        return logger(to, capacity, limit, LogLine::withTimestamp);
     }
 
     private Logger logger(OutputStream to, int capacity, @Nullable LogLimit limit, Function<LogLine, String> form) {

@@ -116,8 +116,8 @@ class PeerMessengerTest {
             assertThat(link.configured()).isEqualTo(3);
             assertThat(NAMES.stream().filter(link::counts)).hasSize(2);
             assertThat(link.counts("stranger")).isFalse();
-            assertThat(NAMES).contains(link.beside(new Endpoint(HERE.getHostAddress(), 2377)));
-            assertThat(link.beside(MANAGER)).isEmpty();
+            assertThat(NAMES).contains(link.agentAt(new Endpoint(HERE.getHostAddress(), 2377)));
+            assertThat(link.agentAt(MANAGER)).isEmpty();
         }
         assertThat(links.get(1).heard().getFirst().report()).isEqualTo(report("a"));
         long first = links.get(1).heard().getFirst().atNanos();

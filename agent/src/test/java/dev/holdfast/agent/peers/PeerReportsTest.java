@@ -16,7 +16,7 @@ class PeerReportsTest {
     private final long now = System.nanoTime();
 
     private void hear(@Nullable SwarmState state, Duration forHowLong, String node) {
-        heard.hear(new AgentReport(
+        heard.recordReport(new AgentReport(
                 "b", false, state, forHowLong.toMillis(), node, "", "", "", StateVersion.NONE, true, null, null));
     }
 
@@ -30,7 +30,7 @@ class PeerReportsTest {
         hear(SwarmState.HAS_LEADER, Duration.ZERO, "n2");
         assertThat(expectedBack()).isEmpty();
         hear(null, Duration.ZERO, "");
-        heard.leave("b", true);
+        heard.recordGoodbye("b", true);
         hear(null, Duration.ZERO, "");
         assertThat(heard.left()).containsOnlyKeys("b");
         assertThat(expectedBack()).containsEntry("b", "was shut down");
@@ -39,7 +39,7 @@ class PeerReportsTest {
     @Test
     void whoHandsItsAddressOverIsStillThereAndExpectedBackIfItGoes() {
         hear(SwarmState.HAS_LEADER, Duration.ZERO, "n2");
-        heard.leave("b", false);
+        heard.recordGoodbye("b", false);
         assertThat(heard.left()).isEmpty();
         assertThat(expectedBack()).containsEntry("b", "has handed its address over");
         assertThat(heard.expectedBack(now + Duration.ofMinutes(6).toNanos(), now))
@@ -58,7 +58,7 @@ class PeerReportsTest {
     @Test
     void whoeverMakesUpNamesKeepsNobodyOut() {
         for (int i = 0; i < 300; i++) {
-            heard.hear(
+            heard.recordReport(
                     new AgentReport("liar" + i, false, null, 0, "", "", "", "", StateVersion.NONE, true, null, null));
         }
         heard.makeRoom(Set.of("b"));

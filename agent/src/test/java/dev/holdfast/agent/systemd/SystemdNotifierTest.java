@@ -139,7 +139,7 @@ class SystemdNotifierTest {
                 asked.acquire(4);
                 assertThat(socket.pending()).isEmpty();
 
-                heartbeat.leaving();
+                heartbeat.stopping();
                 socket.next("STOPPING=1"::equals);
                 socket.next("STATUS=leaving"::equals);
                 assertThat(socket.next()).isEqualTo("WATCHDOG=1");

@@ -16,7 +16,7 @@ public final class ConfigException extends Exception {
     }
 
     /**
-     * A refusal with what else was noticed, for a warning often names the slip that a fault comes from.
+     * Includes the warnings, because one of them often shows the cause of a fault.
      *
      * @param faults at least one, in the order of the file
      * @param warnings in the order of the file
@@ -32,7 +32,7 @@ public final class ConfigException extends Exception {
         return faults;
     }
 
-    /** What else was noticed, in the order of the file. */
+    /** All warnings, in the order of the file. */
     public List<ConfigWarning> warnings() {
         return warnings;
     }

@@ -40,17 +40,17 @@ public record ConfigFault(FaultReason reason, Position position, String key, Str
         UNREADABLE("can't be read"),
         /** The text does not follow the file format. */
         SYNTAX("is not well-formed"),
-        /** A key that does not exist, most often a slip of the pen. */
+        /** A key that does not exist, usually a typo. */
         UNKNOWN_KEY("is not a key"),
         /** A key without a default that is not there. */
         MISSING("is missing"),
         /** A list where a number belongs, and the like. */
         WRONG_TYPE("has the wrong type"),
-        /** The right type, and not in the form that is accepted. */
+        /** The right type, but the wrong format. */
         MALFORMED("is not understood"),
-        /** The right form, and not among the accepted values. */
+        /** The right format, but not an accepted value. */
         OUT_OF_RANGE("is not accepted"),
-        /** Right by itself, and contradicted by another key. */
+        /** Valid by itself, but in conflict with another key. */
         CONFLICT("contradicts another key"),
         /** The same thing configured twice. */
         DUPLICATE("is there twice"),

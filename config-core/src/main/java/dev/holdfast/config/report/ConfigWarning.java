@@ -20,11 +20,11 @@ public record ConfigWarning(WarningReason reason, Position position, String key,
         return message();
     }
 
-    /** Why a configuration that is used all the same deserves a second look. */
+    /** The kind of a warning. */
     public enum WarningReason {
         /** A password longer than the eight bytes that go on the wire. */
         PASSWORD_CUT,
-        /** An instance that never preempts can't insist on starting as MASTER; it starts as BACKUP. */
+        /** An instance that never preempts can't start as MASTER; it starts as BACKUP. */
         MASTER_WITHOUT_PREEMPT,
         /** {@code priorities} names other nodes, and not this one. */
         NODE_WITHOUT_PRIORITY,
@@ -33,7 +33,7 @@ public record ConfigWarning(WarningReason reason, Position position, String key,
         /** The weights of the checks are too small to move the address to the next node. */
         WEIGHT_TOO_SMALL,
 
-        /** Unicast with nobody to talk to: the instance hears nobody and becomes MASTER. */
+        /** Unicast without peers: the instance hears nobody and becomes MASTER. In a keepalived.conf it uses multicast instead. */
         NO_PEERS,
         /** No VRRP instance at all. */
         NO_INSTANCES,
@@ -45,7 +45,7 @@ public record ConfigWarning(WarningReason reason, Position position, String key,
         UNUSED_TRACKER,
         /** keepalived.conf: a keyword without a counterpart. */
         NOT_CARRIED_OVER,
-        /** keepalived.conf: an {@code include} that means no file. */
+        /** keepalived.conf: an {@code include} that matches no file, or an executable one. */
         NOT_INCLUDED,
         /** keepalived.conf: a comma after a value, which is dropped. */
         TRAILING_COMMA,
@@ -53,25 +53,25 @@ public record ConfigWarning(WarningReason reason, Position position, String key,
         ROUNDED,
         /** keepalived.conf: a keyword given twice; the last one counts. */
         REPEATED,
-        /** keepalived.conf: a line that does something else in keepalived than it seems to, and so here. */
+        /** keepalived.conf: a line with a surprising effect in keepalived, which Holdfast copies. */
         KEEPALIVED_MEANING,
-        /** keepalived.conf: a script that needs a shell, which it gets. */
+        /** keepalived.conf: a command with shell operators, so a shell runs it. */
         SHELL_SCRIPT,
         /** This host has no such network interface at the moment. */
         INTERFACE_MISSING,
-        /** It belongs to a bridge or bond: neither adverts nor ARP are heard on it. */
+        /** The interface is a port of a bridge or bond, so it receives neither adverts nor ARP. */
         INTERFACE_IS_PORT,
         /** This host has no such address at the moment. */
         ADDRESS_MISSING,
         /** This host has no such file. */
         SCRIPT_MISSING,
-        /** The file is there and may not be executed. */
+        /** The file exists but is not executable. */
         SCRIPT_NOT_EXECUTABLE,
-        /** It runs as root, and others than root can change it. */
+        /** The script runs as root, and other users can change it. */
         SCRIPT_WRITABLE_BY_OTHERS,
         /** The script re-forms a Swarm by force, which destroys a healthy one while it elects a leader. */
         SCRIPT_FORCES_SWARM,
-        /** A key of signed adverts that this process can't read; the agent must. */
+        /** This process can't read an HMAC key that the agent needs. */
         KEY_MISSING,
         /** This host has no such user. */
         USER_MISSING

@@ -8,7 +8,7 @@ package dev.holdfast.config.report;
  */
 public record Position(String file, int line) implements Comparable<Position> {
 
-    /** The same file as a whole, for what is missing or can't be placed. */
+    /** The whole file, for something that is missing or has no line. */
     public static Position of(String file) {
         return new Position(file, 0);
     }

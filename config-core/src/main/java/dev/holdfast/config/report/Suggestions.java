@@ -9,15 +9,15 @@ import java.util.Optional;
 public final class Suggestions {
     private Suggestions() {}
 
-    /** The known word that is a slip or two away; upper case and {@code _} for {@code -} cost nothing. */
+    /** The closest known word, if the edit distance is small. Ignores case, {@code _} and {@code -}. */
     public static Optional<String> closest(String word, Collection<String> known) {
-        String plain = plain(word);
-        if (plain.length() > 64) {
+        String normalized = normalize(word);
+        if (normalized.length() > 64) {
             return Optional.empty();
         }
         return known.stream()
-                .filter(candidate -> distance(plain, plain(candidate)) <= allowed(plain, plain(candidate)))
-                .min(Comparator.comparingInt(candidate -> distance(plain, plain(candidate))));
+                .filter(candidate -> distance(normalized, normalize(candidate)) <= maxDistance(normalized, normalize(candidate)))
+                .min(Comparator.comparingInt(candidate -> distance(normalized, normalize(candidate))));
     }
 
     /** The end of a message that names the {@link #closest} word; empty if there is none. */
@@ -27,11 +27,11 @@ public final class Suggestions {
                 .orElse("");
     }
 
-    private static int allowed(String word, String candidate) {
+    private static int maxDistance(String word, String candidate) {
         return Math.max(1, Math.max(word.length(), candidate.length()) / 3);
     }
 
-    private static String plain(String word) {
+    private static String normalize(String word) {
         return word.toLowerCase(Locale.ROOT).replace("_", "").replace("-", "");
     }
 

@@ -1,5 +1,5 @@
 /**
- * How a configuration is found wrong or doubtful: faults, warnings and where they are.
+ * Faults and warnings about a configuration, and their positions in the file.
  */
 @NullMarked
 package dev.holdfast.config.report;

@@ -14,8 +14,8 @@ public final class Durations {
     private Durations() {}
 
     /**
-     * Reads a number, whole or with up to six decimals, followed by ms, s, m, h or d. A bare number is refused, for it would be
-     * seconds to one reader and milliseconds to the next; only 0 needs no unit.
+     * Reads a number, whole or with up to six decimals, followed by ms, s, m, h or d. It refuses a number without a
+     * unit, except 0, because that could mean seconds or milliseconds.
      *
      * @throws IllegalArgumentException if the text is anything else
      */
@@ -39,7 +39,7 @@ public final class Durations {
         return Duration.ofMillis(Long.parseLong(matcher.group(1)) * unitMillis).plusNanos(millionths * unitMillis);
     }
 
-    /** The shortest form that {@link #parse} reads back as the same time. */
+    /** A short form, such as {@code 100ms}, {@code 1.5s} or {@code 10m}. */
     public static String format(Duration time) {
         long nanos = time.toNanosPart();
         long seconds = time.toSeconds();
@@ -57,10 +57,10 @@ public final class Durations {
                 : decimal(seconds, nanos, 1_000_000_000) + "s";
     }
 
-    /** {@return {@code whole + part / parts}, without trailing zeros} */
-    private static String decimal(long whole, long part, long parts) {
-        return part == 0
+    /** {@return {@code whole + numerator / denominator}, without trailing zeros} */
+    private static String decimal(long whole, long numerator, long denominator) {
+        return numerator == 0
                 ? Long.toString(whole)
-                : whole + "." + Long.toString(parts + part).substring(1).replaceFirst("0+$", "");
+                : whole + "." + Long.toString(denominator + numerator).substring(1).replaceFirst("0+$", "");
     }
 }

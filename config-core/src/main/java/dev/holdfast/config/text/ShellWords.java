@@ -8,8 +8,8 @@ public final class ShellWords {
     private ShellWords() {}
 
     /**
-     * Blanks separate words; single quotes keep everything, double quotes all but the backslash before {@code "} and
-     * {@code \}, and a backslash outside quotes keeps the next character.
+     * Whitespace separates words. Single quotes keep everything. In double quotes a backslash escapes only {@code "}
+     * and {@code \}; outside quotes it escapes any character.
      *
      * @throws IllegalArgumentException if a quote is not closed or the text ends with a backslash; the message does not quote
      *     the text

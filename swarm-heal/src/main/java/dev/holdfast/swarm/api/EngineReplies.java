@@ -19,7 +19,7 @@ public record EngineReplies(ApiReply<EngineInfo> info, ApiReply<List<SwarmNode>>
      *
      * @param localNodeState {@code inactive}, {@code pending}, {@code active}, {@code error} or {@code locked}
      * @param controlAvailable whether the node considers itself a manager (true also when quorum is lost)
-     * @param nodeId empty if the node is in no swarm, and on a zombie
+     * @param nodeId empty if the node is in no swarm, or if the engine has lost its node
      * @param nodeAddress the address the Swarm knows this node by, empty if none
      * @param error what the engine says is wrong, empty if nothing
      * @param remoteManagers the managers this node knows, itself among them; ids and addresses only

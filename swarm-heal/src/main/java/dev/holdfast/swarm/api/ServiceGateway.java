@@ -19,7 +19,7 @@ public interface ServiceGateway extends AutoCloseable {
     /** Where the services may run, without their tasks; only a manager with a leader answers. */
     ApiReply<Placements> placements();
 
-    /** {@link #containers} and the frozen ones. */
+    /** Like {@link #containers}, but includes frozen containers. */
     default ApiReply<List<TaskContainer>> allContainers() {
         return containers();
     }
@@ -34,11 +34,11 @@ public interface ServiceGateway extends AutoCloseable {
     List<CheckResult> standaloneContainers();
 
     /**
-     * Runs a shell script inside a running container, with what its image has; {@return what it printed}
+     * Runs a shell script inside a running container, with the tools of its image; {@return its output}
      *
-     * @param words the script's arguments
+     * @param arguments the script's arguments
      */
-    ApiReply<String> runInside(String containerId, String script, List<String> words);
+    ApiReply<String> runInside(String containerId, String script, List<String> arguments);
 
     /** Replaces every task of a service, following its update settings; only a manager with a leader can. */
     ApiReply<String> refresh(String serviceId);
@@ -46,7 +46,7 @@ public interface ServiceGateway extends AutoCloseable {
     /** Stops the container of a task on this engine, with the task's own signal and grace period. The Swarm then starts another. */
     ApiReply<String> stop(String containerId);
 
-    /** Why replacing a task of the service could do harm as text; empty if its settings show no risk. */
+    /** Why replacing a task of the service could do harm; empty if its settings show no risk. */
     ApiReply<String> restartRisk(String serviceId);
 
     /** The part of {@link #restartRisk} that concerns its volumes. */

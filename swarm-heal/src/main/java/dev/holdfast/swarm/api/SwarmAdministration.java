@@ -9,12 +9,11 @@ import java.util.List;
 
 /**
  * The calls that change the members of a Swarm and their roles. Implementations may block for as long as the engine
- * does, about half a minute, but never for ever. No answer proves anything: read the state afterwards. No token or key
- * is ever part of a failure.
+ * does, about half a minute, but never for ever. Do not trust an answer: read the state afterwards. A failure never contains a token or key.
  */
 public interface SwarmAdministration extends AutoCloseable {
 
-    /** Takes this node out of its Swarm, with force: the engine forgets all it knew of it, and its tasks stop. */
+    /** Leaves the Swarm with {@code --force}: the engine deletes its Swarm state, and its tasks stop. */
     ApiReply<String> leave();
 
     /**
@@ -28,7 +27,7 @@ public interface SwarmAdministration extends AutoCloseable {
     /** Joins a Swarm. This node must not be in one. */
     ApiReply<String> join(JoinRequest request);
 
-    /** Opens a locked Swarm; an engine that is not locked refuses. */
+    /** Unlocks a locked Swarm; an engine that is not locked refuses. */
     ApiReply<String> unlock(Secret key);
 
     /** Reads the join tokens; only a manager with a leader answers. */
@@ -54,8 +53,8 @@ public interface SwarmAdministration extends AutoCloseable {
     /** Every service and where it runs; only a manager with a leader answers. */
     ApiReply<Placements> placements();
 
-    /** Reschedules the tasks of a service, as {@code docker service update --force} does: at the service's own pace. */
-    ApiReply<String> placeAnew(String serviceId);
+    /** Reschedules the tasks of a service, as {@code docker service update --force} does, following its update settings. */
+    ApiReply<String> reschedule(String serviceId);
 
     /** Why moving the tasks of a service could do harm; empty if there is no known risk. */
     ApiReply<String> moveRisk(String serviceId);
@@ -86,8 +85,8 @@ public interface SwarmAdministration extends AutoCloseable {
     /**
      * The join tokens of a Swarm.
      *
-     * @param worker as a worker
-     * @param manager as a manager
+     * @param worker for joining as a worker
+     * @param manager for joining as a manager
      */
     record JoinTokens(Secret worker, Secret manager) {}
 }

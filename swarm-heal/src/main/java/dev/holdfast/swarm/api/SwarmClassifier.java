@@ -50,7 +50,7 @@ public final class SwarmClassifier {
     }
 
     private SwarmSnapshot byInfo(ApiReply<List<SwarmNode>> nodes) {
-        String state = isErrorOver() ? "active" : info.localNodeState().toLowerCase(Locale.ROOT);
+        String state = isErrorStateStale() ? "active" : info.localNodeState().toLowerCase(Locale.ROOT);
         String reported = info.error().isEmpty() ? "" : ": " + info.error();
         return switch (state) {
             case "inactive", "" -> of(SwarmState.INACTIVE, SwarmSnapshot.IN_NO_SWARM + reported);
@@ -110,7 +110,7 @@ public final class SwarmClassifier {
     }
 
     private SwarmSnapshot hasLeader(List<SwarmNode> nodes) {
-        // Raft's members: a node whose role is manager but that is in no raft takes part in no vote.
+        // Only raft members count: a node with the manager role that is not in raft has no vote.
         List<Manager> managers =
                 nodes.stream().map(SwarmNode::manager).filter(Objects::nonNull).toList();
         String leader = managers.stream()
@@ -136,10 +136,10 @@ public final class SwarmClassifier {
     }
 
     /**
-     * Once the node has restarted itself, as returning managers often do, the engine says {@code error} until Docker is restarted. The node
-     * works if it has an id and no error of its own; a failed call to the control plane is not one.
+     * Once the node has restarted itself, as returning managers often do, the engine says {@code error} until Docker is restarted. The node works if
+     * it has an id and no error other than a failed call to the control plane.
      */
-    private boolean isErrorOver() {
+    private boolean isErrorStateStale() {
         return info.localNodeState().equalsIgnoreCase("error")
                 && !info.nodeId().isEmpty()
                 && (info.error().isEmpty()

@@ -11,9 +11,9 @@ public interface SwarmGateway extends AutoCloseable {
 
     /**
      * Calls {@code init} with {@code ForceNewCluster}: this node becomes the only manager of its cluster, keeping
-     * services, secrets and nodes. The one call here that can do harm; only {@code HealCycle} makes it.
+     * services, secrets and nodes. It can do harm; only {@code HealCycle} and {@code OverlayNetworkRecovery} call it.
      *
-     * <p>The answer is not proof of anything: a force that succeeded can report an error.
+     * <p>The answer proves nothing: a force that succeeded can report an error.
      */
     ApiReply<String> forceNewCluster(ForceRequest request);
 
@@ -26,7 +26,7 @@ public interface SwarmGateway extends AutoCloseable {
         return new ApiReply.NotAsked<>();
     }
 
-    /** {@return where the engine keeps its data; empty before it has said so} */
+    /** {@return where the engine keeps its data; empty until the engine has reported it} */
     default String dataFolder() {
         return "";
     }
@@ -45,7 +45,7 @@ public interface SwarmGateway extends AutoCloseable {
     void close();
 
     /**
-     * What a force needs to leave everything else as it was.
+     * The settings that a force must repeat, so that they do not change.
      *
      * @param advertiseAddress a local address of this host that is not a VIP
      * @param port the raft port, 1 to 65535

@@ -20,7 +20,7 @@ public sealed interface AdvertiseAddress {
     /** A local address that stays on this host. */
     record Usable(InetAddress address) implements AdvertiseAddress {}
 
-    /** None; forcing would do harm. */
+    /** There is no usable address; a force would do harm. */
     record Unusable(Reason reason, String detail) implements AdvertiseAddress {}
 
     /**

@@ -4,7 +4,7 @@ package dev.holdfast.swarm.cluster;
  * The result of one check from a client's view.
  *
  * @param subject the id of the service, the node, or a container outside of services
- * @param target where: {@code node-id:port} for {@link Kind#PORT} and {@link Kind#MESH}, a container's for
+ * @param target {@code node-id:port} for {@link Kind#PORT} and {@link Kind#MESH}, the container id for
  *     {@link Kind#LOCAL_TASK}, else the same as the subject
  * @param good whether it passed
  * @param text a description for users
@@ -13,27 +13,26 @@ public record CheckResult(Kind kind, String subject, String target, boolean good
 
     /** What is checked. */
     public enum Kind {
-        /** Does the leader hear another node. */
+        /** Whether the leader lists another node as ready. */
         NODE,
-        /** Does another node's part of the overlay networks answer. */
+        /** Whether another node's overlay network answers. */
         OVERLAY,
-        /** Do as many tasks run as are wanted. */
+        /** Whether the desired number of tasks run. */
         TASKS,
-        /** Does this node's part of the overlay networks answer: without it no name is found, and no task starts. */
+        /** Whether this node's overlay network answers. Without it no name resolves and no task starts. */
         NETWORK,
-        /** Does a published port answer on a node that runs a task. Also used for a mesh port that answers nowhere. */
+        /** Whether a published port answers on a node that runs a task. Also used for a mesh port that answers nowhere. */
         PORT,
-        /** Does a port that is published on every node answer on this one, while it does on others. */
+        /** Whether an ingress port that answers on other nodes also answers on this one. */
         MESH,
-        /** Does a container of this host work: it is not paused, is on its networks, and finds a name. */
+        /** Whether a local container works: it is not paused, is on its networks, and resolves a name. */
         CONTAINER,
-        /** Does a name lead to the tasks that run, and to no others. */
+        /** Whether a service name resolves to exactly the running tasks. */
         NAME,
-        /** Do the tasks' own addresses answer a container of this host. */
+        /** Whether a local container reaches the tasks' own addresses. */
         ADDRESS,
         /**
-         * Does a task on this host answer a local container that reaches other tasks. No firewall between hosts plays a
-         * part.
+         * Whether a local task answers a local container that reaches other tasks. No firewall between hosts is involved.
          */
         LOCAL_TASK,
         /** Names what could not be checked. It is no fault, so it counts as good. */

@@ -16,8 +16,8 @@ public record Endpoint(String host, int port) {
     /** The default raft port. */
     public static final int SWARM_PORT = 2377;
 
-    /** A host without a colon, one in brackets, or an IPv6 address; and perhaps a port. */
-    private static final Pattern FORM =
+    /** A host without a colon, one in brackets, or an IPv6 address; then an optional port. */
+    private static final Pattern HOST_AND_PORT =
             Pattern.compile("(?<host>[^:\\[]+|\\[.+]|[^:\\[]*:[^:]*:.*)(?::(?<port>\\d{1,5}))?");
 
     public Endpoint {
@@ -32,7 +32,7 @@ public record Endpoint(String host, int port) {
      * @return null if the text is no address, or is the unspecified one, which some engines report for themselves
      */
     public static @Nullable Endpoint parse(@Nullable String text, int defaultPort) {
-        Matcher parts = FORM.matcher(text == null ? "" : text.strip());
+        Matcher parts = HOST_AND_PORT.matcher(text == null ? "" : text.strip());
         if (!parts.matches()) {
             return null;
         }

@@ -14,9 +14,9 @@ import org.jspecify.annotations.Nullable;
  * What the last leader reported about the swarm. Kept in {@code known-managers.json}, since the engine forgets the
  * other managers after a force, and the agent forgets everything at a restart.
  *
- * @param nodeId this node's id at that time; the list is invalid for another
+ * @param nodeId this node's id at that time; the list is invalid for any other id
  * @param cluster null if the engine did not say
- * @param managers this node among them
+ * @param managers including this node
  */
 public record KnownManagers(String nodeId, @Nullable ClusterFacts cluster, List<Manager> managers) {
 
@@ -56,7 +56,7 @@ public record KnownManagers(String nodeId, @Nullable ClusterFacts cluster, List<
         return new Content(at.toString(), nodeId, cluster, entries());
     }
 
-    /** Without what changes all the time: who leads, and who is reachable. */
+    /** Omits the leader and the reachability, which change often. */
     private List<Entry> entries() {
         return managers.stream()
                 .map(m -> new Entry(m.id(), m.hostname(), Objects.toString(m.endpoint(), null)))
@@ -64,7 +64,7 @@ public record KnownManagers(String nodeId, @Nullable ClusterFacts cluster, List<
     }
 
     /**
-     * {@return what the file of that name has, {@link #NONE} if there is none}
+     * {@return the content of that file, {@link #NONE} if it does not exist}
      *
      * @throws IOException if it cannot be read or is invalid
      */

@@ -25,7 +25,7 @@ public record Manager(String id, String hostname, @Nullable Endpoint endpoint, S
         return reachability.equals("reachable");
     }
 
-    /** {@return a short name for display: host name and address, or what there is of them} */
+    /** {@return a short name for display: host name and address, as far as they are known} */
     public String displayName() {
         String name = hostname.isEmpty() ? id : hostname;
         return endpoint == null ? name : name + " (" + endpoint + ")";

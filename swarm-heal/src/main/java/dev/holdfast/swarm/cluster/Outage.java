@@ -11,7 +11,7 @@ import java.util.List;
  * @param running how many services still have a running task
  * @param here how many service containers run on this host, or {@link #NOT_KNOWN}: a force stops them for half a minute
  * @param expectedBack silent managers that are temporarily away, with the reason
- * @param unschedulable the missing services that no leader would start: no living node takes them, or their restart policy is none
+ * @param unschedulable the missing services that no leader would start: no live node accepts them, or their restart policy is none
  */
 public record Outage(
         long sinceNanos,
@@ -40,7 +40,7 @@ public record Outage(
         return missing.size() > unschedulable.size();
     }
 
-    /** {@return what runs, what does not, and what a force would cost as text} */
+    /** {@return what runs, what does not, and what a force would stop} */
     public String text() {
         String services = missing.isEmpty()
                 ? running + (running == 1 ? " service, and it runs" : " services, and all run")

@@ -16,7 +16,7 @@ import java.util.stream.Stream;
  * Where the tasks of a Swarm run, and where else its scheduler could start them. It follows the filters that Docker documents under "Control
  * service placement": constraints, platforms, reservations and ports in host mode. Pure.
  *
- * @param services those that want tasks
+ * @param services those that should have running tasks
  */
 public record Placements(List<Node> nodes, List<Service> services) {
 
@@ -104,7 +104,7 @@ public record Placements(List<Node> nodes, List<Service> services) {
                 .findFirst();
     }
 
-    /** {@return the same with one more task of that service on that node} */
+    /** {@return a copy with one more task of that service on that node} */
     public Placements withTask(Service service, Node node) {
         Service task = new Service(
                 service.spec(), service.constraints(), service.architectures(), service.reserved(), List.of(node.id()));

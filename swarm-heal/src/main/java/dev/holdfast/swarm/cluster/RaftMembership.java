@@ -10,15 +10,15 @@ import org.jspecify.annotations.Nullable;
  * The managers according to two sources that can disagree: the last leader, and the engine's own list. Which of them is
  * right cannot be known without a leader, so every decision must hold for both.
  *
- * @param views each source's managers without this node, never empty ones, each id once
+ * @param views one list per source, without this node; no list is empty or has an id twice
  */
 public record RaftMembership(List<List<Manager>> views) {
 
     public static final RaftMembership UNKNOWN = new RaftMembership(List.of());
 
     /**
-     * Combines the sources. One that names nobody but this node is dropped: a swarm of one elects itself, so while there is
-     * no leader such a list is out of date (the engine's is, for a while after a force).
+     * Combines the sources. Drops a list that names only this node: a single manager elects itself, so without a leader that list is out of date. The
+     * engine reports such a list for a while after a force.
      *
      * @param selfId this node's id
      * @param byLeader the last leader's list, empty if there never was one

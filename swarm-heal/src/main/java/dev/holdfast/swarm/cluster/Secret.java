@@ -13,8 +13,8 @@ public record Secret(String reveal) {
         }
     }
 
-    /** {@return the text with this secret taken out, for messages that may quote it} */
-    public String hiddenIn(String text) {
+    /** {@return the text with this secret masked, for messages that may quote it} */
+    public String redact(String text) {
         return text.replace(reveal, "(hidden)");
     }
 

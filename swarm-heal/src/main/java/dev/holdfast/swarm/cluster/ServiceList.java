@@ -6,7 +6,7 @@ import java.util.Set;
 /**
  * The services and tasks as the leader knows them.
  *
- * @param readyNodes the ids of the nodes that the leader hears
+ * @param readyNodes the ids of the nodes in state {@code ready}
  * @param checks whether the tasks run and the nodes are ready
  */
 public record ServiceList(

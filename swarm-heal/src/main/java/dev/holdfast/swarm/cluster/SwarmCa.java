@@ -35,32 +35,32 @@ public record SwarmCa(String clusterId, String trustRoot) {
     private static final Pattern TOKEN = Pattern.compile("SWMTKN-(?:1|2-[01])-([0-9a-z]{50})-.+");
 
     private static final Pattern MANAGER = Pattern.compile("CN=([0-9a-z]+),OU=swarm-manager,O=([0-9a-z]+)");
-    private static final int BASE = 36;
+    private static final int DIGEST_RADIX = 36;
 
     /**
-     * {@return whether a join token leads to a Swarm of this CA} This is no proof: anybody who knows the certificate
+     * {@return whether a join token contains the digest of this CA} This is no proof: anybody who knows the certificate
      * can write such a token.
      */
-    public boolean isNamedBy(Secret token) {
+    public boolean matchesToken(Secret token) {
         Matcher parts = TOKEN.matcher(token.reveal());
         return parts.matches()
-                && new BigInteger(parts.group(1), BASE).equals(new BigInteger(StateFolder.checksum(trustRoot), 16));
+                && new BigInteger(parts.group(1), DIGEST_RADIX).equals(new BigInteger(StateFolder.checksum(trustRoot), 16));
     }
 
     /**
-     * {@return whether a manager of this Swarm listens there, other than this node} It proves that it has the key of a
-     * certificate that the CA has signed for a manager.
+     * {@return whether a manager of this Swarm listens there, other than this node} The TLS handshake proves that it has the key of a manager
+     * certificate signed by the CA.
      *
-     * @param ownNodeId an attacker could redirect a node back to itself
+     * @param ownNodeId rejected, because an attacker could redirect a node back to itself
      * @param timeout for the whole check
      */
-    public boolean isProvenBy(Endpoint manager, String ownNodeId, Duration timeout) {
+    public boolean verifyManager(Endpoint manager, String ownNodeId, Duration timeout) {
         int millis = (int) timeout.toMillis();
         try (Socket raw = new Socket()) {
             // A total deadline also stops a slow sender.
             CompletableFuture.delayedExecutor(millis, TimeUnit.MILLISECONDS).execute(() -> close(raw));
             raw.connect(new InetSocketAddress(manager.host(), manager.port()), millis);
-            try (SSLSocket tls = (SSLSocket) trusting(trustRoot, null)
+            try (SSLSocket tls = (SSLSocket) tlsContext(trustRoot, null)
                     .getSocketFactory()
                     .createSocket(raw, manager.host(), manager.port(), true)) {
                 tls.startHandshake();
@@ -84,8 +84,8 @@ public record SwarmCa(String clusterId, String trustRoot) {
         }
     }
 
-    /** {@return a TLS context that trusts only the certificates of a PEM text, and shows these keys, if any} */
-    public static SSLContext trusting(String pem, KeyManager @Nullable [] keys)
+    /** {@return a TLS context that trusts only the certificates of a PEM text, and presents these keys, if any} */
+    public static SSLContext tlsContext(String pem, KeyManager @Nullable [] keys)
             throws GeneralSecurityException, IOException {
         KeyStore roots = KeyStore.getInstance(KeyStore.getDefaultType());
         roots.load(null, null);

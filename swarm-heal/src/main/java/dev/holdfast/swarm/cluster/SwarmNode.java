@@ -11,10 +11,10 @@ import org.jspecify.annotations.Nullable;
  * @param role the desired role: {@code manager} or {@code worker}
  * @param availability {@code active}, {@code pause} or {@code drain}
  * @param state {@code ready}, {@code down}, {@code disconnected} or {@code unknown}
- * @param address the IP address the leader sees it at, empty if it does not
+ * @param address the IP address the leader sees it at, empty if unknown
  * @param version the index that an update of its spec must repeat; it grows with every change of the node
  * @param labels the keys of its labels, which constraints of services use
- * @param manager its membership of raft; null for a worker, and for a manager that is in no raft (limbo)
+ * @param manager its raft membership; null for a worker, and for a manager that is not a raft member
  */
 public record SwarmNode(
         String id,
@@ -27,7 +27,7 @@ public record SwarmNode(
         Set<String> labels,
         @Nullable Manager manager) {
 
-    /** {@return the same with another membership of raft} */
+    /** {@return a copy with another raft membership} */
     public SwarmNode withManager(Manager other) {
         return new SwarmNode(id, hostname, role, availability, state, address, version, labels, other);
     }
@@ -37,7 +37,7 @@ public record SwarmNode(
         return role.equals("manager");
     }
 
-    /** {@return whether the leader hears it} */
+    /** {@return whether the leader receives its heartbeats} */
     public boolean isReady() {
         return state.equals("ready");
     }
@@ -51,7 +51,7 @@ public record SwarmNode(
      * {@return the host's address, empty if unknown} Prefers the raft address, because the leader may list itself as
      * 0.0.0.0.
      */
-    public String reachedAt() {
+    public String hostAddress() {
         Endpoint raft = manager == null ? null : manager.endpoint();
         return raft == null ? address : raft.host();
     }

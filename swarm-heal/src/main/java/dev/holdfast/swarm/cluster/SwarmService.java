@@ -6,10 +6,10 @@ import java.util.Map;
 /**
  * The specification of a service.
  *
- * @param id the Swarm's id of it
+ * @param id the Swarm's service id
  * @param replicas how many tasks it should have, 0 or more; {@link #GLOBAL} or {@link #JOB}
  * @param labels of the service, not of its containers
- * @param ports published ones
+ * @param ports the published ports
  * @param version grows with each change of the service
  * @param changing whether an update is under way, or has stopped half-way
  * @param refreshed whether within the last hour its tasks were restarted and nothing else was changed
@@ -56,7 +56,7 @@ public record SwarmService(
         return label.matches("(?i)true|yes|on|1");
     }
 
-    /** {@return whether tasks of it are meant to run all the time} */
+    /** {@return whether it should always have running tasks} */
     public boolean wantsTasks() {
         return replicas != 0 && replicas != JOB;
     }

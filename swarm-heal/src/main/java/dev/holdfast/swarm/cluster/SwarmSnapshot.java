@@ -31,7 +31,7 @@ public record SwarmSnapshot(
         @Nullable ClusterFacts cluster,
         long observedNanos) {
 
-    /** Older knowledge is not acted on. More than the longest poll interval and the slowest round of probes together. */
+    /** The healer does not act on older data. More than the longest poll interval plus the slowest round of probes. */
     public static final Duration MAX_AGE = Duration.ofSeconds(15);
 
     /** The detail of an engine that is in no Swarm and reports no error. */

@@ -16,7 +16,7 @@ public enum SwarmState {
     STARTING,
     /** The control plane answers, so it has a leader. Forcing here would destroy a healthy quorum. */
     HAS_LEADER,
-    /** No answer, or one that means nothing certain: an election may be running. Forcing here would destroy its outcome. */
+    /** No answer, or an unclear one: an election may be running. Forcing here would destroy its outcome. */
     ELECTING,
     /** The engine explicitly reports that the swarm has no leader. */
     NO_LEADER,

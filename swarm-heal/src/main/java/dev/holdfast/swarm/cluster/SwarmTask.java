@@ -8,14 +8,13 @@ import java.util.stream.Collectors;
 /**
  * A task as the managers know it.
  *
- * @param nodeId where it runs or should run, empty if it has no place yet
- * @param slot which of a service's tasks it is, from 1 on; 0 for one of a global service, which has one on each node
+ * @param nodeId where it runs or should run, empty if it is not scheduled yet
+ * @param slot the replica number, from 1; 0 for a task of a global service
  * @param desired the desired state, {@code running} as long as it is wanted
- * @param state what its node said last, {@code running} for one that works; {@code waiting} during a long restart delay
+ * @param state the state that its node reported last, {@code running} for one that works; {@code waiting} during a long restart delay
  * @param message the node's error message; may be empty
- * @param at when its node said so, by that node's clock; at the latest when it was replaced
- * @param addresses its address on each overlay network that it is on, by the network's id; without that of the ingress
- *     mesh
+ * @param at when its node reported that, by the node's clock; not later than the task's replacement
+ * @param addresses its address on each overlay network that it is on, by network id; without the ingress network
  */
 public record SwarmTask(
         String id,
@@ -33,8 +32,8 @@ public record SwarmTask(
     }
 
     /** {@return the tasks; running ones on nodes that are not ready get the state "unknown"} */
-    public static List<SwarmTask> heard(List<SwarmTask> tasks, List<SwarmNode> nodes) {
-        Map<String, String> silent = nodes.stream()
+    public static List<SwarmTask> markUnknownOnUnreadyNodes(List<SwarmTask> tasks, List<SwarmNode> nodes) {
+        Map<String, String> unreadyNodes = nodes.stream()
                 .filter(node -> !node.isReady())
                 .collect(Collectors.toMap(
                         SwarmNode::id,
@@ -43,19 +42,19 @@ public record SwarmTask(
                                 : node.hostname() + " is " + node.state()));
         return tasks.stream()
                 .map(task -> {
-                    String why = silent.get(task.nodeId());
-                    return why == null || !task.isRunning() ? task : task.with("unknown", why);
+                    String newMessage = unreadyNodes.get(task.nodeId());
+                    return newMessage == null || !task.isRunning() ? task : task.with("unknown", newMessage);
                 })
                 .toList();
     }
 
-    /** {@return the same in another state} */
-    public SwarmTask with(String other, String why) {
-        return new SwarmTask(id, serviceId, nodeId, slot, desired, other, why, at, addresses);
+    /** {@return a copy in another state} */
+    public SwarmTask with(String newState, String newMessage) {
+        return new SwarmTask(id, serviceId, nodeId, slot, desired, newState, newMessage, at, addresses);
     }
 
     /** {@return a key shared by a task and its replacement} */
-    public String place() {
+    public String slotKey() {
         return slot == 0 ? nodeId : Integer.toString(slot);
     }
 

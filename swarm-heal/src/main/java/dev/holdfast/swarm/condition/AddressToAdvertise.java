@@ -13,8 +13,8 @@ final class AddressToAdvertise implements Condition {
     }
 
     @Override
-    public @Nullable Plan objection(Situation now) {
-        return now.advertise() instanceof AdvertiseAddress.Unusable(var reason, String detail)
+    public @Nullable Plan objection(Situation situation) {
+        return situation.advertise() instanceof AdvertiseAddress.Unusable(var reason, String detail)
                 ? new Plan.Refuse(reason, detail)
                 : null;
     }

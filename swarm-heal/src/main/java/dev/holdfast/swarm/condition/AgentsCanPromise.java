@@ -5,7 +5,7 @@ import dev.holdfast.swarm.plan.Plan;
 import dev.holdfast.swarm.plan.Reason;
 import org.jspecify.annotations.Nullable;
 
-/** Policy {@code quorum} needs other agents that can promise something. The promises themselves are asked for after all conditions. */
+/** Policy {@code quorum} needs at least two configured agents. The promises are requested after all conditions hold. */
 final class AgentsCanPromise implements OverridableCondition {
 
     @Override
@@ -14,9 +14,9 @@ final class AgentsCanPromise implements OverridableCondition {
     }
 
     @Override
-    public @Nullable Plan objection(Situation now) {
-        int agents = now.peers().configured();
-        return now.config().mode() != HealMode.QUORUM || agents >= 2
+    public @Nullable Plan objection(Situation situation) {
+        int agents = situation.peers().configured();
+        return situation.config().mode() != HealMode.QUORUM || agents >= 2
                 ? null
                 : new Plan.Refuse(agents == 0 ? Reason.PEER_CHANNEL_MISSING : Reason.PEERS_TOO_FEW, "");
     }

@@ -7,7 +7,7 @@ import dev.holdfast.swarm.plan.Plan;
 import dev.holdfast.swarm.plan.Reason;
 import org.jspecify.annotations.Nullable;
 
-/** A pause after a force that failed, and a long one after {@code max-attempts} forces, even successful ones. */
+/** Waits for the backoff after a failed force, and for the cooldown after {@code max-attempts} forces, even successful ones. */
 final class AttemptsLeft implements OverridableCondition {
 
     @Override
@@ -16,20 +16,20 @@ final class AttemptsLeft implements OverridableCondition {
     }
 
     @Override
-    public @Nullable Plan objection(Situation now) {
-        ForceAttempts.Call last = now.attempts().last();
+    public @Nullable Plan objection(Situation situation) {
+        ForceAttempts.Call last = situation.attempts().last();
         if (last == null) {
             return null;
         }
-        HealConfig config = now.config();
+        HealConfig config = situation.config();
         long cooldown = config.cooldown().toNanos();
-        int inARow = now.attempts().inARow(now.nowNanos(), cooldown);
+        int inARow = situation.attempts().inARow(situation.nowNanos(), cooldown);
         String count = inARow + " of " + config.maxAttempts() + " forces made";
         if (inARow >= config.maxAttempts()) {
             return new Plan.Wait(Reason.COOLDOWN, count, last.atNanos() + cooldown);
         }
         long end = last.atNanos() + last.pauseNanos();
-        return last.result() != ForceResult.SUCCESS && end - now.nowNanos() > 0
+        return last.result() != ForceResult.SUCCESS && end - situation.nowNanos() > 0
                 ? new Plan.Wait(Reason.BACKOFF, count, end)
                 : null;
     }

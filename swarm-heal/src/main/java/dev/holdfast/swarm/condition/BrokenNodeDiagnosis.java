@@ -36,12 +36,12 @@ public record BrokenNodeDiagnosis(Reason reason, String detail, List<String> ste
     }
 
     /**
-     * A new address.
+     * A change of this host's address.
      *
-     * @param lost the one by which the Swarm knows this host
+     * @param lost the address by which the Swarm knows this host
      * @param now the current source address
      */
-    public record Moved(InetAddress lost, LocalAddresses.Source now) {
+    public record AddressChange(InetAddress lost, LocalAddresses.Source now) {
         String text() {
             return lost.getHostAddress() + " is gone, it has " + now.address().getHostAddress();
         }
@@ -54,46 +54,46 @@ public record BrokenNodeDiagnosis(Reason reason, String detail, List<String> ste
      * @param others the other managers as the last leader listed them
      * @param leading another agent that sees a leader of this cluster, by name; empty if none is known
      * @param moved null unless this host has another address than the one by which the Swarm knows it
-     * @param missing how many changes of the Swarm this agent has seen and its engine's copy has not
+     * @param missing how many raft entries this agent has seen that its engine's copy lacks
      * @param forcedInVain whether the last force failed and no leader was seen since
      * @param diskFull whether Docker's disk has no room for another file of raft's log
      * @param dataFolder where Docker keeps its data
      */
-    public record Known(
+    public record NodeFacts(
             @Nullable Manager self,
             List<Manager> others,
             String leading,
-            @Nullable Moved moved,
+            @Nullable AddressChange moved,
             long missing,
             boolean forcedInVain,
             boolean diskFull,
             String dataFolder) {
 
         /** Nothing, as on a fresh host. */
-        public static final Known NOTHING = new Known(null, List.of(), "", null, 0, false, false, "/var/lib/docker");
+        public static final NodeFacts NOTHING = new NodeFacts(null, List.of(), "", null, 0, false, false, "/var/lib/docker");
     }
 
     /** {@return the diagnosis; null if no known problem matches} */
-    public static @Nullable BrokenNodeDiagnosis of(SwarmSnapshot seen, Known known) {
-        String said = seen.detail().toLowerCase(Locale.ROOT);
-        return switch (seen.state()) {
+    public static @Nullable BrokenNodeDiagnosis of(SwarmSnapshot snapshot, NodeFacts known) {
+        String message = snapshot.detail().toLowerCase(Locale.ROOT);
+        return switch (snapshot.state()) {
             case BROKEN, DOCKER_DOWN -> {
-                if (said.contains("not valid after")) {
-                    yield new BrokenNodeDiagnosis(Reason.CERTIFICATE_EXPIRED, "", newCertificate(known));
+                if (message.contains("not valid after")) {
+                    yield new BrokenNodeDiagnosis(Reason.CERTIFICATE_EXPIRED, "", renewCertificateSteps(known));
                 }
-                if (said.contains("not valid before")) {
+                if (message.contains("not valid before")) {
                     yield new BrokenNodeDiagnosis(
                             Reason.CLOCK_WRONG,
                             "",
                             List.of("timedatectl set-ntp true   # or set it by hand: date --set", RESTART));
                 }
-                if (DAMAGE.matcher(said).find()) {
-                    yield new BrokenNodeDiagnosis(Reason.COPY_DAMAGED, "", newCopy(known));
+                if (DAMAGE.matcher(message).find()) {
+                    yield new BrokenNodeDiagnosis(Reason.COPY_DAMAGED, "", replaceCopySteps(known));
                 }
-                if (known.moved() != null && said.contains("using its advertised address")) {
+                if (known.moved() != null && message.contains("using its advertised address")) {
                     yield moved(known.moved(), known);
                 }
-                yield seen.state() == SwarmState.BROKEN && STUCK.matcher(said).find() ? restart() : null;
+                yield snapshot.state() == SwarmState.BROKEN && STUCK.matcher(message).find() ? restart() : null;
             }
             case WORKER ->
                 known.forcedInVain()
@@ -102,12 +102,12 @@ public record BrokenNodeDiagnosis(Reason reason, String detail, List<String> ste
                                 ? new BrokenNodeDiagnosis(
                                         Reason.ADDRESS_CHANGED,
                                         known.moved().text(),
-                                        rejoinAsWorker(known, seen.nodeId()))
+                                        rejoinAsWorker(known, snapshot.nodeId()))
                                 : null;
             case NO_LEADER, ELECTING, HAS_LEADER ->
                 known.moved() != null
                         ? moved(known.moved(), known)
-                        : known.diskFull() ? full(known) : known.missing() > 0 ? older(known) : null;
+                        : known.diskFull() ? diskFull(known) : known.missing() > 0 ? oldCopy(known) : null;
             case INACTIVE -> known.forcedInVain() ? restart() : null;
             case LOCKED, STARTING -> null;
         };
@@ -126,7 +126,7 @@ public record BrokenNodeDiagnosis(Reason reason, String detail, List<String> ste
         return new BrokenNodeDiagnosis(Reason.ENGINE_STUCK, "", List.of(RESTART));
     }
 
-    private static BrokenNodeDiagnosis full(Known known) {
+    private static BrokenNodeDiagnosis diskFull(NodeFacts known) {
         return new BrokenNodeDiagnosis(
                 Reason.DISK_FULL,
                 "",
@@ -134,7 +134,7 @@ public record BrokenNodeDiagnosis(Reason reason, String detail, List<String> ste
                         + "/*   # then free at least 64 MB; container logs are the usual cause"));
     }
 
-    private static List<String> newCertificate(Known known) {
+    private static List<String> renewCertificateSteps(NodeFacts known) {
         String folder = known.dataFolder() + "/swarm";
         List<String> steps = new ArrayList<>();
         // An engine without a certificate does not tell its role.
@@ -165,23 +165,23 @@ public record BrokenNodeDiagnosis(Reason reason, String detail, List<String> ste
         return steps;
     }
 
-    private static List<String> newCopy(Known known) {
+    private static List<String> replaceCopySteps(NodeFacts known) {
         String folder = known.dataFolder() + "/swarm";
         if (known.others().isEmpty()) {
             return List.of(STOP, "cp -a BACKUP/swarm/. " + folder + "   # the newest that you have", START);
         }
-        String there =
+        String onManager =
                 known.leading().isEmpty() ? "on a manager where docker node ls answers" : "on " + known.leading();
         return List.of(
-                "docker node demote " + id(known) + "   # " + there
+                "docker node demote " + id(known) + "   # " + onManager
                         + "; then wait until it lists no manager status for it. After a force it may fail: go on",
                 STOP,
                 "mv " + folder + "/raft " + folder + ".raft-$(date +%s)",
                 START,
-                "docker node promote " + id(known) + "   # " + there);
+                "docker node promote " + id(known) + "   # " + onManager);
     }
 
-    private static BrokenNodeDiagnosis older(Known known) {
+    private static BrokenNodeDiagnosis oldCopy(NodeFacts known) {
         return new BrokenNodeDiagnosis(
                 Reason.COPY_OLD,
                 known.missing() + " changes are missing",
@@ -191,7 +191,7 @@ public record BrokenNodeDiagnosis(Reason reason, String detail, List<String> ste
                         "holdfast heal now   # only if they are lost for good: it gives up what is missing"));
     }
 
-    private static BrokenNodeDiagnosis moved(Moved moved, Known known) {
+    private static BrokenNodeDiagnosis moved(AddressChange moved, NodeFacts known) {
         String lost = moved.lost().getHostAddress();
         String add = "ip addr add " + lost + (moved.lost() instanceof Inet6Address ? "/64" : "/24") + " dev "
                 + moved.now().interfaceName();
@@ -207,18 +207,18 @@ public record BrokenNodeDiagnosis(Reason reason, String detail, List<String> ste
     }
 
     /** The steps to leave a working Swarm and join it again. */
-    private static List<String> rejoin(Known known) {
-        String there = "   # on " + known.leading();
+    private static List<String> rejoin(NodeFacts known) {
+        String onManager = "   # on " + known.leading();
         return List.of(
-                "docker node demote " + id(known) + there,
+                "docker node demote " + id(known) + onManager,
                 "docker swarm leave --force",
-                "docker swarm join-token manager" + there,
+                "docker swarm join-token manager" + onManager,
                 "docker swarm join --token TOKEN --advertise-addr " + address(known)
                         + " MANAGER:2377   # as printed there",
-                "docker node rm " + id(known) + there);
+                "docker node rm " + id(known) + onManager);
     }
 
-    private static List<String> rejoinAsWorker(Known known, String nodeId) {
+    private static List<String> rejoinAsWorker(NodeFacts known, String nodeId) {
         return List.of(
                 "docker node ls   # on a manager; go on only if it lists this node as Down, and the old address will not come back",
                 "docker swarm join-token worker   # on a manager",
@@ -228,11 +228,11 @@ public record BrokenNodeDiagnosis(Reason reason, String detail, List<String> ste
                 "docker node rm " + nodeId + "   # on a manager, after you have given its labels to the new node");
     }
 
-    private static String id(Known known) {
+    private static String id(NodeFacts known) {
         return known.self() == null ? "NODE" : known.self().id();
     }
 
-    private static String address(Known known) {
+    private static String address(NodeFacts known) {
         Endpoint own = known.self() == null ? null : known.self().endpoint();
         return known.moved() != null
                 ? known.moved().now().address().getHostAddress()

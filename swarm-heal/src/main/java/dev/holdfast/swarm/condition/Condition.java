@@ -9,7 +9,7 @@ interface Condition {
     /** {@return what must hold, as a sentence for display} */
     String sentence();
 
-    /** {@return null if it holds, or else the plan in place of a force} */
+    /** {@return null if it holds, otherwise the plan to follow instead of a force} */
     @Nullable
-    Plan objection(Situation now);
+    Plan objection(Situation situation);
 }

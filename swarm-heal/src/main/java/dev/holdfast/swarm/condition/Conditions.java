@@ -57,33 +57,33 @@ public final class Conditions {
     public record Checked(String sentence, @Nullable Plan objection) {}
 
     /** {@return the plan for this moment} Pure: the same situation gives the same plan. */
-    public static Plan decide(Situation now) {
-        return objections(now, _ -> true)
+    public static Plan decide(Situation situation) {
+        return objections(situation, _ -> true)
                 .findFirst()
-                .orElseGet(() -> force(now, now.config().mode() == HealMode.OBSERVE, evidence(now)));
+                .orElseGet(() -> force(situation, situation.config().mode() == HealMode.OBSERVE, evidence(situation)));
     }
 
     /**
      * {@return the plan for an operator's order to heal} The order overrides delays and precautions, but not conditions
      * that prevent damage. If broken managers still answer, the operator must stop Docker on them.
      */
-    public static Plan order(Situation now) {
-        String overruled = overruled(now).stream().map(Plan::reasonLabel).collect(Collectors.joining(", "));
-        String why = "an operator's order; " + evidence(now) + (overruled.isEmpty() ? "" : "; overruled: " + overruled);
-        return objections(now, condition -> !(condition instanceof OverridableCondition))
+    public static Plan order(Situation situation) {
+        String overruled = overruled(situation).stream().map(Plan::reasonLabel).collect(Collectors.joining(", "));
+        String why = "an operator's order; " + evidence(situation) + (overruled.isEmpty() ? "" : "; overruled: " + overruled);
+        return objections(situation, condition -> !(condition instanceof OverridableCondition))
                 .findFirst()
-                .orElseGet(() -> force(now, false, why));
+                .orElseGet(() -> force(situation, false, why));
     }
 
-    private static Stream<Plan> objections(Situation now, Predicate<Condition> asked) {
-        return ALL.stream().filter(asked).flatMap(condition -> Stream.ofNullable(condition.objection(now)));
+    private static Stream<Plan> objections(Situation situation, Predicate<Condition> asked) {
+        return ALL.stream().filter(asked).flatMap(condition -> Stream.ofNullable(condition.objection(situation)));
     }
 
     /** {@return what an order would override now; empty if a force is due anyway} */
-    public static List<Plan> overruled(Situation now) {
+    public static List<Plan> overruled(Situation situation) {
         List<Plan> overruled = new ArrayList<>(
-                objections(now, OverridableCondition.class::isInstance).toList());
-        switch (now.config().mode()) {
+                objections(situation, OverridableCondition.class::isInstance).toList());
+        switch (situation.config().mode()) {
             case OBSERVE -> overruled.add(new Plan.Refuse(Reason.POLICY_OBSERVE, ""));
             case QUORUM -> overruled.add(new Plan.Refuse(Reason.POLICY_QUORUM, ""));
             case GUARDED, EAGER -> {}
@@ -92,14 +92,14 @@ public final class Conditions {
     }
 
     /** {@return every condition with its result, in order} */
-    public static List<Checked> all(Situation now) {
+    public static List<Checked> all(Situation situation) {
         return ALL.stream()
-                .map(condition -> new Checked(condition.sentence(), condition.objection(now)))
+                .map(condition -> new Checked(condition.sentence(), condition.objection(situation)))
                 .toList();
     }
 
-    private static Plan force(Situation now, boolean dryRun, String evidence) {
-        if (!(now.advertise() instanceof AdvertiseAddress.Usable(var address))) {
+    private static Plan force(Situation situation, boolean dryRun, String evidence) {
+        if (!(situation.advertise() instanceof AdvertiseAddress.Usable(var address))) {
             throw new IllegalStateException("no condition asks for the address");
         }
         String host = address.getHostAddress();
@@ -107,16 +107,16 @@ public final class Conditions {
     }
 
     /** Describes the evidence for a force. */
-    private static String evidence(Situation now) {
+    private static String evidence(Situation situation) {
         List<String> parts = new ArrayList<>();
-        parts.add(NoQuorumAlive.numbers(now));
-        Situation.Evidence asked = now.evidence();
-        if (now.config().mode() == HealMode.EAGER) {
+        parts.add(NoQuorumAlive.describeCounts(situation));
+        Situation.Evidence asked = situation.evidence();
+        if (situation.config().mode() == HealMode.EAGER) {
             parts.add("no witness asked (policy eager)");
         } else if (asked != null) {
             asked.witnesses().stream().map(WitnessProbe.Answer::detail).forEach(parts::add);
         }
-        parts.add(now.outage().text());
+        parts.add(situation.outage().text());
         return String.join("; ", parts);
     }
 }

@@ -4,7 +4,7 @@ import dev.holdfast.swarm.plan.Plan;
 import dev.holdfast.swarm.plan.Reason;
 import org.jspecify.annotations.Nullable;
 
-/** Forcing an old backup would lose later changes that another manager may still have. */
+/** A force from an old backup would lose later changes that another manager may still have. */
 final class CopyIsCurrent implements OverridableCondition {
 
     @Override
@@ -13,8 +13,8 @@ final class CopyIsCurrent implements OverridableCondition {
     }
 
     @Override
-    public @Nullable Plan objection(Situation now) {
-        BrokenNodeDiagnosis diagnosis = now.diagnosis();
+    public @Nullable Plan objection(Situation situation) {
+        BrokenNodeDiagnosis diagnosis = situation.diagnosis();
         return diagnosis != null && diagnosis.reason() == Reason.COPY_OLD
                 ? new Plan.Refuse(diagnosis.reason(), diagnosis.detail())
                 : null;

@@ -17,15 +17,15 @@ final class HoldElapsed implements OverridableCondition {
     }
 
     @Override
-    public @Nullable Plan objection(Situation now) {
-        SwarmSnapshot seen = now.snapshot();
-        if (seen == null) {
+    public @Nullable Plan objection(Situation situation) {
+        SwarmSnapshot snapshot = situation.snapshot();
+        if (snapshot == null) {
             return null;
         }
-        Long master = now.masterSinceNanos();
-        long since = master != null && master - now.stateSinceNanos() > 0 ? master : now.stateSinceNanos();
-        long hold = now.config().hold().toNanos();
-        long held = Math.max(0, seen.observedNanos() - since);
+        Long master = situation.masterSinceNanos();
+        long since = master != null && master - situation.stateSinceNanos() > 0 ? master : situation.stateSinceNanos();
+        long hold = situation.config().hold().toNanos();
+        long held = Math.max(0, snapshot.observedNanos() - since);
         String detail = "for %d of %d s".formatted(held / 1_000_000_000L, hold / 1_000_000_000L);
         return held < hold ? new Plan.Wait(Reason.HOLD, detail, since + hold) : null;
     }

@@ -4,7 +4,7 @@ import dev.holdfast.swarm.plan.Plan;
 import dev.holdfast.swarm.plan.Reason;
 import org.jspecify.annotations.Nullable;
 
-/** Only a host that holds a virtual address heals, or one that such a host has asked to. */
+/** Only a MASTER heals, or a host that a MASTER has asked to heal. */
 final class HostIsMaster implements OverridableCondition {
 
     @Override
@@ -13,7 +13,7 @@ final class HostIsMaster implements OverridableCondition {
     }
 
     @Override
-    public @Nullable Plan objection(Situation now) {
-        return now.masterSinceNanos() != null ? null : new Plan.Nothing(Reason.NOT_MASTER, "");
+    public @Nullable Plan objection(Situation situation) {
+        return situation.masterSinceNanos() != null ? null : new Plan.Nothing(Reason.NOT_MASTER, "");
     }
 }

@@ -6,7 +6,7 @@ import dev.holdfast.swarm.plan.Plan;
 import dev.holdfast.swarm.plan.Reason;
 import org.jspecify.annotations.Nullable;
 
-/** The engine itself says that there is no leader; every other answer, also none, forbids a force. */
+/** The engine itself must report that there is no leader. Any other answer, or no answer, forbids a force. */
 final class LeaderLost implements Condition {
 
     @Override
@@ -15,31 +15,31 @@ final class LeaderLost implements Condition {
     }
 
     @Override
-    public @Nullable Plan objection(Situation now) {
-        SwarmSnapshot seen = now.snapshot();
-        if (seen == null) {
-            return new Plan.Wait(Reason.FIRST_LOOK, "", now.nowNanos());
+    public @Nullable Plan objection(Situation situation) {
+        SwarmSnapshot snapshot = situation.snapshot();
+        if (snapshot == null) {
+            return new Plan.Wait(Reason.FIRST_LOOK, "", situation.nowNanos());
         }
-        return switch (seen.state()) {
+        return switch (snapshot.state()) {
             case NO_LEADER ->
-                now.isStale(seen.observedNanos())
+                situation.isStale(snapshot.observedNanos())
                         ? new Plan.Refuse(Reason.STALE_EVIDENCE, "the engine was last seen too long ago")
                         : null;
-            case HAS_LEADER -> new Plan.Nothing(Reason.HAS_LEADER, seen.detail());
+            case HAS_LEADER -> new Plan.Nothing(Reason.HAS_LEADER, snapshot.detail());
             case DOCKER_DOWN ->
-                seen.fault() == ConnectionFault.PERMISSION_DENIED
-                        ? refuse(Reason.SOCKET_NOT_PERMITTED, seen)
-                        : refuse(Reason.ENGINE_DOWN, seen);
-            case INACTIVE -> refuse(Reason.NOT_IN_SWARM, seen);
-            case LOCKED -> refuse(Reason.SWARM_LOCKED, seen);
-            case WORKER -> refuse(Reason.NOT_A_MANAGER, seen);
-            case STARTING -> refuse(Reason.MANAGER_STARTING, seen);
-            case ELECTING -> refuse(Reason.ELECTION_RUNNING, seen);
-            case BROKEN -> refuse(Reason.NODE_BROKEN, seen);
+                snapshot.fault() == ConnectionFault.PERMISSION_DENIED
+                        ? refuse(Reason.SOCKET_NOT_PERMITTED, snapshot)
+                        : refuse(Reason.ENGINE_DOWN, snapshot);
+            case INACTIVE -> refuse(Reason.NOT_IN_SWARM, snapshot);
+            case LOCKED -> refuse(Reason.SWARM_LOCKED, snapshot);
+            case WORKER -> refuse(Reason.NOT_A_MANAGER, snapshot);
+            case STARTING -> refuse(Reason.MANAGER_STARTING, snapshot);
+            case ELECTING -> refuse(Reason.ELECTION_RUNNING, snapshot);
+            case BROKEN -> refuse(Reason.NODE_BROKEN, snapshot);
         };
     }
 
-    private static Plan refuse(Reason reason, SwarmSnapshot seen) {
-        return new Plan.Refuse(reason, seen.detail());
+    private static Plan refuse(Reason reason, SwarmSnapshot snapshot) {
+        return new Plan.Refuse(reason, snapshot.detail());
     }
 }

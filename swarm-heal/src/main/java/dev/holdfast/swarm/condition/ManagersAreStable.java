@@ -18,39 +18,39 @@ final class ManagersAreStable implements OverridableCondition {
     }
 
     @Override
-    public @Nullable Plan objection(Situation now) {
-        Situation.Evidence evidence = now.evidence();
+    public @Nullable Plan objection(Situation situation) {
+        Situation.Evidence evidence = situation.evidence();
         if (evidence == null) {
             return null;
         }
         Map<Boolean, List<Sighting>> answering = evidence.sightings().values().stream()
                 .filter(Sighting::everAnswered)
                 .collect(Collectors.partitioningBy(
-                        one -> one.within(now.nowNanos(), now.config().hold().toNanos())));
-        List<Sighting> here = answering.getOrDefault(true, List.of());
-        // One that comes back may belong to the cluster again by a force elsewhere. Then this node rejoins by itself,
-        // and a force would make a second cluster. One that has answered all the time has no leader either.
-        Plan back = graceAfter(here, Sighting::backNanos, Reason.RETURN_GRACE, now);
-        // One has stopped answering while another still answers. That one may have been forced: the old managers then
-        // close their ports for most of a minute and rejoin, and so will this node.
-        return back != null || here.isEmpty()
-                ? back
+                        sighting -> sighting.within(situation.nowNanos(), situation.config().hold().toNanos())));
+        List<Sighting> stillAnswering = answering.getOrDefault(true, List.of());
+        // A manager that returns may be back in the cluster after a force elsewhere. Then this node rejoins by itself, and a force would make a
+        // second cluster. A manager that has answered all the time has no leader either.
+        Plan returnGrace = graceAfter(stillAnswering, Sighting::backNanos, Reason.RETURN_GRACE, situation);
+        // One manager went silent while another still answers. A force may have happened elsewhere: the old managers then close their ports for
+        // most of a minute and rejoin, and so will this node.
+        return returnGrace != null || stillAnswering.isEmpty()
+                ? returnGrace
                 : graceAfter(
-                        answering.getOrDefault(false, List.of()), Sighting::lastAnsweredNanos, Reason.GONE_GRACE, now);
+                        answering.getOrDefault(false, List.of()), Sighting::lastAnsweredNanos, Reason.GONE_GRACE, situation);
     }
 
     /** Waits for {@code boot-grace} after the latest of those events. */
     private static @Nullable Plan graceAfter(
-            List<Sighting> sightings, Function<Sighting, @Nullable Long> event, Reason reason, Situation now) {
+            List<Sighting> sightings, Function<Sighting, @Nullable Long> event, Reason reason, Situation situation) {
         Plan.Wait longest = null;
-        for (Sighting one : sightings) {
-            Long at = event.apply(one);
+        for (Sighting sighting : sightings) {
+            Long at = event.apply(sighting);
             Plan.Wait wait = at == null
                     ? null
                     : OthersHadTimeToBoot.graceUntil(
-                            at + now.config().bootGrace().toNanos(), reason, now);
+                            at + situation.config().bootGrace().toNanos(), reason, situation);
             if (wait != null && (longest == null || wait.untilNanos() - longest.untilNanos() > 0)) {
-                String source = one.reporter().isEmpty() ? "" : ", as " + one.reporter() + " says";
+                String source = sighting.reporter().isEmpty() ? "" : ", as " + sighting.reporter() + " says";
                 longest = new Plan.Wait(reason, wait.detail() + source, wait.untilNanos());
             }
         }

@@ -13,9 +13,9 @@ final class ManagersAsked implements Condition {
     }
 
     @Override
-    public @Nullable Plan objection(Situation now) {
-        Situation.Evidence evidence = now.evidence();
-        return evidence == null || now.isStale(evidence.gatheredNanos())
+    public @Nullable Plan objection(Situation situation) {
+        Situation.Evidence evidence = situation.evidence();
+        return evidence == null || situation.isStale(evidence.gatheredNanos())
                 ? new Plan.Refuse(Reason.STALE_EVIDENCE, "the other managers were not asked recently")
                 : null;
     }

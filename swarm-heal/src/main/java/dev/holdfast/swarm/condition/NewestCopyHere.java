@@ -13,9 +13,9 @@ final class NewestCopyHere implements OverridableCondition {
     }
 
     @Override
-    public @Nullable Plan objection(Situation now) {
-        Situation.PeerEvidence peers = now.peers();
-        Situation.PeerEvidence.Better better = peers.better();
+    public @Nullable Plan objection(Situation situation) {
+        Situation.PeerEvidence peers = situation.peers();
+        Situation.PeerEvidence.BetterCandidate better = peers.better();
         if (better != null) {
             return better.agreedNanos() == null
                     ? new Plan.Refuse(Reason.BETTER_CANDIDATE, better.agent() + ": " + better.answer())

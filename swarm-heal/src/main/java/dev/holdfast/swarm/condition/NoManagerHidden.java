@@ -18,17 +18,17 @@ final class NoManagerHidden implements OverridableCondition {
     }
 
     @Override
-    public @Nullable Plan objection(Situation now) {
-        Situation.Evidence evidence = now.evidence();
+    public @Nullable Plan objection(Situation situation) {
+        Situation.Evidence evidence = situation.evidence();
         if (evidence == null || evidence.hidden().isEmpty()) {
             return null;
         }
-        for (List<Manager> view : now.membership().views()) {
+        for (List<Manager> view : situation.membership().views()) {
             List<Manager> hidden = view.stream()
                     .filter(manager -> evidence.hidden().contains(manager.endpoint()))
                     .toList();
             long perhapsAlive = view.stream()
-                    .filter(manager -> hidden.contains(manager) || now.answer(manager) != Situation.Answer.SILENT)
+                    .filter(manager -> hidden.contains(manager) || situation.answer(manager) != Situation.Answer.SILENT)
                     .count();
             if (!hidden.isEmpty() && perhapsAlive + 1 >= NoQuorumAlive.quorum(view)) {
                 return new Plan.Refuse(Reason.MANAGER_HIDDEN, Manager.names(hidden));

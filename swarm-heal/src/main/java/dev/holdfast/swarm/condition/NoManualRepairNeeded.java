@@ -14,12 +14,12 @@ final class NoManualRepairNeeded implements Condition {
     }
 
     @Override
-    public @Nullable Plan objection(Situation now) {
-        BrokenNodeDiagnosis diagnosis = now.diagnosis();
+    public @Nullable Plan objection(Situation situation) {
+        BrokenNodeDiagnosis diagnosis = situation.diagnosis();
         return diagnosis == null
                         || diagnosis.reason() == Reason.COPY_OLD
-                        || now.snapshot() == null
-                        || now.snapshot().state() == SwarmState.HAS_LEADER
+                        || situation.snapshot() == null
+                        || situation.snapshot().state() == SwarmState.HAS_LEADER
                 ? null
                 : new Plan.Refuse(diagnosis.reason(), diagnosis.detail());
     }

@@ -25,16 +25,16 @@ import org.jspecify.annotations.Nullable;
  * nothing is forced and the refusal says why. Services keep running without a leader.
  *
  * <p><b>Who counts as alive.</b> Every manager that accepted a TCP connection within the last {@code hold}, so one lost
- * packet does not matter. A manager that is up but has no leader listens too, and counts. A refused connection is no
- * answer: the host is there, its engine is not, and it takes part in no vote.
+ * packet does not matter. A manager that is up but has no leader listens too, and counts. A refused connection does not count: the host is up, but
+ * its engine is down and cannot vote.
  *
  * <p><b>Which N.</b> The last leader's list and the engine's own can disagree (a manager was removed while this node
  * was not told). N from the longer list makes Q larger and the condition easier to meet, so it must hold for each list
  * separately. It fails if a manager's address is unknown, because that manager could be alive.
  *
  * <p><b>What it cannot see.</b> Managers on the far side of a partition appear dead. If they are a quorum there, only a
- * witness can tell; that is why {@code guarded} asks witnesses, and why a witness must be on the majority's side. When
- * the others are dead and not cut off, the same view is right: N = 2, Q = 2, A = 0 is the two-node swarm that lost its
+ * witness can tell; that is why {@code guarded} asks witnesses, and why a witness must be on the majority's side. If the others are really dead, the
+ * same view is correct: N = 2, Q = 2, A = 0 is the two-node swarm that lost its
  * leader's host.
  */
 final class NoQuorumAlive implements Condition {
@@ -45,57 +45,57 @@ final class NoQuorumAlive implements Condition {
     }
 
     @Override
-    public @Nullable Plan objection(Situation now) {
-        if (now.evidence() == null) {
+    public @Nullable Plan objection(Situation situation) {
+        if (situation.evidence() == null) {
             return null;
         }
-        List<Manager> others = now.membership().others();
+        List<Manager> others = situation.membership().others();
         if (others.isEmpty()) {
             return new Plan.Refuse(Reason.MANAGERS_UNKNOWN, "");
         }
         List<Manager> unasked = others.stream()
-                .filter(manager -> now.answer(manager) == Situation.Answer.NOT_ASKED)
+                .filter(manager -> situation.answer(manager) == Situation.Answer.NOT_ASKED)
                 .toList();
         if (!unasked.isEmpty()) {
             return new Plan.Refuse(Reason.MANAGER_NOT_PROBED, Manager.names(unasked));
         }
-        for (List<Manager> view : now.membership().views()) {
+        for (List<Manager> view : situation.membership().views()) {
             int quorum = quorum(view);
-            int alive = alive(view, now).size();
+            int alive = alive(view, situation).size();
             if (alive + 1 >= quorum) {
                 return new Plan.Refuse(
-                        alive >= quorum ? Reason.QUORUM_WITHOUT_US : Reason.QUORUM_STILL_POSSIBLE, numbers(view, now));
+                        alive >= quorum ? Reason.QUORUM_WITHOUT_US : Reason.QUORUM_STILL_POSSIBLE, describeCounts(view, situation));
             }
         }
         return null;
     }
 
-    /** {@return how many managers answer as text, for each list of them} */
-    static String numbers(Situation now) {
-        return now.membership().views().stream()
-                .map(view -> numbers(view, now))
+    /** {@return a text that says how many managers answer, for each list of managers} */
+    static String describeCounts(Situation situation) {
+        return situation.membership().views().stream()
+                .map(view -> describeCounts(view, situation))
                 .distinct()
                 .collect(Collectors.joining("; "));
     }
 
-    private static String numbers(List<Manager> view, Situation now) {
-        List<Manager> alive = alive(view, now);
-        String names = alive.stream().map(now::name).collect(Collectors.joining(", "));
+    private static String describeCounts(List<Manager> view, Situation situation) {
+        List<Manager> alive = alive(view, situation);
+        String names = alive.stream().map(situation::name).collect(Collectors.joining(", "));
         return "%d of %d other managers answer%s, quorum is %d of %d"
                 .formatted(
                         alive.size(), view.size(), alive.isEmpty() ? "" : ": " + names, quorum(view), view.size() + 1);
     }
 
-    /** {@return the quorum of these and this node} */
+    /** {@return the quorum for these managers plus this node} */
     static int quorum(List<Manager> others) {
         return (others.size() + 1) / 2 + 1;
     }
 
     /** A manager that was not probed counts as alive. Entries with the same address count once. */
-    private static List<Manager> alive(List<Manager> view, Situation now) {
+    private static List<Manager> alive(List<Manager> view, Situation situation) {
         Set<Object> addresses = new HashSet<>();
         return view.stream()
-                .filter(manager -> now.answer(manager) != Situation.Answer.SILENT)
+                .filter(manager -> situation.answer(manager) != Situation.Answer.SILENT)
                 .filter(manager -> addresses.add(manager.endpoint() == null ? manager.id() : manager.endpoint()))
                 .toList();
     }

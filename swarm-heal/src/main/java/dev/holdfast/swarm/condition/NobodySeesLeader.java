@@ -16,8 +16,8 @@ final class NobodySeesLeader implements Condition {
     }
 
     @Override
-    public @Nullable Plan objection(Situation now) {
-        String leaders = now.peers().reports().stream()
+    public @Nullable Plan objection(Situation situation) {
+        String leaders = situation.peers().reports().stream()
                 .filter(other -> other.state() == SwarmState.HAS_LEADER)
                 .map(AgentReport::agent)
                 .distinct()

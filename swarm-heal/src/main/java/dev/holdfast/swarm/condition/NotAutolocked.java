@@ -14,8 +14,8 @@ final class NotAutolocked implements Condition {
     }
 
     @Override
-    public @Nullable Plan objection(Situation now) {
-        ClusterFacts cluster = now.cluster();
+    public @Nullable Plan objection(Situation situation) {
+        ClusterFacts cluster = situation.cluster();
         return cluster != null && cluster.autolock() ? new Plan.Refuse(Reason.AUTOLOCK, "") : null;
     }
 }

@@ -21,21 +21,21 @@ final class OnlyOneMasterHeals implements OverridableCondition {
     }
 
     @Override
-    public @Nullable Plan objection(Situation now) {
-        SwarmSnapshot seen = now.snapshot();
-        if (seen == null || now.evidence() == null) {
+    public @Nullable Plan objection(Situation situation) {
+        SwarmSnapshot snapshot = situation.snapshot();
+        if (snapshot == null || situation.evidence() == null) {
             return null;
         }
-        for (AgentReport other : now.peers().reports()) {
+        for (AgentReport other : situation.peers().reports()) {
             if (other.mayHeal()
                     && other.runsWithoutLeader()
-                    && goesFirst(other, now.peers().own(), seen.nodeId())) {
+                    && goesFirst(other, situation.peers().own(), snapshot.nodeId())) {
                 return new Plan.Refuse(Reason.OTHER_MASTER, other.agent());
             }
         }
-        for (Manager manager : now.membership().others()) {
-            if (now.answers(manager) && !now.peers().nodes().contains(manager.id())) {
-                return new Plan.Refuse(Reason.AGENT_NOT_ASKED, now.name(manager));
+        for (Manager manager : situation.membership().others()) {
+            if (situation.answers(manager) && !situation.peers().nodes().contains(manager.id())) {
+                return new Plan.Refuse(Reason.AGENT_NOT_ASKED, situation.name(manager));
             }
         }
         return null;

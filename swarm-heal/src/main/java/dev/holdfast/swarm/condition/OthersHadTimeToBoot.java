@@ -13,13 +13,13 @@ final class OthersHadTimeToBoot implements OverridableCondition {
     }
 
     @Override
-    public @Nullable Plan objection(Situation now) {
-        Long until = now.graceUntilNanos();
-        return until == null ? null : graceUntil(until, Reason.BOOT_GRACE, now);
+    public @Nullable Plan objection(Situation situation) {
+        Long until = situation.graceUntilNanos();
+        return until == null ? null : graceUntil(until, Reason.BOOT_GRACE, situation);
     }
 
-    static Plan.@Nullable Wait graceUntil(long until, Reason reason, Situation now) {
-        long left = until - now.nowNanos();
+    static Plan.@Nullable Wait graceUntil(long until, Reason reason, Situation situation) {
+        long left = until - situation.nowNanos();
         return left > 0
                 ? new Plan.Wait(reason, "%d s left".formatted((left + 999_999_999L) / 1_000_000_000L), until)
                 : null;

@@ -24,10 +24,10 @@ import org.jspecify.annotations.Nullable;
  * The input of the conditions. All times are on the same monotonic clock.
  *
  * @param enabled whether the Swarm is watched at all
- * @param masterSinceNanos null if this host is not MASTER
+ * @param masterSinceNanos null if this host is neither MASTER nor was asked to heal by one
  * @param snapshot the latest; null before the first
  * @param diagnosis a known problem of this node, or null
- * @param stateSinceNanos since when every snapshot had its state, without a break
+ * @param stateSinceNanos since when every snapshot has had this state, without a gap
  * @param graceUntilNanos until when the others may still be booting; null without a recent start
  * @param membership who the managers are
  * @param cluster what the last leader said of the Swarm; null if there never was one
@@ -56,10 +56,10 @@ public record Situation(
 
     /** Whether another manager is alive, as far as can be seen from here. */
     public enum Answer implements LabelledEnum {
-        /** Its raft port took a connection within {@code hold}. */
+        /** Its raft port accepted a connection within {@code hold}. */
         ANSWERS,
         SILENT,
-        /** Its address is not known. */
+        /** Its address is unknown, or there is no probe result. */
         NOT_ASKED
     }
 
@@ -108,7 +108,7 @@ public record Situation(
      */
     public record PeerEvidence(
             int configured,
-            @Nullable Better better,
+            @Nullable BetterCandidate better,
             String promisedTo,
             StateVersion own,
             List<AgentReport> reports,
@@ -121,9 +121,9 @@ public record Situation(
          * An agent with a newer copy.
          *
          * @param answer what it says when it is asked to heal, or why it can't be asked; may be empty
-         * @param agreedNanos when it agreed to, on the healer's clock; null if it did not
+         * @param agreedNanos when it agreed to heal, on the healer's clock; null if it did not
          */
-        public record Better(
+        public record BetterCandidate(
                 String agent, String answer, @Nullable Long agreedNanos) {}
 
         public PeerEvidence {
@@ -151,8 +151,7 @@ public record Situation(
          *
          * @param everAnswered whether it answered at all since this node began to ask
          * @param lastAnsweredNanos meaningless unless {@code everAnswered}
-         * @param backNanos since when it answers again, if it was silent before for longer than a lost packet explains;
-         *     else null
+         * @param backNanos when it answered again after a silence too long for a lost packet; otherwise null
          * @param reporter the agent that reported the last answer; empty if this host has reached it
          */
         public record Sighting(

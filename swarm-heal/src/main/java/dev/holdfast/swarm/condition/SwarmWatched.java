@@ -4,7 +4,7 @@ import dev.holdfast.swarm.plan.Plan;
 import dev.holdfast.swarm.plan.Reason;
 import org.jspecify.annotations.Nullable;
 
-/** {@code swarm.enabled}. */
+/** Requires {@code swarm.enabled}. */
 final class SwarmWatched implements Condition {
 
     @Override
@@ -13,7 +13,7 @@ final class SwarmWatched implements Condition {
     }
 
     @Override
-    public @Nullable Plan objection(Situation now) {
-        return now.enabled() ? null : new Plan.Nothing(Reason.DISABLED, "");
+    public @Nullable Plan objection(Situation situation) {
+        return situation.enabled() ? null : new Plan.Nothing(Reason.DISABLED, "");
     }
 }

@@ -16,12 +16,12 @@ final class WitnessesAnswer implements OverridableCondition {
     }
 
     @Override
-    public @Nullable Plan objection(Situation now) {
-        Situation.Evidence evidence = now.evidence();
-        if (evidence == null || now.config().mode() == HealMode.EAGER) {
+    public @Nullable Plan objection(Situation situation) {
+        Situation.Evidence evidence = situation.evidence();
+        if (evidence == null || situation.config().mode() == HealMode.EAGER) {
             return null;
         }
-        for (Witness witness : now.config().effectiveWitnesses()) {
+        for (Witness witness : situation.config().effectiveWitnesses()) {
             WitnessProbe.Answer answer = evidence.witnesses().stream()
                     .filter(a -> a.witness().equals(witness))
                     .findFirst()

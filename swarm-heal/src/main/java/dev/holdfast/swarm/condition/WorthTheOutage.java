@@ -8,8 +8,8 @@ import dev.holdfast.swarm.plan.Reason;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A force stops every service container of this host for half a minute. So wait up to {@code patience} while every
- * service still runs, or a host that left on purpose may return. If no service runs, a force interrupts nothing.
+ * A force stops every service container of this host for half a minute. So wait up to {@code patience} if no stopped service needs a leader, or if a
+ * host that left on purpose may return. If no service runs, a force interrupts nothing.
  */
 final class WorthTheOutage implements OverridableCondition {
 
@@ -19,25 +19,25 @@ final class WorthTheOutage implements OverridableCondition {
     }
 
     @Override
-    public @Nullable Plan objection(Situation now) {
-        Outage outage = now.outage();
-        long until = outage.sinceNanos() + now.config().patience().toNanos();
+    public @Nullable Plan objection(Situation situation) {
+        Outage outage = situation.outage();
+        long until = outage.sinceNanos() + situation.config().patience().toNanos();
         boolean comesBack = !outage.expectedBack().isEmpty();
         boolean nothingRuns = outage.running() == 0 && outage.here() == 0;
-        if (!now.hasNoLeader()
-                || now.config().mode() == HealMode.EAGER
-                || until - now.nowNanos() <= 0
+        if (!situation.hasNoLeader()
+                || situation.config().mode() == HealMode.EAGER
+                || until - situation.nowNanos() <= 0
                 || ((nothingRuns || outage.needsLeader()) && !comesBack)) {
             return null;
         }
         return comesBack
                 ? new Plan.Wait(Reason.EXPECTED_BACK, String.join(", ", outage.expectedBack()), until)
-                : new Plan.Wait(Reason.SERVICES_RUN, outage.text() + silent(now), until);
+                : new Plan.Wait(Reason.SERVICES_RUN, outage.text() + describeSilentManagers(situation), until);
     }
 
-    private static String silent(Situation now) {
-        String names = Manager.names(now.membership().others().stream()
-                .filter(manager -> !now.answers(manager))
+    private static String describeSilentManagers(Situation situation) {
+        String names = Manager.names(situation.membership().others().stream()
+                .filter(manager -> !situation.answers(manager))
                 .toList());
         return names.isEmpty() ? "" : "; waiting for " + names;
     }

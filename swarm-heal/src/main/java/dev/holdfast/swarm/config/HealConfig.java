@@ -53,7 +53,7 @@ public record HealConfig(
                 List.of());
     }
 
-    /** {@return the same with another policy} */
+    /** {@return a copy with another policy} */
     HealConfig withMode(HealMode changed) {
         return new HealConfig(
                 changed,

@@ -10,7 +10,7 @@ import dev.holdfast.swarm.plan.LabelledEnum;
 public enum HealMode implements LabelledEnum {
     /** Never acts; reports what {@link #GUARDED} would have done. */
     OBSERVE,
-    /** Every witness must answer, so that it is not this host which is cut off. The default. */
+    /** Every witness must answer, which shows that this host is not cut off. The default. */
     GUARDED,
     /** As guarded, and a majority of all configured agents must have promised not to force. Needs a channel between them. */
     QUORUM,

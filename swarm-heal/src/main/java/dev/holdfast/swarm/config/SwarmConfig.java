@@ -9,10 +9,10 @@ import org.jspecify.annotations.Nullable;
 /**
  * {@code swarm}, and what healing must know of the rest of the configuration.
  *
- * @param enabled false: the engine is never asked, nothing is ever done
+ * @param enabled false: the agent never calls the engine
  * @param dockerHost {@code unix:///path} or {@code tcp://host:port}
  * @param advertiseAddress null: the address the Swarm knows this node by
- * @param vips every address that any agent may move: never to be advertised
+ * @param vips the virtual addresses of all agents; a force never advertises one
  */
 public record SwarmConfig(
         boolean enabled,
@@ -27,7 +27,7 @@ public record SwarmConfig(
         vips = Set.copyOf(vips);
     }
 
-    /** {@return the same with another policy} */
+    /** {@return a copy with another policy} */
     public SwarmConfig withMode(HealMode changed) {
         return new SwarmConfig(enabled, dockerHost, advertiseAddress, heal.withMode(changed), vips);
     }

@@ -15,7 +15,7 @@ public sealed interface Witness {
     /** What {@link #parse} accepts, for error messages. */
     String ACCEPTED = "\"gateway\", an IP address, or \"tcp:HOST:PORT\"";
 
-    /** The default gateway of this host, whichever it is when asked. */
+    /** The default gateway of this host at the time of the probe. */
     record Gateway() implements Witness {
         @Override
         public String toString() {

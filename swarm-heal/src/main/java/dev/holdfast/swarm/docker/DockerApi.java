@@ -42,10 +42,10 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * One engine's HTTP API over docker-java's transport: a request goes out, and JSON or a named failure comes back. Paths
+ * One engine's HTTP API over docker-java's transport: sends a request and returns the JSON or a typed failure. Paths
  * carry no API version, so that the engine uses its own: new engines refuse old fixed versions.
  *
- * <p>Neither a request's body nor the body of a good answer is ever logged or made part of a failure: both may hold a token.
+ * <p>Never logs the body of a request or of a successful answer, and never puts it into a failure: both may hold a token.
  */
 final class DockerApi implements AutoCloseable {
 
@@ -81,7 +81,7 @@ final class DockerApi implements AutoCloseable {
         this.readTimeout = readTimeout;
     }
 
-    /** Made for the first request, so that missing certificates fail that request and not the agent's start. */
+    /** Created at the first request, so that missing certificates fail that request and not the agent's start. */
     private synchronized DockerHttpClient client() throws IOException {
         if (closed) {
             throw new IOException("the connection is closed");
@@ -124,8 +124,8 @@ final class DockerApi implements AutoCloseable {
         return request("POST", path, body).then(answer -> read(answer, reader));
     }
 
-    /** Sends JSON; {@return the answer as it is} */
-    ApiReply<String> text(String path, JsonNode body) {
+    /** Sends JSON; {@return the raw answer} */
+    ApiReply<String> postForText(String path, JsonNode body) {
         return request("POST", path, body)
                 .then(answer -> new ApiReply.Ok<>(new String(answer, StandardCharsets.UTF_8)));
     }
@@ -143,7 +143,7 @@ final class DockerApi implements AutoCloseable {
      * Reads the spec of a node or a service, changes it, and sends it back with its version: if somebody else has just
      * changed it, this change fails.
      *
-     * @param options of the request, each with its {@code &}
+     * @param options more query parameters, each starting with {@code &}
      */
     ApiReply<String> update(String path, String options, Consumer<ObjectNode> change) {
         return get(path, item -> item).then(item -> {
@@ -231,8 +231,7 @@ final class DockerApi implements AutoCloseable {
     }
 
     private ApiReply<byte[]> exchange(String method, String path, @Nullable JsonNode body) {
-        // A kept connection would be dead after a restart of the engine, and a call that changes something is not
-        // repeated.
+        // Do not reuse connections: an engine restart breaks them, and a request that changes something is not retried.
         var request =
                 DockerHttpClient.Request.builder().method(method).path(path).putHeader("Connection", "close");
         if (body != null) {

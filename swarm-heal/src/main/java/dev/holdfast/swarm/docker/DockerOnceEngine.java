@@ -29,8 +29,8 @@ import org.jspecify.annotations.Nullable;
 /** Asks the engine's HTTP API. Managers forward requests about nodes, services and tasks to the leader. */
 public final class DockerOnceEngine implements OnceEngine {
 
-    /** Shorter than an election: the next question may find the new leader. */
-    private static final Duration PATIENCE = Duration.ofSeconds(2);
+    /** Shorter than an election: the next request may find the new leader. */
+    private static final Duration TIMEOUT = Duration.ofSeconds(2);
 
     private static final Set<String> UNWANTED = Set.of("shutdown", "remove");
 
@@ -38,15 +38,15 @@ public final class DockerOnceEngine implements OnceEngine {
     private static final Set<String> ENDED = Set.of("complete", "shutdown", "failed", "remove");
 
     /** How long Swarm waits for a task to stop before it starts the replacement anyway, in milliseconds. */
-    private static final long PATIENCE_FOR_OLD = 60_000;
+    private static final long OLD_TASK_TIMEOUT_MILLIS = 60_000;
 
-    private static final long DELAY_NANOS = 5_000_000_000L;
+    private static final long DEFAULT_RESTART_DELAY_NANOS = 5_000_000_000L;
     private static final int NO_SUCH_NODE = 404;
-    private static final long HEARTBEAT_NANOS = 5_000_000_000L;
+    private static final long DEFAULT_HEARTBEAT_NANOS = 5_000_000_000L;
 
     private final DockerApi api;
-    /** Its own connections, because questions to a silent leader may hold all the others. */
-    private final DockerApi local;
+    /** Has its own connections, because requests to a silent leader may block all the others. */
+    private final DockerApi containerApi;
 
     private final Supplier<String> ownNodeId;
     private final RaftHeartbeats heartbeats;
@@ -55,13 +55,13 @@ public final class DockerOnceEngine implements OnceEngine {
     public DockerOnceEngine(URI dockerHost, Supplier<String> ownNodeId, RaftHeartbeats heartbeats) {
         this.ownNodeId = ownNodeId;
         this.heartbeats = heartbeats;
-        this.api = new DockerApi(dockerHost, PATIENCE);
-        this.local = new DockerApi(dockerHost, PATIENCE);
+        this.api = new DockerApi(dockerHost, TIMEOUT);
+        this.containerApi = new DockerApi(dockerHost, TIMEOUT);
     }
 
     @Override
     public @Nullable List<TaskContainer> tasks() {
-        return value(local.containers());
+        return value(containerApi.containers());
     }
 
     @Override
@@ -79,7 +79,7 @@ public final class DockerOnceEngine implements OnceEngine {
                         swarm -> swarm.path("Spec")
                                 .path("Dispatcher")
                                 .path("HeartbeatPeriod")
-                                .asLong(HEARTBEAT_NANOS)));
+                                .asLong(DEFAULT_HEARTBEAT_NANOS)));
         if (services == null || heartbeat == null) {
             return null;
         }
@@ -89,56 +89,56 @@ public final class DockerOnceEngine implements OnceEngine {
         if (node instanceof ApiReply.Refused<Node>(int status, String _) && status == NO_SUCH_NODE) {
             return new TaskAssignments("", List.of(), List.of(), Map.of(), services, period);
         }
-        Node known = value(node);
+        Node nodeInfo = value(node);
         List<Task> tasks = tasksOf("node", nodeId);
-        if (known == null || tasks == null || !isBelievable()) {
+        if (nodeInfo == null || tasks == null || !isLeaderTrusted()) {
             return null;
         }
         List<String> replaced = new ArrayList<>();
-        Map<String, Long> followed = new HashMap<>();
-        Map<String, List<Task>> others = new HashMap<>();
+        Map<String, Long> replacementDelays = new HashMap<>();
+        Map<String, List<Task>> tasksByService = new HashMap<>();
         for (Task old : tasks) {
             if (old.isWanted() || ENDED.contains(old.state())) {
                 continue;
             }
-            List<Task> wanted = others
+            List<Task> wanted = tasksByService
                     .computeIfAbsent(old.service(), id -> Objects.requireNonNullElse(tasksOf("service", id), List.of()))
                     .stream()
                     .filter(next -> next.slot() == old.slot() && next.isWanted())
                     .toList();
             // The tasks of a global service replace each other only if it has a single one.
             wanted.stream().filter(_ -> old.slot() != 0 || wanted.size() == 1).forEach(next -> {
-                if (next.runs()) {
+                if (next.isRunning()) {
                     replaced.add(old.id());
                 } else {
                     // If the leader considers the task ended or had lost the node, it waits only for the
                     // restart delay. A lost node that returned has a newer update time.
-                    boolean waits = old.runs() && known.changed().isBefore(next.created());
-                    followed.put(old.id(), waits ? PATIENCE_FOR_OLD : next.delayMillis());
+                    boolean waits = old.isRunning() && nodeInfo.changed().isBefore(next.created());
+                    replacementDelays.put(old.id(), waits ? OLD_TASK_TIMEOUT_MILLIS : next.delayMillis());
                 }
             });
         }
         return new TaskAssignments(
-                known.state(),
+                nodeInfo.state(),
                 tasks.stream().filter(Task::isWanted).map(Task::id).toList(),
                 replaced,
-                followed,
+                replacementDelays,
                 services,
                 period);
     }
 
-    /** Any answer may come from the memory of a leader that the others have replaced. */
-    private boolean isBelievable() {
+    /** A leader that the others have replaced may still answer from memory. */
+    private boolean isLeaderTrusted() {
         List<SwarmNode> nodes = value(api.get("/nodes", DockerSwarmGateway::nodes));
         return nodes != null && !heartbeats.isStuck(ownNodeId.get(), nodes);
     }
 
-    /** @param changed by the leader's clock, as all times here */
+    /** @param changed on the leader's clock, like all times here */
     private record Node(String state, Instant changed) {}
 
     /**
      * @param slot 0 for a task of a global service, which has one on every node
-     * @param state what its node said last
+     * @param state the last state that its node reported
      */
     private record Task(
             String id, String service, int slot, String desired, String state, Instant created, long delayMillis) {
@@ -146,7 +146,7 @@ public final class DockerOnceEngine implements OnceEngine {
             return !UNWANTED.contains(desired);
         }
 
-        boolean runs() {
+        boolean isRunning() {
             return state.equals("running") || state.equals("starting");
         }
     }
@@ -171,7 +171,7 @@ public final class DockerOnceEngine implements OnceEngine {
                                 task.path("Spec")
                                                 .path("RestartPolicy")
                                                 .path("Delay")
-                                                .asLong(DELAY_NANOS)
+                                                .asLong(DEFAULT_RESTART_DELAY_NANOS)
                                         / 1_000_000))));
     }
 
@@ -199,7 +199,7 @@ public final class DockerOnceEngine implements OnceEngine {
     /** Only the port counts: a worker may have joined through a virtual address. One retransmission is normal. */
     static boolean isConnected(List<Endpoint> managers, String sockets) {
         // Columns: number, local address, remote address, state (01 is established), queues, timer, retransmissions.
-        // Timer 04 runs while nothing can be sent, as behind this host's own firewall.
+        // Timer 04 runs while nothing can be sent, e.g. if this host's firewall blocks it.
         return ProcNet.rows(sockets, 7)
                 .filter(c -> c[3].equals("01") && !c[5].startsWith("04") && c[6].matches("0+[01]"))
                 .anyMatch(c -> managers.stream().anyMatch(manager -> c[2].endsWith(":%04X".formatted(manager.port()))));
@@ -212,6 +212,6 @@ public final class DockerOnceEngine implements OnceEngine {
     @Override
     public void close() {
         api.close();
-        local.close();
+        containerApi.close();
     }
 }

@@ -30,18 +30,18 @@ import java.util.function.Predicate;
 public final class DockerServiceGateway implements ServiceGateway {
 
     /** Longer than a failing DNS look-up. */
-    private static final Duration INSIDE_TIMEOUT = Duration.ofSeconds(20);
+    private static final Duration EXEC_TIMEOUT = Duration.ofSeconds(20);
 
     /** Free memory needed to start a command in a container, in bytes. */
-    private static final long MEMORY_INSIDE = 32L << 20;
+    private static final long EXEC_MEMORY_BYTES = 32L << 20;
 
-    private static final long PROCESSES_INSIDE = 16;
+    private static final long EXEC_PROCESSES = 16;
 
-    /** Leaves out the tasks that have ended, of which the engine keeps five for each that runs. */
-    private static final String WANTED_ALONE = filter("desired-state", "running");
+    /** Leaves out ended tasks. The engine keeps five of them for each running task. */
+    private static final String ONLY_WANTED_TASKS = filter("desired-state", "running");
 
     private final DockerApi api;
-    private final DockerApi inside;
+    private final DockerApi execApi;
     /** Set when the task history does not fit in memory. Then only wanted tasks are read. */
     private volatile boolean historyIsLong;
 
@@ -56,7 +56,7 @@ public final class DockerServiceGateway implements ServiceGateway {
     public DockerServiceGateway(URI dockerHost, Predicate<String> frozen) {
         this.frozen = frozen;
         this.api = new DockerApi(dockerHost, DockerApi.READ_TIMEOUT);
-        this.inside = new DockerApi(dockerHost, INSIDE_TIMEOUT);
+        this.execApi = new DockerApi(dockerHost, EXEC_TIMEOUT);
     }
 
     @Override
@@ -71,12 +71,12 @@ public final class DockerServiceGateway implements ServiceGateway {
 
     @Override
     public ApiReply<List<SwarmTask>> tasks() {
-        ApiReply<List<SwarmTask>> tasks = tasks(historyIsLong ? WANTED_ALONE : "");
+        ApiReply<List<SwarmTask>> tasks = tasks(historyIsLong ? ONLY_WANTED_TASKS : "");
         if (!historyIsLong
                 && tasks instanceof ApiReply.Failed<List<SwarmTask>>(ConnectionFault _, String detail)
                 && detail.equals(DockerApi.TOO_LONG)) {
             historyIsLong = true;
-            return tasks(WANTED_ALONE);
+            return tasks(ONLY_WANTED_TASKS);
         }
         return tasks;
     }
@@ -97,10 +97,10 @@ public final class DockerServiceGateway implements ServiceGateway {
         List<SwarmTask> tasks = new ArrayList<>();
         for (JsonNode task : newestFirst) {
             int slot = task.path("Slot").asInt(0);
-            String place = text(task, "ServiceID") + " " + (slot == 0 ? text(task, "NodeID") : slot);
+            String slotKey = text(task, "ServiceID") + " " + (slot == 0 ? text(task, "NodeID") : slot);
             Instant at = earlier(
-                    instant(text(task.path("Status"), "Timestamp")), replacedAt.getOrDefault(place, Instant.MAX));
-            replacedAt.put(place, earlier(at, instant(text(task, "CreatedAt"))).minusNanos(1));
+                    instant(text(task.path("Status"), "Timestamp")), replacedAt.getOrDefault(slotKey, Instant.MAX));
+            replacedAt.put(slotKey, earlier(at, instant(text(task, "CreatedAt"))).minusNanos(1));
             tasks.add(new SwarmTask(
                     text(task, "ID"),
                     text(task, "ServiceID"),
@@ -150,7 +150,7 @@ public final class DockerServiceGateway implements ServiceGateway {
     }
 
     @Override
-    public ApiReply<String> runInside(String containerId, String script, List<String> words) {
+    public ApiReply<String> runInside(String containerId, String script, List<String> arguments) {
         if (!(api.get("/containers/" + containerId + "/stats?stream=false&one-shot=true", DockerServiceGateway::hasRoom)
                         instanceof ApiReply.Ok<Boolean>(Boolean room))
                 || !room) {
@@ -159,10 +159,10 @@ public final class DockerServiceGateway implements ServiceGateway {
         ObjectNode body =
                 DockerApi.JSON.createObjectNode().put("AttachStdout", true).put("Tty", true);
         ArrayNode command = body.putArray("Cmd").add("sh").add("-c").add(script).add("sh");
-        words.forEach(command::add);
-        return inside.post("/containers/" + containerId + "/exec", body, made -> text(made, "Id"))
+        arguments.forEach(command::add);
+        return execApi.post("/containers/" + containerId + "/exec", body, created -> text(created, "Id"))
                         instanceof ApiReply.Ok<String>(String id)
-                ? inside.text(
+                ? execApi.postForText(
                         "/exec/" + id + "/start",
                         DockerApi.JSON.createObjectNode().put("Tty", true))
                 : new ApiReply.NotAsked<>();
@@ -179,8 +179,8 @@ public final class DockerServiceGateway implements ServiceGateway {
                 - cache.path("total_inactive_file")
                         .asLong(cache.path("inactive_file").asLong());
         JsonNode processes = stats.path("pids_stats");
-        return isFree(memory.path("limit"), used, MEMORY_INSIDE)
-                && isFree(processes.path("limit"), processes.path("current").asLong(), PROCESSES_INSIDE);
+        return isFree(memory.path("limit"), used, EXEC_MEMORY_BYTES)
+                && isFree(processes.path("limit"), processes.path("current").asLong(), EXEC_PROCESSES);
     }
 
     /** A limit that is missing, 0 or too large for a long means unlimited. */
@@ -229,7 +229,7 @@ public final class DockerServiceGateway implements ServiceGateway {
     @Override
     public void close() {
         api.close();
-        inside.close();
+        execApi.close();
     }
 
     static SwarmService service(JsonNode service) {

@@ -23,10 +23,10 @@ import java.util.stream.Stream;
 /** The engine's administrative calls. A join answers late: the engine tries for 20 s, and goes on in the background. */
 public final class DockerSwarmAdministration implements SwarmAdministration {
 
-    private static final Duration PATIENT = Duration.ofSeconds(60);
+    private static final Duration TIMEOUT = Duration.ofSeconds(60);
 
-    /** A leave deletes the engine's own record, and the agent may restart before the join. */
-    private static final String ADDRESSES = "node-addresses.json";
+    /** Saved because a leave deletes the engine's copy, and the agent may restart before the join. */
+    private static final String ADDRESSES_FILE = "node-addresses.json";
 
     private final DockerApi api;
     private final DockerSwarmGateway engine;
@@ -34,25 +34,25 @@ public final class DockerSwarmAdministration implements SwarmAdministration {
 
     /** Connects at the first call; {@code DOCKER_TLS_VERIFY} and {@code DOCKER_CERT_PATH} are honoured. */
     public DockerSwarmAdministration(URI dockerHost, DockerSwarmGateway engine, StateFolder folder) {
-        this.api = new DockerApi(dockerHost, PATIENT);
+        this.api = new DockerApi(dockerHost, TIMEOUT);
         this.engine = engine;
         this.folder = folder;
     }
 
     @Override
     public ApiReply<String> leave() {
-        engine.nodeAddresses().ifPresent(addresses -> folder.keep(ADDRESSES, addresses));
+        engine.nodeAddresses().ifPresent(addresses -> folder.trySave(ADDRESSES_FILE, addresses));
         return api.command("POST", "/swarm/leave?force=true", null);
     }
 
     @Override
     public ApiReply<String> join(JoinRequest request) {
         ObjectNode body = Objects.requireNonNullElse(
-                        folder.recall(ADDRESSES, NodeAddresses.class), NodeAddresses.DEFAULTS)
+                        folder.loadOrNull(ADDRESSES_FILE, NodeAddresses.class), NodeAddresses.DEFAULTS)
                 .request(request.advertise(), request.port());
         body.put("JoinToken", request.token().reveal());
         request.managers().forEach(manager -> body.withArray("/RemoteAddrs").add(manager.toString()));
-        return hiding(request.token(), api.command("POST", "/swarm/join", body));
+        return redact(request.token(), api.command("POST", "/swarm/join", body));
     }
 
     @Override
@@ -65,7 +65,7 @@ public final class DockerSwarmAdministration implements SwarmAdministration {
     @Override
     public ApiReply<String> unlock(Secret key) {
         ObjectNode body = DockerApi.JSON.createObjectNode().put("UnlockKey", key.reveal());
-        return hiding(key, api.command("POST", "/swarm/unlock", body));
+        return redact(key, api.command("POST", "/swarm/unlock", body));
     }
 
     @Override
@@ -94,7 +94,7 @@ public final class DockerSwarmAdministration implements SwarmAdministration {
 
     private static Stream<SwarmObjects.Item> items(String kind, JsonNode list) {
         return DockerApi.items(list, item -> item).stream()
-                // The engine makes the network for its mesh itself, for each cluster.
+                // The engine creates the ingress network itself in each cluster.
                 .filter(item -> !item.path("Ingress").asBoolean(false))
                 .map(item -> {
                     JsonNode spec = item.path("Spec");
@@ -130,7 +130,7 @@ public final class DockerSwarmAdministration implements SwarmAdministration {
     }
 
     @Override
-    public ApiReply<String> placeAnew(String serviceId) {
+    public ApiReply<String> reschedule(String serviceId) {
         return api.replaceTasks(serviceId);
     }
 
@@ -145,12 +145,12 @@ public final class DockerSwarmAdministration implements SwarmAdministration {
     }
 
     /** An engine's message could quote what it was sent. */
-    private static ApiReply<String> hiding(Secret secret, ApiReply<String> reply) {
+    private static ApiReply<String> redact(Secret secret, ApiReply<String> reply) {
         return switch (reply) {
             case ApiReply.Refused<String>(int status, String message) ->
-                new ApiReply.Refused<>(status, secret.hiddenIn(message));
+                new ApiReply.Refused<>(status, secret.redact(message));
             case ApiReply.Failed<String>(ConnectionFault fault, String detail) ->
-                new ApiReply.Failed<>(fault, secret.hiddenIn(detail));
+                new ApiReply.Failed<>(fault, secret.redact(detail));
             case ApiReply.Ok<String> _, ApiReply.NotAsked<String> _ -> reply;
         };
     }

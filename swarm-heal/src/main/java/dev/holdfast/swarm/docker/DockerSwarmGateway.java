@@ -29,25 +29,25 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Speaks the engine's HTTP API over docker-java's transport.
+ * Calls the engine's HTTP API over docker-java's transport.
  *
  * <p>It reads and writes the JSON itself and does not use docker-java's commands: their {@code SwarmInfo} loses the cluster,
  * and their init cannot carry {@code DataPathPort}, which a force would then reset to its default.
  */
 public final class DockerSwarmGateway implements SwarmGateway {
 
-    /** A force was seen to take 9 s; with the engine's own time-outs behind it, it can be more. */
+    /** A force was measured at 9 s. It takes longer if the engine runs into its own time-outs. */
     private static final Duration FORCE_TIMEOUT = Duration.ofSeconds(90);
 
     /** Time for the stopped node to release its networks. */
-    private static final Duration LET_GO = Duration.ofSeconds(4);
+    private static final Duration NETWORK_RELEASE_DELAY = Duration.ofSeconds(4);
 
-    private final DockerApi poll;
-    private final DockerApi force;
+    private final DockerApi pollApi;
+    private final DockerApi forceApi;
     private final EngineLog log = new EngineLog();
     private final RaftLog raftLog = new RaftLog();
     private final RaftHeartbeats heartbeats;
-    private final boolean here;
+    private final boolean localEngine;
     private volatile String dataFolder = "";
     private volatile NodeAddresses forcedWith = NodeAddresses.DEFAULTS;
 
@@ -65,22 +65,22 @@ public final class DockerSwarmGateway implements SwarmGateway {
 
     DockerSwarmGateway(URI dockerHost, Duration readTimeout, RaftHeartbeats heartbeats) {
         this.heartbeats = heartbeats;
-        this.poll = new DockerApi(dockerHost, readTimeout);
-        this.force = new DockerApi(dockerHost, FORCE_TIMEOUT);
-        this.here = "unix".equals(dockerHost.getScheme());
+        this.pollApi = new DockerApi(dockerHost, readTimeout);
+        this.forceApi = new DockerApi(dockerHost, FORCE_TIMEOUT);
+        this.localEngine = "unix".equals(dockerHost.getScheme());
     }
 
     @Override
     public EngineReplies observe() {
-        ApiReply<EngineInfo> info = poll.get("/info", answer -> {
+        ApiReply<EngineInfo> info = pollApi.get("/info", answer -> {
             String folder = text(answer, "DockerRootDir");
             dataFolder = folder.isEmpty() ? dataFolder : folder;
             return info(answer);
         });
-        if (here && info instanceof ApiReply.Failed<EngineInfo>(ConnectionFault fault, String detail)) {
-            String words = fault == ConnectionFault.NOT_RUNNING ? log.lastWords() : "";
+        if (localEngine && info instanceof ApiReply.Failed<EngineInfo>(ConnectionFault fault, String detail)) {
+            String crashCause = fault == ConnectionFault.NOT_RUNNING ? log.crashCause() : "";
             return new EngineReplies(
-                    words.isEmpty() ? info : new ApiReply.Failed<>(fault, detail + "; its log ends with: " + words),
+                    crashCause.isEmpty() ? info : new ApiReply.Failed<>(fault, detail + "; its log ends with: " + crashCause),
                     new ApiReply.NotAsked<>());
         }
         log.forget();
@@ -89,13 +89,13 @@ public final class DockerSwarmGateway implements SwarmGateway {
         }
         return new EngineReplies(
                 info,
-                poll.get("/nodes", DockerSwarmGateway::nodes)
+                pollApi.get("/nodes", DockerSwarmGateway::nodes)
                         .then(nodes -> heartbeats.isStuck(engine.nodeId(), nodes)
                                 ? new ApiReply.Failed<>(ConnectionFault.NO_ANSWER, RaftHeartbeats.STUCK)
                                 : new ApiReply.Ok<>(nodes)));
     }
 
-    /** Only a manager answers GET /nodes; and one that has just waited 20 s for the control plane would wait once more. */
+    /** Only a manager answers GET /nodes. If /info has just timed out after 20 s, /nodes would time out too. */
     private static boolean isWorthAsking(EngineInfo info) {
         return info.controlAvailable() && !info.error().toLowerCase(Locale.ROOT).contains("deadline");
     }
@@ -109,12 +109,12 @@ public final class DockerSwarmGateway implements SwarmGateway {
     public long freeBytes() {
         // In a container the folder is usually missing, and both numbers are 0.
         File folder = new File(dataFolder);
-        return here && !dataFolder.isEmpty() && folder.getTotalSpace() > 0 ? folder.getFreeSpace() : Long.MAX_VALUE;
+        return localEngine && !dataFolder.isEmpty() && folder.getTotalSpace() > 0 ? folder.getFreeSpace() : Long.MAX_VALUE;
     }
 
     @Override
     public long lastIndex() {
-        return here ? raftLog.lastIndex(Path.of(dataFolder)) : 0;
+        return localEngine ? raftLog.lastIndex(Path.of(dataFolder)) : 0;
     }
 
     @Override
@@ -125,15 +125,15 @@ public final class DockerSwarmGateway implements SwarmGateway {
     @Override
     public ApiReply<String> reviveNetwork(ForceRequest request) {
         ObjectNode body = forceBody(request);
-        // A node that can't listen ends before it has touched anything: its state stays on the disk.
+        // A node that can't listen stops before it changes anything, so its state stays on disk.
         // Only the port differs, because the engine saves this address, and a later call repeats it.
         InetAddress host = forcedWith.listenAddress(request.advertiseAddress());
-        try (ServerSocket taken = new ServerSocket(0, 1, host)) {
-            Endpoint listen = new Endpoint(host.getHostAddress(), taken.getLocalPort());
-            ApiReply<String> ended = init(body.deepCopy().put("ListenAddr", listen.toString()));
-            if (!(ended instanceof ApiReply.Refused<String>(int _, String message))
+        try (ServerSocket occupiedPort = new ServerSocket(0, 1, host)) {
+            Endpoint listen = new Endpoint(host.getHostAddress(), occupiedPort.getLocalPort());
+            ApiReply<String> firstReply = init(body.deepCopy().put("ListenAddr", listen.toString()));
+            if (!(firstReply instanceof ApiReply.Refused<String>(int _, String message))
                     || !message.contains("address already in use")) {
-                return ended;
+                return firstReply;
             }
         } catch (IOException e) {
             return new ApiReply.Failed<>(ConnectionFault.NOT_RUNNING, "no free port: " + e.getMessage());
@@ -141,7 +141,7 @@ public final class DockerSwarmGateway implements SwarmGateway {
         // Make the second call even during shutdown: the engine must not be left without its node.
         boolean interrupted = false;
         try {
-            Thread.sleep(LET_GO);
+            Thread.sleep(NETWORK_RELEASE_DELAY);
         } catch (InterruptedException e) {
             interrupted = true;
         }
@@ -153,7 +153,7 @@ public final class DockerSwarmGateway implements SwarmGateway {
     }
 
     Optional<NodeAddresses> nodeAddresses() {
-        return here ? NodeAddresses.read(dataFolder) : Optional.empty();
+        return localEngine ? NodeAddresses.read(dataFolder) : Optional.empty();
     }
 
     private ObjectNode forceBody(ForceRequest request) {
@@ -168,13 +168,13 @@ public final class DockerSwarmGateway implements SwarmGateway {
     }
 
     private ApiReply<String> init(ObjectNode body) {
-        return force.post("/swarm/init", body, node -> "the engine answered 200, node " + node.asText());
+        return forceApi.post("/swarm/init", body, node -> "the engine answered 200, node " + node.asText());
     }
 
     @Override
     public void close() {
-        poll.close();
-        force.close();
+        pollApi.close();
+        forceApi.close();
     }
 
     static EngineInfo info(JsonNode root) {

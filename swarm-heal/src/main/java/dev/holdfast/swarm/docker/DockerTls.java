@@ -35,7 +35,7 @@ record DockerTls(Path folder) implements SSLConfig {
             KeyManagerFactory keys = KeyManagerFactory.getInstance(KeyManagerFactory.getDefaultAlgorithm());
             keys.init(own, NO_PASSWORD);
 
-            return SwarmCa.trusting(Files.readString(folder.resolve("ca.pem")), keys.getKeyManagers());
+            return SwarmCa.tlsContext(Files.readString(folder.resolve("ca.pem")), keys.getKeyManagers());
         } catch (IOException | GeneralSecurityException e) {
             throw new KeyManagementException(folder + " must have ca.pem, cert.pem and key.pem: " + e.getMessage(), e);
         }

@@ -19,22 +19,22 @@ final class EngineLog {
     private static final List<String> JOURNAL = List.of(
             "journalctl", "--unit", "docker", "--lines", "300", "--output", "cat", "--no-pager", "_TRANSPORT=stdout");
 
-    private static final Duration EVERY = Duration.ofSeconds(30);
-    private static final Duration PATIENCE = Duration.ofSeconds(10);
-    private static final int MOST = 1 << 20;
-    private static final int LINE = 300;
-    private static final String READING = " (while it read raft's log)";
+    private static final Duration READ_INTERVAL = Duration.ofSeconds(30);
+    private static final Duration TIMEOUT = Duration.ofSeconds(10);
+    private static final int MAX_BYTES = 1 << 20;
+    private static final int MAX_LINE_LENGTH = 300;
+    private static final String RAFT_LOG_HINT = " (while it read raft's log)";
 
     /**
      * Matches a crash or, in group 1, a start or normal stop. Skips the logger's own panic, which has no cause in it.
      */
-    private static final Pattern TURNS =
+    private static final Pattern LIFECYCLE_LINE =
             Pattern.compile("(?m)^.*(?:level=(?:panic|fatal) |panic: (?!\\(\\*logrus)|failed to start daemon: "
                     + "|(API listen on|Processing signal|shutdown complete)).*$");
 
     private final List<String> command;
     private final AtomicBoolean reading = new AtomicBoolean();
-    private volatile String words = "";
+    private volatile String cause = "";
     private volatile long readNanos;
 
     EngineLog() {
@@ -43,28 +43,28 @@ final class EngineLog {
 
     EngineLog(List<String> command) {
         this.command = command;
-        this.readNanos = System.nanoTime() - EVERY.toNanos();
+        this.readNanos = System.nanoTime() - READ_INTERVAL.toNanos();
     }
 
     /** {@return the last known cause, or empty} Does not block: the log is read in the background. */
-    String lastWords() {
-        if (System.nanoTime() - readNanos >= EVERY.toNanos() && reading.compareAndSet(false, true)) {
+    String crashCause() {
+        if (System.nanoTime() - readNanos >= READ_INTERVAL.toNanos() && reading.compareAndSet(false, true)) {
             Thread.ofVirtual().name("engine-log").start(() -> {
                 try {
-                    words = pick(read());
+                    cause = findCrashLine(read());
                 } finally {
                     readNanos = System.nanoTime();
                     reading.set(false);
                 }
             });
         }
-        return words;
+        return cause;
     }
 
     /** Clears the cause, because the engine runs again. */
     void forget() {
-        words = "";
-        readNanos = System.nanoTime() - EVERY.toNanos();
+        cause = "";
+        readNanos = System.nanoTime() - READ_INTERVAL.toNanos();
     }
 
     private String read() {
@@ -73,10 +73,10 @@ final class EngineLog {
                     .redirectError(ProcessBuilder.Redirect.DISCARD)
                     .start();
             process.onExit()
-                    .orTimeout(PATIENCE.toSeconds(), TimeUnit.SECONDS)
+                    .orTimeout(TIMEOUT.toSeconds(), TimeUnit.SECONDS)
                     .exceptionally(_ -> process.destroyForcibly());
             try (InputStream out = process.getInputStream()) {
-                return new String(out.readNBytes(MOST), StandardCharsets.UTF_8);
+                return new String(out.readNBytes(MAX_BYTES), StandardCharsets.UTF_8);
             }
         } catch (IOException e) {
             return "";
@@ -84,16 +84,16 @@ final class EngineLog {
     }
 
     /** {@return the line that shows why the engine crashed; empty if it did not} */
-    static String pick(String log) {
-        return TURNS.matcher(log)
+    static String findCrashLine(String log) {
+        return LIFECYCLE_LINE.matcher(log)
                 .results()
                 .reduce((_, last) -> last)
                 .filter(last -> last.group(1) == null)
                 .map(last -> {
                     String line = last.group().strip();
                     // Some damage shows only in the stack trace.
-                    return line.substring(0, Math.min(line.length(), LINE))
-                            + (log.indexOf("/etcd/wal.", last.end()) >= 0 ? READING : "");
+                    return line.substring(0, Math.min(line.length(), MAX_LINE_LENGTH))
+                            + (log.indexOf("/etcd/wal.", last.end()) >= 0 ? RAFT_LOG_HINT : "");
                 })
                 .orElse("");
     }

@@ -45,22 +45,22 @@ record NodeAddresses(String listen, String advertise, String dataPath) {
                 .createObjectNode()
                 .put("ListenAddr", new Endpoint(listenAddress(advertised).getHostAddress(), port).toString())
                 .put("AdvertiseAddr", new Endpoint(advertised.getHostAddress(), port).toString());
-        // A data path may be away only for now: its cable leads to a lost host, or its VPN is not up yet.
+        // The data path address may be missing only briefly: its link goes to a lost host, or its VPN is not up.
         return address(dataPath)
-                        .filter(old -> isUnmoved(advertised) || isLocal(old))
+                        .filter(old -> isAdvertiseUnchanged(advertised) || isLocal(old))
                         .isPresent()
                 ? body.put("DataPathAddr", dataPath)
                 : body;
     }
 
-    /** A node that listened on one address never gets all: it follows the address that it advertises. */
+    /** Never widens a listen address to the wildcard. If the node has moved, it uses the advertised address. */
     InetAddress listenAddress(InetAddress advertised) {
         return address(listen)
-                .map(old -> isUnmoved(advertised) && isLocal(old) ? old : advertised)
+                .map(old -> isAdvertiseUnchanged(advertised) && isLocal(old) ? old : advertised)
                 .orElse(InetAddress.ofLiteral(advertised instanceof Inet6Address ? "::" : "0.0.0.0"));
     }
 
-    private boolean isUnmoved(InetAddress advertised) {
+    private boolean isAdvertiseUnchanged(InetAddress advertised) {
         return address(advertise).filter(advertised::equals).isPresent();
     }
 

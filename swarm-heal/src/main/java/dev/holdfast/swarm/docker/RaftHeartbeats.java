@@ -17,28 +17,28 @@ import org.jspecify.annotations.Nullable;
  */
 public final class RaftHeartbeats {
     /** A working leader steps down after 10 to 20 s without a quorum. */
-    private static final Duration LOST = Duration.ofSeconds(15);
+    private static final Duration QUORUM_TIMEOUT = Duration.ofSeconds(15);
 
-    private static final Duration FRESH = Duration.ofSeconds(3);
+    private static final Duration MAX_FRESH_AGE = Duration.ofSeconds(3);
 
-    /** Longer than {@link #FRESH}, so that the handshake of a new connection is not enough. */
-    private static final Duration BACK = Duration.ofSeconds(5);
+    /** Longer than {@link #MAX_FRESH_AGE}, so that the handshake of a new connection is not enough. */
+    private static final Duration RECOVERY_TIME = Duration.ofSeconds(5);
 
     static final String STUCK = "the engine says that it leads, but it does not hear a quorum; its disk may hang";
 
-    private final IntFunction<Collection<Duration>> silences;
+    private final IntFunction<Collection<Duration>> idleTimes;
     private final LongSupplier nanos;
 
     /** False as long as no connection was found: the engine may be in another network namespace. */
-    private boolean visible;
+    private boolean connectionSeen;
 
     private @Nullable Long heardNanos;
     private @Nullable Long freshSince;
     private boolean stuck;
 
-    /** @param silences for each host to whose port this host is connected: how long ago it last sent data */
-    public RaftHeartbeats(IntFunction<Collection<Duration>> silences, LongSupplier nanos) {
-        this.silences = silences;
+    /** @param idleTimes given a port, how long ago each host connected on it last sent data */
+    public RaftHeartbeats(IntFunction<Collection<Duration>> idleTimes, LongSupplier nanos) {
+        this.idleTimes = idleTimes;
         this.nanos = nanos;
     }
 
@@ -64,17 +64,17 @@ public final class RaftHeartbeats {
                         ? Endpoint.SWARM_PORT
                         : one.endpoint().port())
                 .distinct()
-                .flatMap(port -> silences.apply(port).stream())
+                .flatMap(port -> idleTimes.apply(port).stream())
                 .sorted()
                 .toList();
-        visible |= !ages.isEmpty();
-        Duration age = ages.size() < needed ? LOST : ages.get(needed - 1);
+        connectionSeen |= !ages.isEmpty();
+        Duration age = ages.size() < needed ? QUORUM_TIMEOUT : ages.get(needed - 1);
         long heard = now - age.toNanos();
         heardNanos = heardNanos == null || heard - heardNanos > 0 ? heard : heardNanos;
-        freshSince = age.compareTo(FRESH) < 0 ? Objects.requireNonNullElse(freshSince, now) : null;
+        freshSince = age.compareTo(MAX_FRESH_AGE) < 0 ? Objects.requireNonNullElse(freshSince, now) : null;
         stuck = stuck
-                ? freshSince == null || now - freshSince < BACK.toNanos()
-                : visible && now - heardNanos >= LOST.toNanos();
+                ? freshSince == null || now - freshSince < RECOVERY_TIME.toNanos()
+                : connectionSeen && now - heardNanos >= QUORUM_TIMEOUT.toNanos();
         return stuck;
     }
 }

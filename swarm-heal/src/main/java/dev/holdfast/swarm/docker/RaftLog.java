@@ -21,9 +21,9 @@ import org.jspecify.annotations.Nullable;
  */
 final class RaftLog {
 
-    private static final int ENTRY = 2;
-    /** The beginning of a record, up to an entry's index: six numbers with a byte before each. */
-    private static final int HEAD = 66;
+    private static final int ENTRY_TYPE = 2;
+    /** The beginning of a record, up to an entry's index: six varints, each with a tag byte. */
+    private static final int MAX_HEADER_BYTES = 66;
 
     /** The last result. A file has up to 64 MB, so it is read again only after it has changed. */
     private record Scan(Path file, FileTime modified, long last) {}
@@ -41,35 +41,35 @@ final class RaftLog {
                 if (scan == null
                         || !scan.file().equals(file)
                         || !scan.modified().equals(modified)) {
-                    scan = new Scan(file, modified, last(file));
+                    scan = new Scan(file, modified, lastIndexIn(file));
                 }
                 if (scan.last() > 0) {
                     return scan.last();
                 }
             }
         } catch (IOException | BufferUnderflowException e) {
-            // Not here, not readable, or not as expected.
+            // Missing, unreadable or in an unknown format.
             return 0;
         }
         return 0;
     }
 
-    private static long last(Path file) throws IOException {
+    private static long lastIndexIn(Path file) throws IOException {
         long last = 0;
         try (DataInputStream log = new DataInputStream(new BufferedInputStream(Files.newInputStream(file), 1 << 16))) {
             // Preallocated space is zero.
-            for (long frame = next(log); frame != 0; frame = next(log)) {
+            for (long frame = readFrameLength(log); frame != 0; frame = readFrameLength(log)) {
                 long size = frame & 0xff_ffff_ffff_ffffL;
                 long padding = frame < 0 ? frame >>> 56 & 7 : 0;
-                byte[] head = log.readNBytes((int) Math.min(size, HEAD));
+                byte[] head = log.readNBytes((int) Math.min(size, MAX_HEADER_BYTES));
                 log.skipNBytes(size - head.length + padding);
                 ByteBuffer record = ByteBuffer.wrap(head);
-                if (number(record) == ENTRY) {
+                if (readVarintField(record) == ENTRY_TYPE) {
                     // Skip checksum, length, entry type and term.
                     for (int i = 0; i < 4; i++) {
-                        number(record);
+                        readVarintField(record);
                     }
-                    last = number(record);
+                    last = readVarintField(record);
                 }
             }
         } catch (EOFException e) {
@@ -78,12 +78,12 @@ final class RaftLog {
         return last;
     }
 
-    private static long next(DataInputStream log) throws IOException {
+    private static long readFrameLength(DataInputStream log) throws IOException {
         return Long.reverseBytes(log.readLong());
     }
 
     /** Reads a protobuf field: a tag byte, then a varint. */
-    private static long number(ByteBuffer record) {
+    private static long readVarintField(ByteBuffer record) {
         record.get();
         long value = 0;
         for (int shift = 0; ; shift += 7) {

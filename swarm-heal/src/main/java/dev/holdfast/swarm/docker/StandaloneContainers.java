@@ -16,7 +16,7 @@ import java.util.stream.Collectors;
  */
 final class StandaloneContainers {
     /** The Swarm's ids have this length. Those of local networks have 64 characters. */
-    private static final int SWARM_ID = 25;
+    private static final int SWARM_ID_LENGTH = 25;
 
     private StandaloneContainers() {}
 
@@ -34,7 +34,7 @@ final class StandaloneContainers {
         standalone.stream()
                 .flatMap(container -> container.at("/NetworkSettings/Networks").valueStream())
                 .map(network -> text(network, "NetworkID"))
-                .filter(id -> id.length() == SWARM_ID)
+                .filter(id -> id.length() == SWARM_ID_LENGTH)
                 .distinct()
                 .forEach(id -> checks.addAll(
                         api.get("/networks/" + id + "?verbose=true", network -> droppedOff(network, ids))

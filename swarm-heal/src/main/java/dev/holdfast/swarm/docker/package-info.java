@@ -1,5 +1,5 @@
 /**
- * The engine behind {@link dev.holdfast.swarm.api.SwarmGateway}, reached through docker-java's transport. No other package
+ * Implements {@link dev.holdfast.swarm.api.SwarmGateway} and the other engine interfaces with docker-java's transport. No other package
  * imports docker-java.
  */
 @NullMarked

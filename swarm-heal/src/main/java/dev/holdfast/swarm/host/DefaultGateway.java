@@ -55,7 +55,7 @@ public final class DefaultGateway {
         return ProcNet.rows(table, 8).filter(f -> f[2].matches("\\p{XDigit}{8}") && isGateway(f[3]));
     }
 
-    /** The address is a hexadecimal word in the machine's byte order. */
+    /** The address is a 32-bit hexadecimal number in the machine's byte order. */
     private static Optional<DefaultRoute> ipv4Route(String[] row) {
         ByteBuffer gateway = ByteBuffer.allocate(Integer.BYTES).order(ByteOrder.nativeOrder());
         return route(row[0], gateway.putInt(HexFormat.fromHexDigits(row[2])).array());

@@ -21,7 +21,7 @@ public interface HealClock {
         Thread.sleep(Duration.ofNanos(nanos));
     }
 
-    /** {@return the wall clock at a time of {@link #nanos()}} */
+    /** {@return the wall-clock time that corresponds to a value of {@link #nanos()}} */
     default Instant wall(long nanos) {
         return now().plusNanos(nanos - nanos());
     }

@@ -10,7 +10,7 @@ import java.time.Duration;
 @FunctionalInterface
 public interface HostUptime {
 
-    /** {@return the time since the boot, suspended time included; zero if it cannot be read, which waits longer} */
+    /** {@return the time since the boot, suspended time included; zero if unreadable, so that the boot grace applies} */
     Duration sinceBoot();
 
     /** {@return the uptime from {@code /proc/uptime}} */

@@ -26,15 +26,15 @@ public interface LocalAddresses {
     record Source(String interfaceName, InetAddress address) {}
 
     /** {@return the source for packets to that host; null without a route} Sends nothing. */
-    default @Nullable Source towards(InetAddress other) {
+    default @Nullable Source sourceFor(InetAddress other) {
         return null;
     }
 
     /**
-     * {@return whether this host has no route to the other one, or one that leaves the interface of {@code own}} False if
+     * {@return whether this host has no route to the other one, or one over another interface than that of {@code own}} False if
      * no interface has that address.
      */
-    default boolean isDiverted(InetAddress other, InetAddress own) {
+    default boolean lacksRouteVia(InetAddress other, InetAddress own) {
         return false;
     }
 
@@ -42,9 +42,9 @@ public interface LocalAddresses {
      * {@return the source that replaces a lost address, or null} An address does not count as lost if there is no route
      * yet, or if it looks like a NAT address, as in most clouds.
      */
-    default @Nullable Source insteadOf(InetAddress lost) {
-        Source now = current().contains(lost) ? null : towards(lost);
-        return now == null || now.address().isSiteLocalAddress() != lost.isSiteLocalAddress() ? null : now;
+    default @Nullable Source replacementFor(InetAddress lost) {
+        Source source = current().contains(lost) ? null : sourceFor(lost);
+        return source == null || source.address().isSiteLocalAddress() != lost.isSiteLocalAddress() ? null : source;
     }
 
     /** {@return the kernel's view} */
@@ -63,23 +63,23 @@ public interface LocalAddresses {
             }
 
             @Override
-            public boolean isDiverted(InetAddress other, InetAddress own) {
+            public boolean lacksRouteVia(InetAddress other, InetAddress own) {
                 try {
-                    NetworkInterface home = NetworkInterface.getByInetAddress(own);
-                    Source way = towards(other);
-                    return home != null && (way == null || !way.interfaceName().equals(home.getName()));
+                    NetworkInterface ownInterface = NetworkInterface.getByInetAddress(own);
+                    Source outgoing = sourceFor(other);
+                    return ownInterface != null && (outgoing == null || !outgoing.interfaceName().equals(ownInterface.getName()));
                 } catch (SocketException e) {
                     return true;
                 }
             }
 
             @Override
-            public @Nullable Source towards(InetAddress other) {
+            public @Nullable Source sourceFor(InetAddress other) {
                 // Connecting a UDP socket sends nothing. Port 9 is discard.
                 try (DatagramSocket socket = new DatagramSocket()) {
                     socket.connect(other, 9);
-                    NetworkInterface way = NetworkInterface.getByInetAddress(socket.getLocalAddress());
-                    return way == null ? null : new Source(way.getName(), socket.getLocalAddress());
+                    NetworkInterface outgoing = NetworkInterface.getByInetAddress(socket.getLocalAddress());
+                    return outgoing == null ? null : new Source(outgoing.getName(), socket.getLocalAddress());
                 } catch (IOException | RuntimeException e) {
                     return null;
                 }

@@ -36,9 +36,9 @@ public final class ProcNet {
 
     /** {@return the counters of received ICMP "destination unreachable" messages, of both families} */
     public static String unreachablesReceived() {
-        List<String> words = List.of(read("snmp", "snmp6").split("\\s+", -1));
+        List<String> fields = List.of(read("snmp", "snmp6").split("\\s+", -1));
         // IPv4 has a line of names and a line of values; IPv6 has pairs.
-        int ipv4 = words.indexOf("InDestUnreachs") + words.lastIndexOf("Icmp:") - words.indexOf("Icmp:");
-        return words.get(Math.max(0, ipv4)) + " " + words.get(words.indexOf("Icmp6InDestUnreachs") + 1);
+        int ipv4 = fields.indexOf("InDestUnreachs") + fields.lastIndexOf("Icmp:") - fields.indexOf("Icmp:");
+        return fields.get(Math.max(0, ipv4)) + " " + fields.get(fields.indexOf("Icmp6InDestUnreachs") + 1);
     }
 }

@@ -29,8 +29,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Stores the agent's persistent state in small files. Writes are on disk when a method returns; after a crash at any
- * moment a file has its old content or its new.
+ * Stores the agent's persistent state in small files. Writes are on disk when a method returns; after a crash, a replaced file has either its old or
+ * its new content.
  */
 public interface StateFolder {
 
@@ -49,13 +49,13 @@ public interface StateFolder {
     /** {@return the content, or null if there is no such file} */
     byte @Nullable [] read(String name) throws IOException;
 
-    /** Replaces a file, or makes it. */
+    /** Replaces or creates a file. */
     void replace(String name, byte[] content) throws IOException;
 
     /** Appends a line, on a line of its own even if the last one is torn. */
     void append(String name, String line) throws IOException;
 
-    /** {@return how long a file is, bytes; 0 if there is none} */
+    /** {@return the file size in bytes; 0 if there is no such file} */
     long size(String name) throws IOException;
 
     /** Renames a file over another. */
@@ -65,27 +65,27 @@ public interface StateFolder {
     void delete(String name) throws IOException;
 
     /** {@return the file's location, for messages} */
-    default String where(String name) {
+    default String pathOf(String name) {
         return name;
     }
 
     /**
      * {@return a record that {@link #save} wrote, or null if there is no such file}
      *
-     * @param without checks to disable for this file
+     * @param disabledChecks checks to disable for this file
      * @throws IOException if it cannot be read or is invalid
      */
-    default <T> @Nullable T load(String name, Class<T> type, DeserializationFeature... without) throws IOException {
+    default <T> @Nullable T load(String name, Class<T> type, DeserializationFeature... disabledChecks) throws IOException {
         byte[] content = read(name);
         try {
             return content == null
                     ? null
                     : JSON.readerFor(type)
                             .with(DeserializationFeature.FAIL_ON_TRAILING_TOKENS)
-                            .withoutFeatures(without)
-                            .readValue(text(name, content), type);
+                            .withoutFeatures(disabledChecks)
+                            .readValue(verifiedLine(name, content), type);
         } catch (JacksonException e) {
-            throw new IOException(where(name) + " cannot be understood: " + e.getOriginalMessage(), e);
+            throw new IOException(pathOf(name) + " cannot be understood: " + e.getOriginalMessage(), e);
         }
     }
 
@@ -95,9 +95,9 @@ public interface StateFolder {
     }
 
     /** Like {@link #load}, but logs a failure and returns null. For state that can be rebuilt. */
-    default <T> @Nullable T recall(String name, Class<T> type, DeserializationFeature... without) {
+    default <T> @Nullable T loadOrNull(String name, Class<T> type, DeserializationFeature... disabledChecks) {
         try {
-            return load(name, type, without);
+            return load(name, type, disabledChecks);
         } catch (IOException e) {
             LOG.warn("Swarm: cannot read saved state: {}", e.toString());
             return null;
@@ -108,16 +108,16 @@ public interface StateFolder {
      * Like {@link #save}, for state that can be rebuilt; {@return whether that worked} A failure is logged once, until
      * it works again.
      */
-    default boolean keep(String name, Object content) {
+    default boolean trySave(String name, Object content) {
         try {
             save(name, content);
-            FAILING.remove(where(name));
+            FAILING.remove(pathOf(name));
             return true;
         } catch (IOException e) {
-            if (FAILING.add(where(name))) {
+            if (FAILING.add(pathOf(name))) {
                 LOG.warn(
                         "Cannot save {}: {}",
-                        where(name),
+                        pathOf(name),
                         e instanceof AccessDeniedException ? "permission denied" : e.getMessage());
             }
             return false;
@@ -129,13 +129,13 @@ public interface StateFolder {
         return (line + "\n" + checksum(line) + "\n").getBytes(StandardCharsets.UTF_8);
     }
 
-    /** {@return the text that {@link #withChecksum} was given; or all of it if it is a single line, as older agents wrote it} */
-    private String text(String name, byte[] content) throws IOException {
+    /** {@return the first line, after verifying its checksum} Files of older agents have one line and no checksum. */
+    private String verifiedLine(String name, byte[] content) throws IOException {
         String all = new String(content, StandardCharsets.UTF_8);
         int end = all.indexOf('\n');
         String line = end < 0 ? all : all.substring(0, end);
         if (end >= 0 && !Arrays.equals(content, withChecksum(line))) {
-            throw new IOException(where(name) + " is damaged: the checksum is wrong");
+            throw new IOException(pathOf(name) + " is damaged: the checksum is wrong");
         }
         return line;
     }
@@ -159,10 +159,10 @@ public interface StateFolder {
     record OnDisk(Path directory) implements StateFolder {
 
         /** Several times the size of the largest file, the journal. A huge file must not exhaust memory at startup. */
-        private static final int MOST_BYTES = 4 << 20;
+        private static final int MAX_BYTES = 4 << 20;
 
         @Override
-        public String where(String name) {
+        public String pathOf(String name) {
             return directory.resolve(name).toString();
         }
 
@@ -177,9 +177,9 @@ public interface StateFolder {
                 throw new IOException(file + " is not a regular file");
             }
             try (InputStream in = Files.newInputStream(file)) {
-                byte[] content = in.readNBytes(MOST_BYTES + 1);
-                if (content.length > MOST_BYTES) {
-                    throw new IOException(file + " has more than " + MOST_BYTES + " bytes");
+                byte[] content = in.readNBytes(MAX_BYTES + 1);
+                if (content.length > MAX_BYTES) {
+                    throw new IOException(file + " has more than " + MAX_BYTES + " bytes");
                 }
                 return content;
             }

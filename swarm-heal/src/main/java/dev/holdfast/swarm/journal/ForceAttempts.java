@@ -11,11 +11,11 @@ import org.jspecify.annotations.Nullable;
 /**
  * The force calls made so far, also by earlier runs of the agent, oldest first. Immutable.
  *
- * @param calls at most {@link #REMEMBERED}
+ * @param calls at most {@link #MAX_CALLS}
  */
 public record ForceAttempts(List<Call> calls) {
 
-    private static final int REMEMBERED = 100;
+    private static final int MAX_CALLS = 100;
 
     /** None. */
     public static final ForceAttempts NONE = new ForceAttempts(List.of());
@@ -23,20 +23,19 @@ public record ForceAttempts(List<Call> calls) {
     /**
      * One force call.
      *
-     * @param atNanos when it ended, on the healer's clock; when it began, if its end is unknown. May lie before the
-     *     origin of the clock
+     * @param atNanos when it ended, on the healer's clock; when it began, if its end is unknown. May be negative
      * @param result null if its end is unknown, because the agent died meanwhile: counts as a failure
-     * @param pauseNanos the pause after it, before the next may follow; zero after a success
+     * @param pauseNanos the backoff before the next force; zero after a success
      */
     public record Call(long atNanos, @Nullable ForceResult result, long pauseNanos) {}
 
     /** Copies the list and drops the oldest. */
     public ForceAttempts {
-        calls = List.copyOf(calls.subList(Math.max(0, calls.size() - REMEMBERED), calls.size()));
+        calls = List.copyOf(calls.subList(Math.max(0, calls.size() - MAX_CALLS), calls.size()));
     }
 
     /**
-     * {@return the forces of the journal, on the healer's clock} One that lies in the future, because the wall clock was set back, counts as just made.
+     * {@return the forces of the journal, on the healer's clock} An entry in the future, because the wall clock was set back, counts as just made.
      *
      * @param unknownPause the pause after a call whose end is not on record
      */
@@ -54,14 +53,14 @@ public record ForceAttempts(List<Call> calls) {
         return Math.clamp(TimeUnit.NANOSECONDS.convert(time), 0, 1L << 60);
     }
 
-    /** {@return these and one more} */
+    /** {@return a copy with one more call} */
     public ForceAttempts with(Call call) {
         List<Call> all = new ArrayList<>(calls);
         all.add(call);
         return new ForceAttempts(all);
     }
 
-    /** {@return how many calls followed each other within {@code cooldownNanos}, up to now} */
+    /** {@return the number of latest calls, counted back from now until a gap of {@code cooldownNanos}} */
     public int inARow(long nowNanos, long cooldownNanos) {
         int count = 0;
         long next = nowNanos;
@@ -75,7 +74,7 @@ public record ForceAttempts(List<Call> calls) {
         return count;
     }
 
-    /** {@return how many calls at the end failed, without a success between} */
+    /** {@return how many of the latest calls failed in a row} */
     public long failuresInARow() {
         return calls.reversed().stream()
                 .takeWhile(call -> call.result() == null || call.result() == ForceResult.FAILURE)

@@ -41,17 +41,17 @@ public final class Journal {
     public static final String FILE = "heal-journal.jsonl";
 
     private static final int ROTATE_AT = 1 << 20;
-    private static final String OLD = FILE + ".1";
+    private static final String ROTATED_FILE = FILE + ".1";
 
     /** Also splits at the start of an entry, in case the previous line was truncated. */
-    private static final Pattern BEGIN = Pattern.compile("\\n|(?=\\{\"at\":)");
+    private static final Pattern ENTRY_SEPARATOR = Pattern.compile("\\n|(?=\\{\"at\":)");
 
     private final StateFolder folder;
     private final HealClock clock;
     private final Map<Action, Count> counts = new ConcurrentHashMap<>();
 
     /**
-     * A call on record.
+     * A recorded call to the engine.
      *
      * @param age of its latest line
      * @param result null if its end is not on record: the agent died meanwhile
@@ -85,8 +85,8 @@ public final class Journal {
     }
 
     /**
-     * Makes a call other than a force, with a line before and after it. Without the first line there is no call,
-     * because limits are counted here.
+     * Makes a call other than a force, with a line before and after it. Skips the call if the first line can't be written, because rate limits count
+     * these lines.
      */
     public ApiReply<String> perform(Plan.Act act, Supplier<ApiReply<String>> call) {
         String id = begin(act);
@@ -149,7 +149,10 @@ public final class Journal {
         }
     }
 
-    /** Records that the engine is about to be called. A force is an {@code attempt} with a {@code result}, anything else {@code before} and {@code after}. */
+    /**
+     * Records that the engine is about to be called. The events are {@code attempt} and {@code result} for a force, otherwise {@code before} and
+     * {@code after}.
+     */
     public void before(String id, Plan.Act act, List<Manager> managers) throws IOException {
         boolean force = act.action() == Action.FORCE;
         ObjectNode line = line(force ? "attempt" : "before", id)
@@ -164,7 +167,7 @@ public final class Journal {
     }
 
     /**
-     * Records how it ended.
+     * Records how a call ended.
      *
      * @param pause before the next force; zero for everything else
      */
@@ -236,7 +239,7 @@ public final class Journal {
     }
 
     /** {@return how many calls of that kind were made within the time} */
-    public int begun(Action action, Duration within) throws IOException {
+    public int countCalls(Action action, Duration within) throws IOException {
         return (int) entries(action).stream()
                 .filter(entry -> entry.age().compareTo(within) < 0)
                 .count();
@@ -262,11 +265,11 @@ public final class Journal {
 
     private synchronized List<JsonNode> lines() throws IOException {
         List<JsonNode> lines = new ArrayList<>();
-        for (String part : List.of(OLD, FILE)) {
+        for (String part : List.of(ROTATED_FILE, FILE)) {
             byte[] content = folder.read(part);
             // Decoded leniently: a torn line may end within a character.
             String text = content == null ? "" : new String(content, StandardCharsets.UTF_8);
-            for (String line : BEGIN.split(text, -1)) {
+            for (String line : ENTRY_SEPARATOR.split(text, -1)) {
                 try {
                     if (StateFolder.JSON.readTree(line) instanceof ObjectNode node) {
                         lines.add(node);
@@ -289,7 +292,7 @@ public final class Journal {
 
     private synchronized void append(ObjectNode line) throws IOException {
         if (folder.size(FILE) >= ROTATE_AT) {
-            folder.rename(FILE, OLD);
+            folder.rename(FILE, ROTATED_FILE);
         }
         folder.append(FILE, line.toString());
     }

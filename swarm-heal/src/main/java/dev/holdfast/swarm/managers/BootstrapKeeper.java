@@ -28,11 +28,11 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Executes {@link BootstrapPolicy}: asks the others, makes the first Swarm, or joins the one that is there. */
+/** Executes {@link BootstrapPolicy}: asks the others, creates the first Swarm, or joins the existing one. */
 final class BootstrapKeeper implements Keeper {
 
     /** Marker file: the agent saw somebody take this host out of its Swarm. */
-    static final String LEFT = "left-swarm";
+    static final String LEFT_FILE = "left-swarm";
 
     private static final Set<SwarmState> IN_SWARM =
             EnumSet.of(SwarmState.HAS_LEADER, SwarmState.NO_LEADER, SwarmState.ELECTING, SwarmState.WORKER);
@@ -43,24 +43,24 @@ final class BootstrapKeeper implements Keeper {
     private final RepairRunner repairs;
     private final Function<String, AdvertiseAddress> addresses;
 
-    // Guarded by this. Request handlers share it with the healer's thread: an agent yields, or begins, never both.
-    private BootstrapClaim held = BootstrapClaim.NOBODY;
+    // Guarded by this. Request handlers and the healer's thread share them, so that an agent never both yields and begins.
+    private BootstrapClaim claim = BootstrapClaim.NOBODY;
     private boolean enabled;
     private @Nullable SwarmSnapshot latest;
     private boolean fresh;
     private boolean ready;
 
     // Healer thread only.
-    private boolean left;
+    private boolean leftOnPurpose;
     private boolean loaded;
-    private @Nullable SwarmState before;
+    private @Nullable SwarmState previousState;
     /** When an init or join succeeded; null after the next poll. */
     private @Nullable Long enteredNanos;
 
     /** After a failed init, this agent yields to others until this time; otherwise null. */
     private @Nullable Long failedUntil;
 
-    /** The only call since the attempt began was refused at this time; null otherwise. */
+    /** When the engine refused the only init call of this attempt; otherwise null. */
     private @Nullable Long refusedNanos;
 
     BootstrapKeeper(
@@ -79,8 +79,8 @@ final class BootstrapKeeper implements Keeper {
         SwarmSnapshot seen = round.snapshot();
         try {
             load();
-            notice(seen, now.bootstrap());
-            takeBack(seen);
+            detectLeave(seen, now.bootstrap());
+            undoRefusedInit(seen);
             boolean rejoining = folder.size(RejoinKeeper.PendingJoin.FILE) > 0;
             Plan plan = BootstrapPolicy.decide(new BootstrapPolicy.Inputs(
                     now.bootstrap(),
@@ -90,7 +90,7 @@ final class BootstrapKeeper implements Keeper {
                     ports.heard(),
                     seen,
                     round.everInSwarm(),
-                    left,
+                    leftOnPurpose,
                     hasBegun(),
                     rejoining,
                     seen.state() == SwarmState.INACTIVE && now.bootstrap() ? advertise() : AdvertiseAddress.notNeeded(),
@@ -99,7 +99,7 @@ final class BootstrapKeeper implements Keeper {
             synchronized (this) {
                 enabled = now.bootstrap();
                 latest = seen;
-                fresh = seen.isCleanlyInactive() && !round.everInSwarm() && !left && !rejoining;
+                fresh = seen.isCleanlyInactive() && !round.everInSwarm() && !leftOnPurpose && !rejoining;
                 ready = plan instanceof Plan.Act act && act.action() == Action.INIT && !failed;
             }
             return plan;
@@ -119,25 +119,25 @@ final class BootstrapKeeper implements Keeper {
     private void load() throws IOException {
         if (!loaded) {
             BootstrapClaim read = folder.load(BootstrapClaim.FILE, BootstrapClaim.class);
-            left = folder.size(LEFT) > 0;
+            leftOnPurpose = folder.size(LEFT_FILE) > 0;
             synchronized (this) {
-                held = read == null ? BootstrapClaim.NOBODY : read;
+                claim = read == null ? BootstrapClaim.NOBODY : read;
             }
             loaded = true;
         }
     }
 
     /** Detects that somebody took this host out of its Swarm. */
-    private void notice(SwarmSnapshot seen, boolean bootstrap) throws IOException {
-        boolean taken = wasInSwarm(seen) && seen.isCleanlyInactive() && folder.size(RejoinKeeper.PendingJoin.FILE) == 0;
-        before = seen.state();
-        boolean now = bootstrap && (left || taken) && seen.nodeId().isEmpty();
-        if (now && !left) {
-            folder.replace(LEFT, "\n".getBytes(StandardCharsets.UTF_8));
-        } else if (left && !now) {
-            folder.delete(LEFT);
+    private void detectLeave(SwarmSnapshot seen, boolean bootstrap) throws IOException {
+        boolean justLeft = wasInSwarm(seen) && seen.isCleanlyInactive() && folder.size(RejoinKeeper.PendingJoin.FILE) == 0;
+        previousState = seen.state();
+        boolean now = bootstrap && (leftOnPurpose || justLeft) && seen.nodeId().isEmpty();
+        if (now && !leftOnPurpose) {
+            folder.replace(LEFT_FILE, "\n".getBytes(StandardCharsets.UTF_8));
+        } else if (leftOnPurpose && !now) {
+            folder.delete(LEFT_FILE);
         }
-        left = now;
+        leftOnPurpose = now;
     }
 
     private boolean wasInSwarm(SwarmSnapshot seen) {
@@ -145,25 +145,25 @@ final class BootstrapKeeper implements Keeper {
             enteredNanos = null;
             return true;
         }
-        return before != null && IN_SWARM.contains(before);
+        return previousState != null && IN_SWARM.contains(previousState);
     }
 
     /** Undoes BEGUN if the engine refused the call and a later poll shows no Swarm. */
-    private synchronized void takeBack(SwarmSnapshot seen) throws IOException {
+    private synchronized void undoRefusedInit(SwarmSnapshot seen) throws IOException {
         if (refusedNanos != null && seen.isCleanlyInactive() && seen.observedNanos() - refusedNanos > 0) {
-            keep(held.takenBack());
+            saveClaim(claim.takenBack());
             refusedNanos = null;
         }
     }
 
     private synchronized boolean hasBegun() {
-        return held.kind() == BootstrapClaim.Kind.BEGUN;
+        return claim.kind() == BootstrapClaim.Kind.BEGUN;
     }
 
-    private void keep(BootstrapClaim next) throws IOException {
-        if (!next.equals(held)) {
+    private void saveClaim(BootstrapClaim next) throws IOException {
+        if (!next.equals(claim)) {
             folder.save(BootstrapClaim.FILE, next);
-            held = next;
+            claim = next;
         }
     }
 
@@ -184,27 +184,27 @@ final class BootstrapKeeper implements Keeper {
         List<String> others = ports.heard().stream().map(AgentReport::agent).toList();
         BootstrapClaim own;
         synchronized (this) {
-            own = held.claimed(self, UUID.randomUUID().toString());
-            keep(own);
+            own = claim.claimed(self, UUID.randomUUID().toString());
+            saveClaim(own);
         }
         PeerRequest.Bootstrap request =
                 new PeerRequest.Bootstrap(own.nonce(), names(self, others), own.kind() == BootstrapClaim.Kind.BEGUN);
         if (others.contains(self) || others.size() != ports.peers().configured() - 1) {
-            return notYet(Reason.OTHER_AGENTS, "heard: " + request.agents());
+            return refuseAndPause(Reason.OTHER_AGENTS, "heard: " + request.agents());
         }
         for (String other : others) {
-            PeerReply reply = ports.peers().ask(other, request, LeaderSearch.PATIENCE);
+            PeerReply reply = ports.peers().ask(other, request, LeaderSearch.REQUEST_TIMEOUT);
             if (!(reply instanceof PeerReply.Yielded(String nonce)) || !nonce.equals(own.nonce())) {
-                return notYet(Reason.NOT_PROMISED, other + ": " + reply.objection());
+                return refuseAndPause(Reason.NOT_PROMISED, other + ": " + reply.objection());
             }
         }
-        boolean only;
+        boolean firstCall;
         synchronized (this) {
-            if (!held.holds(own.nonce())) {
-                return notYet(Reason.NOT_PROMISED, "this agent has yielded to another meanwhile");
+            if (!claim.holds(own.nonce())) {
+                return refuseAndPause(Reason.NOT_PROMISED, "this agent has yielded to another meanwhile");
             }
-            only = held.kind() == BootstrapClaim.Kind.OWN;
-            keep(held.begun());
+            firstCall = claim.kind() == BootstrapClaim.Kind.OWN;
+            saveClaim(claim.begun());
         }
         AtomicReference<ApiReply<String>> answer = new AtomicReference<>(new ApiReply.NotAsked<>());
         Obstacle failed = repairs.perform(act, swarm -> {
@@ -212,17 +212,17 @@ final class BootstrapKeeper implements Keeper {
             answer.set(reply);
             return reply;
         });
-        refusedNanos = only && isCertainlyOver(answer.get()) ? repairs.nanos() : null;
+        refusedNanos = firstCall && isCertainlyRejected(answer.get()) ? repairs.nanos() : null;
         failedUntil = failed == null ? null : failed.untilNanos();
         return failed;
     }
 
-    private Obstacle notYet(Reason reason, String detail) {
-        return repairs.stop(new Plan.Refuse(reason, detail), JoinAccess.SHORT_PAUSE);
+    private Obstacle refuseAndPause(Reason reason, String detail) {
+        return repairs.pauseWith(new Plan.Refuse(reason, detail), JoinAccess.SHORT_PAUSE);
     }
 
     /** A proxy in front of the engine may answer 502 or 504 while the engine continues. */
-    private static boolean isCertainlyOver(ApiReply<String> reply) {
+    private static boolean isCertainlyRejected(ApiReply<String> reply) {
         return reply instanceof ApiReply.NotAsked<String>
                 || (reply instanceof ApiReply.Refused<String>(int status, String _) && status != 502 && status != 504);
     }
@@ -237,14 +237,14 @@ final class BootstrapKeeper implements Keeper {
             // The last poll is now out of date.
             fresh = false;
         }
-        List<AgentReport> members = BootstrapPolicy.inSwarm(ports.heard());
+        List<AgentReport> members = BootstrapPolicy.agentsWithLeader(ports.heard());
         return switch (JoinAccess.find(ports, members, "", address, Endpoint.SWARM_PORT, null)) {
-            case JoinAccess.Closed(Plan plan) -> repairs.stop(plan, JoinAccess.SHORT_PAUSE);
-            case JoinAccess.Open way -> {
-                String detail = act.detail() + ", as " + (way.manager() ? "manager" : "worker");
+            case JoinAccess.Closed(Plan plan) -> repairs.pauseWith(plan, JoinAccess.SHORT_PAUSE);
+            case JoinAccess.Open access -> {
+                String detail = act.detail() + ", as " + (access.manager() ? "manager" : "worker");
                 yield repairs.perform(
                         new Plan.Act(act.action(), act.subject(), act.reason(), detail, false),
-                        swarm -> swarm.join(way.request()));
+                        swarm -> swarm.join(access.request()));
             }
         };
     }
@@ -255,16 +255,16 @@ final class BootstrapKeeper implements Keeper {
         List<String> others = ports.heard().stream().map(AgentReport::agent).toList();
         boolean counts = ports.peers().counts(from) && ports.peers().configured() == others.size() + 1;
         synchronized (this) {
-            BootstrapClaim known = held;
+            BootstrapClaim known = claim;
             if (latest == null) {
                 return PeerReply.refused(Reason.STALE_EVIDENCE, "not polled yet");
             }
             boolean recent = !latest.isStale(ports.clock().nanos());
-            BootstrapPolicy.Situation here = new BootstrapPolicy.Situation(
+            BootstrapPolicy.Situation situation = new BootstrapPolicy.Situation(
                     enabled, counts, self, Set.copyOf(names(self, others)), fresh && recent, ready && recent);
-            BootstrapPolicy.Answer answer = BootstrapPolicy.answer(known, from, asked, here);
+            BootstrapPolicy.Answer answer = BootstrapPolicy.answer(known, from, asked, situation);
             try {
-                keep(answer.claim());
+                saveClaim(answer.claim());
             } catch (IOException e) {
                 LOG.error("Swarm: cannot save who makes the first swarm: {}", e.toString());
                 return PeerReply.refused(Reason.STATE_NOT_SAVED, e.toString());

@@ -50,7 +50,7 @@ final class BootstrapPolicy {
      * @param heard the reports of the others that count and were heard recently
      * @param everInSwarm whether this host was ever seen in a Swarm
      * @param leftOnPurpose whether it was taken out of one while its agent was running
-     * @param begun whether this agent has begun to make the Swarm, so that no other one can, MASTER or not
+     * @param begun whether this agent has begun to create the Swarm; then no other agent can, not even the MASTER
      * @param rejoining whether it has left a Swarm to join it again, which is not decided here
      */
     record Inputs(
@@ -68,7 +68,7 @@ final class BootstrapPolicy {
             long nowNanos) {}
 
     /**
-     * Decides what to do now: to {@link Action#JOIN} the Swarm that is there, to {@link Action#INIT} one, or why not.
+     * Decides whether to {@link Action#JOIN} the existing Swarm or to {@link Action#INIT} one, or says why not.
      */
     static Plan decide(Inputs in) {
         if (!in.bootstrap()) {
@@ -110,11 +110,11 @@ final class BootstrapPolicy {
         if (in.heard().stream().anyMatch(BootstrapPolicy::isInSwarm)) {
             return new Plan.Wait(Reason.WAITING_FOR_LEADER, names(in, BootstrapPolicy::isInSwarm), in.nowNanos());
         }
-        return first(in);
+        return decideInit(in);
     }
 
     /** No reporting agent is in a Swarm. */
-    private static Plan first(Inputs in) {
+    private static Plan decideInit(Inputs in) {
         if (in.everInSwarm()) {
             return new Plan.Refuse(Reason.NOT_FRESH, "");
         }
@@ -153,11 +153,11 @@ final class BootstrapPolicy {
     }
 
     /**
-     * What an agent that is asked to yield knows of itself and the others.
+     * What an agent knows when another one asks it to yield.
      *
      * @param counts whether the asking agent is one of those that count
      * @param agents the names of all that count and were heard recently, this one included
-     * @param fresh whether this host's engine was, recently, seen cleanly in no Swarm, and never in one
+     * @param fresh whether this host's engine was never in a Swarm, and was recently seen inactive without an error
      * @param ready whether this agent would make the Swarm itself now
      */
     record Situation(
@@ -167,37 +167,37 @@ final class BootstrapPolicy {
     record Answer(BootstrapClaim claim, PeerReply reply) {}
 
     /** Answers another agent's request to create the Swarm. */
-    static Answer answer(BootstrapClaim held, String from, PeerRequest.Bootstrap asked, Situation here) {
+    static Answer answer(BootstrapClaim current, String from, PeerRequest.Bootstrap asked, Situation here) {
         if (!here.bootstrap()) {
-            return no(held, Reason.BOOTSTRAP_OFF, "");
+            return refuse(current, Reason.BOOTSTRAP_OFF, "");
         }
         List<String> agents = here.agents().stream().sorted().toList();
         if (!here.counts() || !asked.agents().equals(agents)) {
-            return no(held, Reason.OTHER_AGENTS, "here: " + String.join(", ", agents));
+            return refuse(current, Reason.OTHER_AGENTS, "here: " + String.join(", ", agents));
         }
         if (!here.fresh()) {
-            return no(held, Reason.NOT_FRESH, "");
+            return refuse(current, Reason.NOT_FRESH, "");
         }
-        if (held.kind() == BootstrapClaim.Kind.BEGUN) {
-            return no(held, Reason.INIT_UNDER_WAY, "");
+        if (current.kind() == BootstrapClaim.Kind.BEGUN) {
+            return refuse(current, Reason.INIT_UNDER_WAY, "");
         }
         // Of two MASTERs the smaller name wins, or they could yield to each other forever. An agent that has begun
         // always wins, because no other can continue.
         if (here.ready() && !asked.begun() && here.self().compareTo(from) < 0) {
-            return no(held, Reason.OTHERS_TURN, "");
+            return refuse(current, Reason.OTHERS_TURN, "");
         }
-        return new Answer(held.yieldedTo(from, asked.nonce()), new PeerReply.Yielded(asked.nonce()));
+        return new Answer(current.yieldedTo(from, asked.nonce()), new PeerReply.Yielded(asked.nonce()));
     }
 
-    private static Answer no(BootstrapClaim held, Reason reason, String detail) {
-        return new Answer(held, PeerReply.refused(reason, detail));
+    private static Answer refuse(BootstrapClaim current, Reason reason, String detail) {
+        return new Answer(current, PeerReply.refused(reason, detail));
     }
 
     /** The role of a joining host. */
     enum Entry {
         MANAGER,
         WORKER,
-        /** Another one is about to become a manager. */
+        /** Wait: another host is becoming a manager. */
         LATER
     }
 
@@ -212,17 +212,17 @@ final class BootstrapPolicy {
     static Entry entry(SwarmSnapshot seen, int target, int agents, boolean underWay) {
         int members = seen.managers().size();
         int reached = seen.reachedManagers().size();
-        int most = Math.min(target, agents > 2 && agents % 2 == 0 ? agents - 1 : agents);
+        int maxManagers = Math.min(target, agents > 2 && agents % 2 == 0 ? agents - 1 : agents);
         // If a manager is down, the quorum must survive a failure of the new one.
         boolean risky = reached < members && reached < ManagerCountPolicy.quorum(members + 1);
-        if (members >= most || risky) {
+        if (members >= maxManagers || risky) {
             return Entry.WORKER;
         }
         return underWay ? Entry.LATER : Entry.MANAGER;
     }
 
     /** {@return whom to ask for the token, the leader's own agent first} */
-    static List<AgentReport> inSwarm(List<AgentReport> heard) {
+    static List<AgentReport> agentsWithLeader(List<AgentReport> heard) {
         return heard.stream()
                 .filter(BootstrapPolicy::hasSwarm)
                 .sorted(Comparator.comparing(report -> !report.leaderId().equals(report.nodeId())))

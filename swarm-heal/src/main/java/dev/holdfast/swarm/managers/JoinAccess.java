@@ -20,8 +20,8 @@ import org.jspecify.annotations.Nullable;
 /** What this host needs to join a Swarm. */
 sealed interface JoinAccess {
 
-    /** More managers than that are not tried. */
-    int MOST_MANAGERS = 9;
+    /** The most managers to try. */
+    int MAX_MANAGERS = 9;
 
     /** Pause after a refused request; a retry is cheap. */
     Duration SHORT_PAUSE = Duration.ofSeconds(3);
@@ -36,10 +36,10 @@ sealed interface JoinAccess {
      * Asks one agent after the other.
      *
      * @param members agents whose engine has a leader of that Swarm
-     * @param formerNodeId the node that this host was there, empty if it is fresh
+     * @param formerNodeId this host's former node id in that Swarm; empty if none
      * @param advertise a local address that is not a VIP
      * @param port the raft port
-     * @param own the CA that the Swarm must have; null if any will do
+     * @param expectedCa the CA that the Swarm must have; null if any will do
      */
     static JoinAccess find(
             KeeperDependencies ports,
@@ -47,40 +47,40 @@ sealed interface JoinAccess {
             String formerNodeId,
             InetAddress advertise,
             int port,
-            @Nullable SwarmCa own) {
-        Plan closed = new Plan.Refuse(Reason.NO_TOKEN, "no other agent sees a leader of this cluster");
+            @Nullable SwarmCa expectedCa) {
+        Plan refusal = new Plan.Refuse(Reason.NO_TOKEN, "no other agent sees a leader of this cluster");
         for (AgentReport member : members) {
             PeerRequest request = new PeerRequest.Tokens(member.clusterId(), formerNodeId);
-            PeerReply reply = ports.peers().ask(member.agent(), request, LeaderSearch.PATIENCE);
+            PeerReply reply = ports.peers().ask(member.agent(), request, LeaderSearch.REQUEST_TIMEOUT);
             if (reply instanceof PeerReply.Tokens(Secret token, boolean manager, List<Endpoint> managers)) {
-                List<Endpoint> answering = those(managers, ports.managers()::answers);
-                List<Endpoint> proven = own == null
+                List<Endpoint> answering = filterInParallel(managers, ports.managers()::answers);
+                List<Endpoint> verified = expectedCa == null
                         ? answering
-                        : those(answering, one -> ports.managers().isManagerOf(own, one, formerNodeId));
-                if (own != null && (!own.isNamedBy(token) || (proven.isEmpty() && !answering.isEmpty()))) {
-                    closed = new Plan.Refuse(Reason.ANOTHER_SWARM, "as " + member.agent() + " says");
+                        : filterInParallel(answering, one -> ports.managers().isManagerOf(expectedCa, one, formerNodeId));
+                if (expectedCa != null && (!expectedCa.matchesToken(token) || (verified.isEmpty() && !answering.isEmpty()))) {
+                    refusal = new Plan.Refuse(Reason.ANOTHER_SWARM, "as " + member.agent() + " says");
                     continue;
                 }
-                return proven.isEmpty()
+                return verified.isEmpty()
                         ? new Closed(new Plan.Refuse(Reason.MANAGERS_OUT_OF_REACH, managers.toString()))
-                        : new Open(new JoinRequest(token, proven, advertise, port), manager);
+                        : new Open(new JoinRequest(token, verified, advertise, port), manager);
             }
             if (reply instanceof PeerReply.Refused(String reason, String detail)
                     && reason.equals(Reason.ONE_AT_A_TIME.label())) {
                 long next = ports.clock().nanos() + SHORT_PAUSE.toNanos();
                 return new Closed(new Plan.Wait(Reason.ONE_AT_A_TIME, detail, next));
             }
-            closed = new Plan.Refuse(Reason.NO_TOKEN, member.agent() + ": " + reply.objection());
+            refusal = new Plan.Refuse(Reason.NO_TOKEN, member.agent() + ": " + reply.objection());
         }
-        return new Closed(closed);
+        return new Closed(refusal);
     }
 
     /** Tests the managers in parallel. */
-    private static List<Endpoint> those(List<Endpoint> managers, Predicate<Endpoint> wanted) {
+    private static List<Endpoint> filterInParallel(List<Endpoint> managers, Predicate<Endpoint> wanted) {
         return managers.stream()
-                .limit(MOST_MANAGERS)
+                .limit(MAX_MANAGERS)
                 .gather(Gatherers.mapConcurrent(
-                        MOST_MANAGERS, one -> Optional.of(one).filter(wanted)))
+                        MAX_MANAGERS, one -> Optional.of(one).filter(wanted)))
                 .flatMap(Optional::stream)
                 .toList();
     }

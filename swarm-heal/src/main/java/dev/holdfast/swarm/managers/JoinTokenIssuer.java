@@ -29,7 +29,7 @@ import org.slf4j.LoggerFactory;
 final class JoinTokenIssuer {
 
     /** Time for a fresh host to become a manager after it gets the token. */
-    private static final Duration JOINING = Duration.ofSeconds(60);
+    private static final Duration JOIN_TIMEOUT = Duration.ofSeconds(60);
 
     private static final Logger LOG = LoggerFactory.getLogger(Keepers.class);
 
@@ -38,10 +38,10 @@ final class JoinTokenIssuer {
     private final RoleMemory roles;
     private volatile ManagersConfig config = ManagersConfig.defaults();
     private volatile @Nullable SwarmSnapshot latest;
-    private @Nullable LetIn last;
+    private @Nullable Admission lastAdmission;
 
     /** A fresh host that was given the token for managers. */
-    private record LetIn(String agent, long atNanos) {}
+    private record Admission(String agent, long atNanos) {}
 
     JoinTokenIssuer(KeeperDependencies ports, StateFolder folder, RepairRunner repairs) {
         this.ports = ports;
@@ -66,7 +66,7 @@ final class JoinTokenIssuer {
         }
         String cluster = seen.cluster().id();
         return switch (request) {
-            case PeerRequest.Standing(String nodeId) -> new PeerReply.Standing(cluster, standing(nodeId, seen));
+            case PeerRequest.Standing(String nodeId) -> new PeerReply.Standing(cluster, statusOf(nodeId, seen));
             case PeerRequest.Inventory() ->
                 switch (ports.administration().inventory()) {
                     case ApiReply.Ok<SwarmObjects>(SwarmObjects inventory) ->
@@ -80,13 +80,13 @@ final class JoinTokenIssuer {
                 if (!ports.peers().counts(from)) {
                     yield PeerReply.refused(Reason.NO_TOKEN, from + " is not among the configured agents");
                 }
-                yield formerNodeId.isEmpty() ? letIn(from, seen) : letBack(from, formerNodeId, seen);
+                yield formerNodeId.isEmpty() ? admit(from, seen) : readmit(from, formerNodeId, seen);
             }
             default -> PeerReply.refused(Reason.NO_TOKEN, "unsupported request");
         };
     }
 
-    private NodeStatus standing(String nodeId, SwarmSnapshot seen) {
+    private NodeStatus statusOf(String nodeId, SwarmSnapshot seen) {
         return new NodeStatus(kind(nodeId, seen), roles.roleOf(nodeId).equals("worker"));
     }
 
@@ -96,7 +96,7 @@ final class JoinTokenIssuer {
             return NodeStatus.Kind.ABSENT;
         }
         if (!node.isManagerByRole()) {
-            return roles.returns(nodeId) ? NodeStatus.Kind.LIMBO : NodeStatus.Kind.WORKER;
+            return roles.isReturning(nodeId) ? NodeStatus.Kind.LIMBO : NodeStatus.Kind.WORKER;
         }
         Manager raft = node.manager();
         if (raft == null) {
@@ -106,25 +106,25 @@ final class JoinTokenIssuer {
     }
 
     /** Handles the token request of a manager that dropped out or was demoted. */
-    private PeerReply letBack(String from, String formerNodeId, SwarmSnapshot seen) {
+    private PeerReply readmit(String from, String formerNodeId, SwarmSnapshot seen) {
         String role = roleOf(formerNodeId, seen);
         if (role.isEmpty()) {
             return PeerReply.refused(Reason.NO_TOKEN, "that node has not dropped out");
         }
-        String there = agentOf(formerNodeId, seen);
-        if (!there.isEmpty() && !there.equals(from)) {
-            return PeerReply.refused(Reason.NO_TOKEN, "that node belongs to " + there);
+        String owner = agentOf(formerNodeId, seen);
+        if (!owner.isEmpty() && !owner.equals(from)) {
+            return PeerReply.refused(Reason.NO_TOKEN, "that node belongs to " + owner);
         }
         boolean manager = role.equals("manager");
         int members = seen.managers().size();
         int reached = seen.reachedManagers().size();
         boolean stillMember =
                 seen.managers().stream().anyMatch(member -> member.id().equals(formerNodeId));
-        // Its old entry still counts in raft: if the newcomer failed at once, there must still be a quorum. So of three
-        // managers the one that dropped out leaves raft first.
+        // Its old entry still counts in raft: if the newcomer failed at once, there must still be a quorum. So with three managers, the old
+        // entry must leave raft first.
         if (manager && stillMember && reached < ManagerCountPolicy.quorum(members + 1)) {
             String numbers = "%d of %d managers reached".formatted(reached, members);
-            return config.rejoin() != RejoinMode.OFF && !repairs.isObserving() && makeRoom(formerNodeId, numbers)
+            return config.rejoin() != RejoinMode.OFF && !repairs.isObserving() && demoteForRejoin(formerNodeId, numbers)
                     ? PeerReply.refused(Reason.CHANGE_UNDER_WAY, "the former entry leaves raft first")
                     : PeerReply.refused(
                             Reason.WOULD_LOSE_QUORUM, numbers + "; docker node demote " + formerNodeId + " first");
@@ -136,20 +136,20 @@ final class JoinTokenIssuer {
     /** {@return the agent at a node's address; empty if unknown} */
     private String agentOf(String nodeId, SwarmSnapshot seen) {
         return seen.node(nodeId)
-                .map(node -> Endpoint.parse(node.reachedAt(), Endpoint.SWARM_PORT))
-                .map(ports.peers()::beside)
+                .map(node -> Endpoint.parse(node.hostAddress(), Endpoint.SWARM_PORT))
+                .map(ports.peers()::agentAt)
                 .orElse("");
     }
 
     /** Admits a fresh host. Only the leader's agent does this, so that it knows who else is joining. */
-    private synchronized PeerReply letIn(String from, SwarmSnapshot seen) {
+    private synchronized PeerReply admit(String from, SwarmSnapshot seen) {
         if (!config.bootstrap()) {
             return PeerReply.refused(Reason.BOOTSTRAP_OFF, "");
         }
         if (!seen.selfIsLeader()) {
             return PeerReply.refused(Reason.NO_LEADER, "this host does not lead the swarm");
         }
-        LetIn other = last != null && isUnderWay(last, from, seen) ? last : null;
+        Admission other = lastAdmission != null && isUnderWay(lastAdmission, from, seen) ? lastAdmission : null;
         BootstrapPolicy.Entry entry =
                 BootstrapPolicy.entry(seen, config.target(), ports.peers().configured(), other != null);
         if (entry == BootstrapPolicy.Entry.LATER) {
@@ -159,14 +159,14 @@ final class JoinTokenIssuer {
         PeerReply reply = token(manager, seen);
         if (reply instanceof PeerReply.Tokens) {
             LOG.warn("Swarm: {} is in no swarm and may join this one as {}", from, manager ? "manager" : "worker");
-            last = manager ? new LetIn(from, ports.clock().nanos()) : last;
+            lastAdmission = manager ? new Admission(from, ports.clock().nanos()) : lastAdmission;
         }
         return reply;
     }
 
     /** Whether another host was given the token and has not become a manager yet. */
-    private boolean isUnderWay(LetIn other, String from, SwarmSnapshot seen) {
-        if (other.agent().equals(from) || ports.clock().nanos() - other.atNanos() > JOINING.toNanos()) {
+    private boolean isUnderWay(Admission other, String from, SwarmSnapshot seen) {
+        if (other.agent().equals(from) || ports.clock().nanos() - other.atNanos() > JOIN_TIMEOUT.toNanos()) {
             return false;
         }
         return ports.peers().heard().stream()
@@ -190,9 +190,9 @@ final class JoinTokenIssuer {
     }
 
     /** Demotes an unreachable node, and records that it may return as a manager. */
-    private boolean makeRoom(String nodeId, String numbers) {
+    private boolean demoteForRejoin(String nodeId, String numbers) {
         Plan.Act demotion = new Plan.Act(Action.DEMOTE, nodeId, Reason.REJOINING, numbers, false);
-        return roles.letReturn(nodeId) && repairs.perform(demotion, swarm -> swarm.setRole(nodeId, "worker")) == null;
+        return roles.markReturning(nodeId) && repairs.perform(demotion, swarm -> swarm.setRole(nodeId, "worker")) == null;
     }
 
     /** {@return the role in which the node may rejoin; empty if it is reachable or unknown} */

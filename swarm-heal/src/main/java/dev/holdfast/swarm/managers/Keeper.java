@@ -7,7 +7,7 @@ import org.jspecify.annotations.Nullable;
 /** Performs one maintenance task. Healer thread only. */
 interface Keeper {
 
-    /** What stopped a keeper, and until when it does not try again, on the healer's clock. */
+    /** What stopped a keeper, and when it may try again, on the healer's clock. */
     record Obstacle(Plan plan, long untilNanos) {}
 
     /** Decides what to do now; changes nothing in the Swarm. */

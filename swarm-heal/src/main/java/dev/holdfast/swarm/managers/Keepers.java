@@ -31,16 +31,16 @@ public final class Keepers implements Maintenance, PeerRequestHandler, AutoClose
     private final Map<MaintenanceTask, Keeper> keepers = new EnumMap<>(MaintenanceTask.class);
     private final EnumMap<MaintenanceTask, Plan> plans = new EnumMap<>(MaintenanceTask.class);
     private final EnumMap<MaintenanceTask, Keeper.Obstacle> obstacles = new EnumMap<>(MaintenanceTask.class);
-    private final JoinTokenIssuer answers;
+    private final JoinTokenIssuer tokenIssuer;
     private final BootstrapKeeper bootstrap;
     private volatile ManagersConfig config;
     private volatile SwarmConfig swarm;
     private volatile ManagersStatus status;
 
     /**
-     * Keepers that do nothing until they are called.
+     * Creates the keepers. They run only when called.
      *
-     * @param journal the healer's
+     * @param journal shared with the healer
      */
     public Keepers(ManagersConfig config, SwarmConfig swarm, KeeperDependencies ports, Journal journal) {
         StateFolder folder = journal.folder();
@@ -48,10 +48,10 @@ public final class Keepers implements Maintenance, PeerRequestHandler, AutoClose
         this.swarm = swarm;
         this.ports = ports;
         this.repairs = new RepairRunner(journal, ports.administration(), ports.clock());
-        this.answers = new JoinTokenIssuer(ports, folder, repairs);
+        this.tokenIssuer = new JoinTokenIssuer(ports, folder, repairs);
         this.bootstrap = new BootstrapKeeper(ports, folder, repairs, this::advertise);
         keepers.put(MaintenanceTask.UNLOCK, new UnlockKeeper(folder, repairs));
-        keepers.put(MaintenanceTask.REJOIN, new RejoinKeeper(ports, folder, repairs, this::advertiseAnew));
+        keepers.put(MaintenanceTask.REJOIN, new RejoinKeeper(ports, folder, repairs, this::advertiseForRejoin));
         keepers.put(MaintenanceTask.BOOTSTRAP, bootstrap);
         keepers.put(
                 MaintenanceTask.MANAGERS, new ManagerCountKeeper(ManagerCountPolicy::decide, ports.peers(), repairs));
@@ -67,15 +67,15 @@ public final class Keepers implements Maintenance, PeerRequestHandler, AutoClose
                 now.advertiseAddress(), nodeAddress, ports.addresses().current(), now.vips());
     }
 
-    /** A host that has lost the address by which the Swarm knew it comes back with the one that it has now. */
-    private AdvertiseAddress advertiseAnew(String nodeAddress) {
+    /** If the host has lost the address that the Swarm knew, it rejoins with its current address. */
+    private AdvertiseAddress advertiseForRejoin(String nodeAddress) {
         AdvertiseAddress known = advertise(nodeAddress);
         if (swarm.advertiseAddress() != null
                 || !(known instanceof AdvertiseAddress.Unusable(Reason reason, String address))
                 || reason != Reason.ADVERTISE_ADDRESS_NOT_LOCAL) {
             return known;
         }
-        LocalAddresses.Source source = ports.addresses().insteadOf(InetAddress.ofLiteral(address));
+        LocalAddresses.Source source = ports.addresses().replacementFor(InetAddress.ofLiteral(address));
         return source == null ? known : advertise(source.address().getHostAddress());
     }
 
@@ -89,7 +89,7 @@ public final class Keepers implements Maintenance, PeerRequestHandler, AutoClose
     public PeerReply answer(String from, PeerRequest request) {
         return request instanceof PeerRequest.Bootstrap asked
                 ? bootstrap.answer(from, asked)
-                : answers.answer(from, request);
+                : tokenIssuer.answer(from, request);
     }
 
     /** {@return the status after the latest round} */
@@ -100,8 +100,8 @@ public final class Keepers implements Maintenance, PeerRequestHandler, AutoClose
     @Override
     public void maintain(Round round) {
         ManagersConfig now = config;
-        repairs.follow(round.observing());
-        answers.polled(round.snapshot(), now);
+        repairs.setObserving(round.observing());
+        tokenIssuer.polled(round.snapshot(), now);
         boolean acted = false;
         for (Map.Entry<MaintenanceTask, Keeper> entry : keepers.entrySet()) {
             MaintenanceTask task = entry.getKey();
@@ -127,10 +127,10 @@ public final class Keepers implements Maintenance, PeerRequestHandler, AutoClose
         if (!(plan instanceof Plan.Act act)) {
             return plan;
         }
-        Keeper.Obstacle stopped = obstacles.get(task);
+        Keeper.Obstacle obstacle = obstacles.get(task);
         // If a join reported a failure but worked, restore the labels without a pause.
-        if (act.action() != Action.LABEL && stopped != null && stopped.untilNanos() - round.nowNanos() > 0) {
-            return stopped.plan();
+        if (act.action() != Action.LABEL && obstacle != null && obstacle.untilNanos() - round.nowNanos() > 0) {
+            return obstacle.plan();
         }
         return repairs.isAllowed(act)
                 ? act
@@ -141,7 +141,7 @@ public final class Keepers implements Maintenance, PeerRequestHandler, AutoClose
         try {
             return keeper.act(act, now);
         } catch (IOException e) {
-            return repairs.stop(new Plan.Refuse(Reason.STATE_NOT_SAVED, e.toString()), RepairRunner.PAUSE);
+            return repairs.pauseWith(new Plan.Refuse(Reason.STATE_NOT_SAVED, e.toString()), RepairRunner.PAUSE);
         }
     }
 

@@ -20,10 +20,10 @@ import java.util.stream.Stream;
 final class LeaderSearch {
 
     /** Time-out for one answer; blocks the healer's thread. */
-    static final Duration PATIENCE = Duration.ofSeconds(2);
+    static final Duration REQUEST_TIMEOUT = Duration.ofSeconds(2);
 
     /** Minimum interval between identical requests. */
-    private static final Duration EVERY = Duration.ofSeconds(10);
+    private static final Duration REQUEST_INTERVAL = Duration.ofSeconds(10);
 
     private final KeeperDependencies ports;
     private List<RejoinPolicy.Survivor> last = List.of();
@@ -51,14 +51,14 @@ final class LeaderSearch {
             return last;
         }
         String leader = seen.leader().map(Manager::id).orElse("");
-        List<AgentReport> others = besideLeaders(members(own.clusterId()).stream()
+        List<AgentReport> others = onePerLeader(members(own.clusterId()).stream()
                 .filter(theirs -> !(seen.state() == SwarmState.HAS_LEADER
                         && theirs.leaderId().equals(leader)))
                 .toList());
         List<String> asked = Stream.concat(
                         Stream.of(own.nodeId()), others.stream().map(AgentReport::agent))
                 .toList();
-        if (!lastAsked.equals(asked) || round.nowNanos() - lastNanos >= EVERY.toNanos()) {
+        if (!lastAsked.equals(asked) || round.nowNanos() - lastNanos >= REQUEST_INTERVAL.toNanos()) {
             last = ask(others, own);
             lastAsked = asked;
             lastNanos = round.nowNanos();
@@ -70,15 +70,15 @@ final class LeaderSearch {
      * Picks one agent for each leader (each fork has its own). Prefers the agent on the leader's host, which knows
      * about temporary demotions. If several claim to be there, one lies, so all are returned.
      */
-    private static List<AgentReport> besideLeaders(List<AgentReport> members) {
+    private static List<AgentReport> onePerLeader(List<AgentReport> members) {
         Map<String, List<AgentReport>> byLeader = members.stream()
                 .collect(Collectors.groupingBy(AgentReport::leaderId, LinkedHashMap::new, Collectors.toList()));
         return byLeader.values().stream()
                 .flatMap(group -> {
-                    List<AgentReport> there = group.stream()
+                    List<AgentReport> onLeaderHost = group.stream()
                             .filter(report -> report.nodeId().equals(report.leaderId()))
                             .toList();
-                    return there.isEmpty() ? group.stream().limit(1) : there.stream();
+                    return onLeaderHost.isEmpty() ? group.stream().limit(1) : onLeaderHost.stream();
                 })
                 .toList();
     }
@@ -86,15 +86,15 @@ final class LeaderSearch {
     private List<RejoinPolicy.Survivor> ask(List<AgentReport> leading, RejoinPolicy.OwnNode own) {
         List<RejoinPolicy.Survivor> all = new ArrayList<>();
         for (AgentReport report : leading) {
-            PeerReply reply = ports.peers().ask(report.agent(), new PeerRequest.Standing(own.nodeId()), PATIENCE);
-            NodeStatus standing = reply instanceof PeerReply.Standing(String cluster, NodeStatus status)
+            PeerReply reply = ports.peers().ask(report.agent(), new PeerRequest.Standing(own.nodeId()), REQUEST_TIMEOUT);
+            NodeStatus nodeStatus = reply instanceof PeerReply.Standing(String cluster, NodeStatus status)
                             && cluster.equals(own.clusterId())
                     ? status
                     : null;
-            if (standing != null && standing.belongs()) {
-                return List.of(new RejoinPolicy.Survivor(report, standing));
+            if (nodeStatus != null && nodeStatus.belongs()) {
+                return List.of(new RejoinPolicy.Survivor(report, nodeStatus));
             }
-            all.add(new RejoinPolicy.Survivor(report, standing));
+            all.add(new RejoinPolicy.Survivor(report, nodeStatus));
         }
         return List.copyOf(all);
     }

@@ -16,12 +16,12 @@ import org.jspecify.annotations.Nullable;
 final class ManagerCountKeeper implements Keeper {
 
     /** How long a node is not promoted after a demotion or a failed call. */
-    static final Duration PASSED_OVER = Duration.ofMinutes(10);
+    static final Duration PROMOTION_BACKOFF = Duration.ofMinutes(10);
 
     private final Function<ManagerCountPolicy.Inputs, Plan> policy;
     private final Peers peers;
     private final RepairRunner repairs;
-    private final Map<String, Long> passedOver = new HashMap<>();
+    private final Map<String, Long> backoffUntil = new HashMap<>();
     private NodeHistory history = NodeHistory.NONE;
 
     ManagerCountKeeper(Function<ManagerCountPolicy.Inputs, Plan> policy, Peers peers, RepairRunner repairs) {
@@ -35,13 +35,13 @@ final class ManagerCountKeeper implements Keeper {
         long now = round.nowNanos();
         // Also while not MASTER, so that a new MASTER knows for how long a manager has been gone.
         history = history.after(round.snapshot());
-        passedOver.values().removeIf(until -> until - now <= 0);
+        backoffUntil.values().removeIf(until -> until - now <= 0);
         Set<String> agentNodes = peers.heard().stream()
                 .map(heard -> heard.report().nodeId())
                 .filter(id -> !id.isEmpty())
                 .collect(Collectors.toSet());
         return policy.apply(new ManagerCountPolicy.Inputs(
-                config, round.master(), round.snapshot(), history, agentNodes, passedOver.keySet(), now));
+                config, round.master(), round.snapshot(), history, agentNodes, backoffUntil.keySet(), now));
     }
 
     @Override
@@ -53,7 +53,7 @@ final class ManagerCountKeeper implements Keeper {
                         ? swarm.removeNode(act.subject())
                         : swarm.setRole(act.subject(), promotes ? "manager" : "worker"));
         if (failed != null || !promotes) {
-            passedOver.put(act.subject(), repairs.nanos() + PASSED_OVER.toNanos());
+            backoffUntil.put(act.subject(), repairs.nanos() + PROMOTION_BACKOFF.toNanos());
         }
         return failed == null
                 ? null

@@ -18,22 +18,21 @@ import org.jspecify.annotations.Nullable;
 /**
  * Decides which nodes are managers, so that the Swarm survives the next failure. Pure.
  *
- * <p>Let N be the members of raft, Q = N/2 + 1 the quorum, R the members that are reached; R - Q members more may fail.
- * Only with R &gt;= Q, that is with a leader, can anything change.
+ * <p>Let N be the members of raft, Q = N/2 + 1 the quorum, R the members that are reached; R - Q more members may fail.
+ * Changes need a leader, so R &gt;= Q.
  *
- * <p><b>A dead member is replaced</b>, in one of two orders. Both steps leave R - Q as it was or make it greater by
- * one: promoting makes R and N greater by one, demoting a member that is not reached makes only N smaller. The risk
- * lies between the steps: if a promoted node fails at once, R is unchanged but N is greater. So promotion comes first
- * only if the Swarm then tolerates one more failure. Otherwise (2 of 3 reached, 3 of 5) the dead member is demoted
- * first.
+ * <p><b>A dead member is replaced</b>, in one of two orders. Each step keeps R - Q or raises it by one: a promotion raises R
+ * and N by one, and demoting an unreachable member lowers only N. The risk lies between the steps: if a promoted node fails
+ * at once, R is unchanged but N is greater. So promotion comes first only if the Swarm then tolerates one more failure.
+ * Otherwise (2 of 3 reached, 3 of 5) the dead member is demoted first.
  *
  * <p><b>A dead member without a replacement stays</b> if N is odd: without it N is even, which tolerates no more, and
- * the member could come back. If N is even, without it one failure more is tolerated, so it is demoted.
+ * the member could come back. If N is even, it is demoted, because the Swarm then tolerates one more failure.
  *
- * <p><b>Nothing else is demoted</b>: neither a member that is reached, nor the leader, nor one beyond the target. As in
+ * <p><b>No other member is demoted</b>: neither a member that is reached, nor the leader, nor one beyond the target. As in
  * HashiCorp's raft-autopilot, a member is dead only if the leader has reported it unreachable for all of
  * {@code dead-after}. Every change keeps a quorum, and waits until the previous one has been in effect for
- * {@link #STABLE}. Swarm's own role manager checks once more before it takes a member out of raft.
+ * {@link #STABLE_TIME}. Swarm's own role manager checks once more before it takes a member out of raft.
  *
  * <p><b>Remaining risk.</b> The leader needs some seconds to notice a failure. If the dead member returns and another
  * one dies in those seconds, the demotion removes a needed vote.
@@ -41,13 +40,12 @@ import org.jspecify.annotations.Nullable;
 public final class ManagerCountPolicy {
 
     /** How long a change must have been in effect before the next one. */
-    public static final Duration STABLE = Duration.ofSeconds(30);
+    public static final Duration STABLE_TIME = Duration.ofSeconds(30);
 
     /**
-     * After this long a promotion that has not taken effect is undone. More than a returning manager and its repair
-     * need.
+     * A promotion that has not taken effect after this time is undone. Longer than a manager needs to return and rejoin.
      */
-    public static final Duration STUCK = Duration.ofMinutes(5);
+    public static final Duration CHANGE_TIMEOUT = Duration.ofMinutes(5);
 
     private ManagerCountPolicy() {}
 
@@ -83,30 +81,30 @@ public final class ManagerCountPolicy {
         if (in.config().mode() == ManagersConfig.MaintenanceMode.OFF) {
             return new Plan.Nothing(Reason.DISABLED, "swarm.managers.mode is off");
         }
-        Plan closed = mayChange(in);
-        if (closed != null) {
-            return closed;
+        Plan blocked = whyNoChange(in);
+        if (blocked != null) {
+            return blocked;
         }
         long now = in.nowNanos();
         if (in.reached() < quorum(in.members())) {
-            return new Plan.Refuse(Reason.WOULD_LOSE_QUORUM, numbers(in));
+            return new Plan.Refuse(Reason.WOULD_LOSE_QUORUM, quorumSummary(in));
         }
-        Plan underWay = underWay(in);
-        if (underWay != null) {
-            return underWay;
+        Plan inProgress = changeInProgress(in);
+        if (inProgress != null) {
+            return inProgress;
         }
-        long stableAt = in.history().membersSince() + STABLE.toNanos();
+        long stableAt = in.history().membersSince() + STABLE_TIME.toNanos();
         if (stableAt - now > 0) {
             return new Plan.Wait(Reason.STABILISING, "", stableAt);
         }
         List<SwarmNode> gone = in.snapshot().nodes().stream()
                 .filter(SwarmNode::isManagerByRole)
-                .filter(node -> !NodeHistory.isWell(node))
+                .filter(node -> !NodeHistory.isHealthy(node))
                 .sorted(Comparator.comparingLong(
                         (SwarmNode node) -> -in.history().goneFor(node, now)))
                 .toList();
         if (gone.isEmpty()) {
-            return allWell(in);
+            return growToTarget(in);
         }
         long deadAfter = in.config().deadAfter().toNanos();
         long longest = in.history().goneFor(gone.getFirst(), now);
@@ -117,7 +115,7 @@ public final class ManagerCountPolicy {
     }
 
     /** {@return why the members must not be changed now, or null} */
-    static @Nullable Plan mayChange(Inputs in) {
+    static @Nullable Plan whyNoChange(Inputs in) {
         if (!in.master()) {
             return new Plan.Nothing(Reason.NOT_MASTER, "");
         }
@@ -130,22 +128,22 @@ public final class ManagerCountPolicy {
         return null;
     }
 
-    private static @Nullable Plan underWay(Inputs in) {
+    private static @Nullable Plan changeInProgress(Inputs in) {
         long now = in.nowNanos();
         for (SwarmNode node : in.snapshot().nodes()) {
             Membership membership = NodeHistory.membershipOf(node);
-            boolean coming = membership == Membership.MANAGER_OUTSIDE && NodeHistory.isWell(node);
-            if (!coming && membership != Membership.LEAVING) {
+            boolean promoting = membership == Membership.MANAGER_OUTSIDE && NodeHistory.isHealthy(node);
+            if (!promoting && membership != Membership.LEAVING) {
                 continue;
             }
-            long end = now - in.history().membershipAge(node, now) + STUCK.toNanos();
+            long end = now - in.history().membershipAge(node, now) + CHANGE_TIMEOUT.toNanos();
             if (end - now > 0) {
                 return new Plan.Wait(
                         Reason.CHANGE_UNDER_WAY,
-                        name(node) + (coming ? " becomes a manager" : " becomes a worker"),
+                        name(node) + (promoting ? " becomes a manager" : " becomes a worker"),
                         end);
             }
-            return coming
+            return promoting
                     ? act(Action.DEMOTE, node, Reason.LIMBO, "so that it can be promoted again", in)
                     : new Plan.Refuse(Reason.CHANGE_STUCK, name(node) + " is still a member of raft");
         }
@@ -161,11 +159,11 @@ public final class ManagerCountPolicy {
         if (tooFew && candidates.isEmpty() && !(votes && members % 2 == 0)) {
             return new Plan.Refuse(
                     Reason.NOT_ENOUGH_NODES,
-                    name(dead) + " is gone, and no healthy worker can take its place; " + numbers(in));
+                    name(dead) + " is gone, and no healthy worker can take its place; " + quorumSummary(in));
         }
-        boolean safeFirst = !votes || reached + 1 - quorum(members + 1) >= 1;
-        if (tooFew && !candidates.isEmpty() && safeFirst) {
-            String detail = "in the place of " + name(dead) + ", " + numbers(in);
+        boolean safeToPromoteFirst = !votes || reached + 1 - quorum(members + 1) >= 1;
+        if (tooFew && !candidates.isEmpty() && safeToPromoteFirst) {
+            String detail = "in the place of " + name(dead) + ", " + quorumSummary(in);
             return act(Action.PROMOTE, candidates.getFirst(), Reason.MANAGER_DEAD, detail, in);
         }
         return demotion(dead, Reason.MANAGER_DEAD, in);
@@ -176,29 +174,29 @@ public final class ManagerCountPolicy {
         Manager raft = dead.manager();
         boolean harmless = raft == null
                 || (!raft.leader()
-                        && !NodeHistory.isWell(dead)
+                        && !NodeHistory.isHealthy(dead)
                         && !dead.id().equals(in.snapshot().nodeId())
                         && in.reached() >= quorum(in.members() - 1));
         return harmless
-                ? act(Action.DEMOTE, dead, reason, numbers(in), in)
-                : new Plan.Refuse(Reason.WOULD_LOSE_QUORUM, name(dead) + ", " + numbers(in));
+                ? act(Action.DEMOTE, dead, reason, quorumSummary(in), in)
+                : new Plan.Refuse(Reason.WOULD_LOSE_QUORUM, name(dead) + ", " + quorumSummary(in));
     }
 
-    private static Plan allWell(Inputs in) {
+    private static Plan growToTarget(Inputs in) {
         int target = in.config().target();
-        int there = in.members();
-        if (there >= target) {
-            return new Plan.Nothing(Reason.AS_IT_SHOULD_BE, there + " managers, " + target + " wanted");
+        int members = in.members();
+        if (members >= target) {
+            return new Plan.Nothing(Reason.AS_IT_SHOULD_BE, members + " managers, " + target + " wanted");
         }
         List<SwarmNode> candidates = candidates(in);
-        int possible = Math.min(target, there + candidates.size());
+        int possible = Math.min(target, members + candidates.size());
         // An even number tolerates no more failures than the odd one below it.
-        int sensible = possible % 2 == 0 ? possible - 1 : possible;
-        return sensible > there
-                ? act(Action.PROMOTE, candidates.getFirst(), Reason.TOO_FEW_MANAGERS, there + " of " + target, in)
+        int oddCount = possible % 2 == 0 ? possible - 1 : possible;
+        return oddCount > members
+                ? act(Action.PROMOTE, candidates.getFirst(), Reason.TOO_FEW_MANAGERS, members + " of " + target, in)
                 : new Plan.Refuse(
                         Reason.NOT_ENOUGH_NODES,
-                        target + " wanted, " + there + " there, and " + candidates.size()
+                        target + " wanted, " + members + " there, and " + candidates.size()
                                 + " more that could be one (an even number is avoided)");
     }
 
@@ -206,7 +204,7 @@ public final class ManagerCountPolicy {
         return in.snapshot().nodes().stream()
                 .filter(node -> NodeHistory.membershipOf(node) == Membership.WORKER)
                 .filter(node -> node.isReady() && node.isActive())
-                .filter(node -> in.history().wellFor(node, in.nowNanos()) >= STABLE.toNanos())
+                .filter(node -> in.history().healthyFor(node, in.nowNanos()) >= STABLE_TIME.toNanos())
                 .filter(node -> !in.passedOver().contains(node.id()))
                 .sorted(Comparator.comparing(
                                 (SwarmNode node) -> !in.agentNodes().contains(node.id()))
@@ -219,7 +217,7 @@ public final class ManagerCountPolicy {
         return members / 2 + 1;
     }
 
-    private static String numbers(Inputs in) {
+    private static String quorumSummary(Inputs in) {
         return "%d of %d managers reached, quorum is %d".formatted(in.reached(), in.members(), quorum(in.members()));
     }
 

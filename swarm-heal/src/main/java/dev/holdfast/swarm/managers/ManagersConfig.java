@@ -26,7 +26,7 @@ public record ManagersConfig(
         boolean rebalance) {
 
     /** The shortest {@code dead-after}. */
-    public static final Duration LEAST_DEAD_AFTER = Duration.ofMinutes(1);
+    public static final Duration MIN_DEAD_AFTER = Duration.ofMinutes(1);
 
     /** {@return the defaults of the configuration file} */
     public static ManagersConfig defaults() {

@@ -27,8 +27,8 @@ public record ManagersStatus(MaintenanceMode mode, int wanted, List<Task> tasks,
     /**
      * The status of one maintenance task.
      *
-     * @param plan its kind, e.g. {@code wait}
-     * @param reason its name
+     * @param plan the plan's kind, e.g. {@code wait}
+     * @param reason the reason's label
      * @param explanation as text
      * @param waitingUntil null unless it waits
      */

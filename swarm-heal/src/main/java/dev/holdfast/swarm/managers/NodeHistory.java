@@ -36,7 +36,7 @@ public record NodeHistory(Map<String, Seen> nodes, long membersSince, long pollN
     record Seen(boolean well, long healthSince, Membership membership, long membershipSince) {}
 
     /** {@return whether it is a manager that raft reaches, or any other node that is ready} Otherwise it is gone. */
-    static boolean isWell(SwarmNode node) {
+    static boolean isHealthy(SwarmNode node) {
         Manager raft = node.manager();
         return raft != null ? raft.isReached() : node.isReady();
     }
@@ -58,24 +58,24 @@ public record NodeHistory(Map<String, Seen> nodes, long membersSince, long pollN
         boolean sameMembers = !gap && nodes.size() == poll.nodes().size();
         Map<String, Seen> next = new HashMap<>();
         for (SwarmNode node : poll.nodes()) {
-            boolean well = isWell(node);
+            boolean healthy = isHealthy(node);
             Membership membership = membershipOf(node);
             @Nullable Seen before = gap ? null : nodes.get(node.id());
             sameMembers &= before != null && before.membership() == membership;
-            long healthSince = before != null && before.well() == well ? before.healthSince() : now;
+            long healthSince = before != null && before.well() == healthy ? before.healthSince() : now;
             long memberSince = before != null && before.membership() == membership ? before.membershipSince() : now;
-            next.put(node.id(), new Seen(well, healthSince, membership, memberSince));
+            next.put(node.id(), new Seen(healthy, healthSince, membership, memberSince));
         }
         return new NodeHistory(Map.copyOf(next), sameMembers ? membersSince : now, now);
     }
 
-    /** {@return how long the node has been well, in nanoseconds; 0 if it is gone} */
-    long wellFor(SwarmNode node, long nowNanos) {
+    /** {@return how long the node has been healthy, in nanoseconds; 0 if it is gone} */
+    long healthyFor(SwarmNode node, long nowNanos) {
         Seen seen = nodes.get(node.id());
         return seen != null && seen.well() ? nowNanos - seen.healthSince() : 0;
     }
 
-    /** {@return how long the node has been gone, in nanoseconds; 0 if it is well} */
+    /** {@return how long the node has been gone, in nanoseconds; 0 if it is healthy} */
     long goneFor(SwarmNode node, long nowNanos) {
         Seen seen = nodes.get(node.id());
         return seen != null && !seen.well() ? nowNanos - seen.healthSince() : 0;

@@ -37,35 +37,35 @@ import org.jspecify.annotations.Nullable;
 final class RejoinKeeper implements Keeper {
 
     /** Time for the engine to leave or join, even if the call timed out. */
-    static final Duration LEAVING = Duration.ofMinutes(2);
+    static final Duration LEAVE_OR_JOIN_TIMEOUT = Duration.ofMinutes(2);
 
-    /** For this long a node joins only the copy that it left for. That copy may be gone, or an agent made it up. */
-    private static final Duration ONLY_THE_NEWEST = Duration.ofMinutes(10);
+    /** For this long a node joins only the copy that it left for. Not forever: that copy may be gone, or a lie. */
+    private static final Duration NEWEST_COPY_ONLY_TIME = Duration.ofMinutes(10);
 
-    private static final Duration LATELY = Duration.ofHours(1);
+    private static final Duration REPAIR_WINDOW = Duration.ofHours(1);
 
     /** Somebody else may have changed the node in the same moment. */
-    private static final int MOST_LABEL_TRIES = 2;
+    private static final int MAX_LABEL_TRIES = 2;
 
     private final KeeperDependencies ports;
     private final StateFolder folder;
     private final RepairRunner repairs;
     private final Function<String, AdvertiseAddress> addresses;
-    private final LeaderSearch survivors;
+    private final LeaderSearch leaderSearch;
 
     private OwnNode own = OwnNode.FRESH;
     private @Nullable PendingJoin pending;
     private boolean loaded;
-    private @Nullable Reason foundCase;
-    private boolean foundLeader;
-    private long caseSince;
-    private long leaveEnd;
+    private @Nullable Reason rejoinReason;
+    private boolean hasLeader;
+    private long reasonSinceNanos;
+    private long deadlineNanos;
     private long leftNanos;
     private int lateTries;
     /** Remaining tries to restore the node's labels. */
-    private int labelTries = MOST_LABEL_TRIES;
+    private int labelTries = MAX_LABEL_TRIES;
 
-    private @Nullable Obstacle loss;
+    private @Nullable Obstacle cachedRefusal;
 
     /** @param addresses chooses the address to join with, given the one that the Swarm knew this node by */
     RejoinKeeper(
@@ -77,7 +77,7 @@ final class RejoinKeeper implements Keeper {
         this.folder = folder;
         this.repairs = repairs;
         this.addresses = addresses;
-        this.survivors = new LeaderSearch(ports);
+        this.leaderSearch = new LeaderSearch(ports);
     }
 
     @Override
@@ -85,9 +85,9 @@ final class RejoinKeeper implements Keeper {
         load(round.nowNanos());
         // Keep the old identity while the node rejoins.
         if (pending == null || round.snapshot().state() == SwarmState.HAS_LEADER) {
-            learn(round.snapshot());
+            updateOwnNode(round.snapshot());
         }
-        return pending != null ? joining(pending, round, config) : deciding(round, config);
+        return pending != null ? planPendingJoin(pending, round, config) : planLeave(round, config);
     }
 
     private void load(long nowNanos) throws IOException {
@@ -101,20 +101,20 @@ final class RejoinKeeper implements Keeper {
                             DeserializationFeature.FAIL_ON_NULL_CREATOR_PROPERTIES),
                     OwnNode.FRESH);
             pending = folder.load(PendingJoin.FILE, PendingJoin.class);
-            leaveEnd = nowNanos + LEAVING.toNanos();
+            deadlineNanos = nowNanos + LEAVE_OR_JOIN_TIMEOUT.toNanos();
             leftNanos = nowNanos;
             loaded = true;
         }
     }
 
-    private void learn(SwarmSnapshot seen) throws IOException {
+    private void updateOwnNode(SwarmSnapshot seen) throws IOException {
         if (seen.state() == SwarmState.HAS_LEADER && seen.cluster() != null) {
             SwarmNode self = seen.self().orElse(null);
             // If the leader does not list this node, keep what is known.
             if (self != null) {
                 Manager raft = self.manager();
                 Endpoint endpoint = raft == null ? null : raft.endpoint();
-                keep(new OwnNode(
+                saveOwnNode(new OwnNode(
                         seen.cluster().id(),
                         seen.nodeId(),
                         seen.nodeAddress(),
@@ -124,11 +124,11 @@ final class RejoinKeeper implements Keeper {
                         seen.cluster().trustRoot()));
             }
         } else if (!seen.nodeId().isEmpty() && !seen.nodeId().equals(own.nodeId())) {
-            keep(new OwnNode("", seen.nodeId(), seen.nodeAddress(), Endpoint.SWARM_PORT, false, 0, null));
+            saveOwnNode(new OwnNode("", seen.nodeId(), seen.nodeAddress(), Endpoint.SWARM_PORT, false, 0, null));
         }
     }
 
-    private void keep(OwnNode now) throws IOException {
+    private void saveOwnNode(OwnNode now) throws IOException {
         if (!now.equals(own)) {
             folder.save(OwnNode.FILE, now);
             own = now;
@@ -136,33 +136,33 @@ final class RejoinKeeper implements Keeper {
     }
 
     /** The node has left, or was about to. */
-    private Plan joining(PendingJoin join, Maintenance.Round round, ManagersConfig config) throws IOException {
+    private Plan planPendingJoin(PendingJoin join, Maintenance.Round round, ManagersConfig config) throws IOException {
         SwarmSnapshot seen = round.snapshot();
         boolean known = !seen.nodeId().isEmpty();
-        boolean still = seen.nodeId().equals(join.formerNodeId());
+        boolean sameNode = seen.nodeId().equals(join.formerNodeId());
         if (seen.state() != SwarmState.INACTIVE) {
-            boolean late = leaveEnd - round.nowNanos() <= 0;
-            boolean stuck = !still && (seen.state() == SwarmState.BROKEN || seen.state() == SwarmState.STARTING);
+            boolean late = deadlineNanos - round.nowNanos() <= 0;
+            boolean stuck = !sameNode && (seen.state() == SwarmState.BROKEN || seen.state() == SwarmState.STARTING);
             if (stuck && late && config.rejoin() != ManagersConfig.RejoinMode.OFF) {
                 // The engine keeps trying to join after it has answered, then gives up permanently.
                 return new Plan.Act(Action.LEAVE, "", Reason.REJOINING, "the engine has not joined", false);
             }
-            if (known && !still && seen.state() == SwarmState.HAS_LEADER && labelTries > 0) {
+            if (known && !sameNode && seen.state() == SwarmState.HAS_LEADER && labelTries > 0) {
                 return new Plan.Act(Action.LABEL, seen.nodeId(), Reason.REJOINING, "", false);
             }
-            if (known && !stuck && (!still || late)) {
+            if (known && !stuck && (!sameNode || late)) {
                 // The node is in a Swarm. Later rounds detect any remaining problem.
                 folder.delete(PendingJoin.FILE);
                 pending = null;
-                foundCase = null;
-                return new Plan.Nothing(Reason.AS_IT_SHOULD_BE, still ? "never left" : "joined again");
+                rejoinReason = null;
+                return new Plan.Nothing(Reason.AS_IT_SHOULD_BE, sameNode ? "never left" : "joined again");
             }
             return known
-                    ? new Plan.Wait(Reason.REJOINING, "until the engine has left or joined", leaveEnd)
+                    ? new Plan.Wait(Reason.REJOINING, "until the engine has left or joined", deadlineNanos)
                     : new Plan.Nothing(Reason.ENGINE_NOT_READY, seen.state().name());
         }
         // A manual join gets the same time limit.
-        leaveEnd = round.nowNanos() + LEAVING.toNanos();
+        deadlineNanos = round.nowNanos() + LEAVE_OR_JOIN_TIMEOUT.toNanos();
         if (config.rejoin() == ManagersConfig.RejoinMode.OFF) {
             return new Plan.Refuse(Reason.REJOIN_OFF, "this node has left its swarm in order to rejoin it");
         }
@@ -173,44 +173,44 @@ final class RejoinKeeper implements Keeper {
         return new Plan.Act(Action.JOIN, "", Reason.REJOINING, "", false);
     }
 
-    private Plan deciding(Maintenance.Round round, ManagersConfig config) throws IOException {
-        RejoinPolicy.Survivor survivor = decisive(survivors.find(round, own), round, config);
-        PeerReply.NodeStatus standing = survivor == null ? null : survivor.standing();
-        if (standing != null
-                && standing.kind() == PeerReply.NodeStatus.Kind.WORKER
+    private Plan planLeave(Maintenance.Round round, ManagersConfig config) throws IOException {
+        RejoinPolicy.Survivor survivor = chooseSurvivor(leaderSearch.find(round, own), round, config);
+        PeerReply.NodeStatus nodeStatus = survivor == null ? null : survivor.standing();
+        if (nodeStatus != null
+                && nodeStatus.kind() == PeerReply.NodeStatus.Kind.WORKER
                 && round.snapshot().state() == SwarmState.WORKER) {
-            keep(own.asWorker());
+            saveOwnNode(own.asWorker());
         }
-        Reason found = RejoinPolicy.caseOf(inputs(round, config, survivor, null));
+        Reason found = RejoinPolicy.rejoinReason(inputs(round, config, survivor, null));
         boolean leads = round.snapshot().state() == SwarmState.HAS_LEADER;
         // A copy that has just lost its leader may only be without one for a moment.
-        if (found == null || found != foundCase || leads != foundLeader) {
-            foundCase = found;
-            foundLeader = leads;
-            caseSince = round.nowNanos();
+        if (found == null || found != rejoinReason || leads != hasLeader) {
+            rejoinReason = found;
+            hasLeader = leads;
+            reasonSinceNanos = round.nowNanos();
         }
         Plan plan = RejoinPolicy.decide(inputs(round, config, survivor, null));
-        boolean asksForLoss = plan instanceof Plan.Refuse refuse && refuse.reason() == Reason.INVENTORY_UNKNOWN;
-        if (!asksForLoss || survivor == null) {
-            loss = null;
+        boolean needsInventory = plan instanceof Plan.Refuse refuse && refuse.reason() == Reason.INVENTORY_UNKNOWN;
+        if (!needsInventory || survivor == null) {
+            cachedRefusal = null;
             return plan;
         }
-        if (loss != null && loss.untilNanos() - round.nowNanos() > 0) {
-            return loss.plan();
+        if (cachedRefusal != null && cachedRefusal.untilNanos() - round.nowNanos() > 0) {
+            return cachedRefusal.plan();
         }
-        Plan informed = RejoinPolicy.decide(inputs(round, config, survivor, lost(survivor)));
+        Plan withInventory = RejoinPolicy.decide(inputs(round, config, survivor, objectsLostByLeaving(survivor)));
         // Cache only a refusal: leaving needs a fresh inventory.
-        loss = informed instanceof Plan.Refuse ? repairs.stop(informed, RepairRunner.PAUSE) : null;
-        return informed;
+        cachedRefusal = withInventory instanceof Plan.Refuse ? repairs.pauseWith(withInventory, RepairRunner.PAUSE) : null;
+        return withInventory;
     }
 
     /** A worker or broken node leaves only if every answer gives a reason to. Otherwise the newest copy decides. */
-    private RejoinPolicy.@Nullable Survivor decisive(
+    private RejoinPolicy.@Nullable Survivor chooseSurvivor(
             List<RejoinPolicy.Survivor> all, Maintenance.Round round, ManagersConfig config) throws IOException {
         SwarmState state = round.snapshot().state();
         if (state == SwarmState.WORKER || state == SwarmState.BROKEN) {
             for (RejoinPolicy.Survivor one : all) {
-                if (RejoinPolicy.caseOf(inputs(round, config, one, null)) == null) {
+                if (RejoinPolicy.rejoinReason(inputs(round, config, one, null)) == null) {
                     return one;
                 }
             }
@@ -231,11 +231,11 @@ final class RejoinKeeper implements Keeper {
                 own,
                 ports.stateVersion().get(),
                 survivor,
-                foundCase == null ? null : caseSince,
+                rejoinReason == null ? null : reasonSinceNanos,
                 hasMoved(round),
                 lost,
-                foundCase == null ? AdvertiseAddress.notNeeded() : addresses.apply(own.address()),
-                foundCase == null ? 0 : repairs.journal().begun(Action.LEAVE, LATELY),
+                rejoinReason == null ? AdvertiseAddress.notNeeded() : addresses.apply(own.address()),
+                rejoinReason == null ? 0 : repairs.journal().countCalls(Action.LEAVE, REPAIR_WINDOW),
                 round.nowNanos());
     }
 
@@ -244,15 +244,15 @@ final class RejoinKeeper implements Keeper {
         InetAddress address = known == null ? null : known.address();
         return round.snapshot().state() == SwarmState.NO_LEADER
                 && address != null
-                && ports.addresses().insteadOf(address) != null;
+                && ports.addresses().replacementFor(address) != null;
     }
 
-    private @Nullable List<SwarmObjects.Item> lost(RejoinPolicy.Survivor survivor) {
+    private @Nullable List<SwarmObjects.Item> objectsLostByLeaving(RejoinPolicy.Survivor survivor) {
         if (!(ports.administration().inventory() instanceof ApiReply.Ok<SwarmObjects>(SwarmObjects here))) {
             return null;
         }
         PeerReply reply =
-                ports.peers().ask(survivor.report().agent(), new PeerRequest.Inventory(), LeaderSearch.PATIENCE);
+                ports.peers().ask(survivor.report().agent(), new PeerRequest.Inventory(), LeaderSearch.REQUEST_TIMEOUT);
         return reply instanceof PeerReply.Inventory(String cluster, SwarmObjects there)
                         && cluster.equals(own.clusterId())
                 ? here.missingFrom(there)
@@ -266,48 +266,48 @@ final class RejoinKeeper implements Keeper {
             return leave(act);
         }
         return switch (act.action()) {
-            case LEAVE -> waiting(repairs.perform(act, SwarmAdministration::leave));
+            case LEAVE -> startDeadline(repairs.perform(act, SwarmAdministration::leave));
             case LABEL -> {
                 Obstacle failed = repairs.perform(act, swarm -> swarm.inherit(join.formerNodeId(), act.subject()));
                 labelTries = failed == null ? 0 : labelTries - 1;
                 yield null;
             }
             default ->
-                switch (wayBack(join)) {
-                    case JoinAccess.Closed(Plan plan) -> repairs.stop(plan, RepairRunner.PAUSE);
-                    case JoinAccess.Open way -> waiting(repairs.perform(act, swarm -> swarm.join(way.request())));
+                switch (findJoinAccess(join)) {
+                    case JoinAccess.Closed(Plan plan) -> repairs.pauseWith(plan, RepairRunner.PAUSE);
+                    case JoinAccess.Open access -> startDeadline(repairs.perform(act, swarm -> swarm.join(access.request())));
                 };
         };
     }
 
     private @Nullable Obstacle leave(Plan.Act act) throws IOException {
         if (own.authority() == null) {
-            return repairs.stop(new Plan.Refuse(Reason.AUTHORITY_UNKNOWN, ""), RepairRunner.PAUSE);
+            return repairs.pauseWith(new Plan.Refuse(Reason.AUTHORITY_UNKNOWN, ""), RepairRunner.PAUSE);
         }
-        long newest = survivors.members(own.clusterId()).stream()
+        long newest = leaderSearch.members(own.clusterId()).stream()
                 .mapToLong(report -> report.lineage().epoch())
                 .max()
                 .orElse(0);
         PendingJoin next = new PendingJoin(own.clusterId(), own.nodeId(), own.address(), own.port(), newest);
-        Plan refusal = switch (wayBack(next)) {
+        Plan refusal = switch (findJoinAccess(next)) {
             case JoinAccess.Closed(Plan plan) -> plan;
-            case JoinAccess.Open way ->
-                isTokenOfOwnCopy(way.request().token()) ? null : new Plan.Refuse(Reason.ANOTHER_TOKEN, "");
+            case JoinAccess.Open access ->
+                isTokenOfOwnCopy(access.request().token()) ? null : new Plan.Refuse(Reason.ANOTHER_TOKEN, "");
         };
         if (refusal != null) {
-            return repairs.stop(refusal, RepairRunner.PAUSE);
+            return repairs.pauseWith(refusal, RepairRunner.PAUSE);
         }
         folder.save(PendingJoin.FILE, next);
         pending = next;
         leftNanos = repairs.nanos();
         lateTries = 0;
-        labelTries = MOST_LABEL_TRIES;
-        return waiting(repairs.perform(act, SwarmAdministration::leave));
+        labelTries = MAX_LABEL_TRIES;
+        return startDeadline(repairs.perform(act, SwarmAdministration::leave));
     }
 
     /** Starts the time limit for a leave or join. */
-    private @Nullable Obstacle waiting(@Nullable Obstacle failed) {
-        leaveEnd = repairs.nanos() + LEAVING.toNanos();
+    private @Nullable Obstacle startDeadline(@Nullable Obstacle failed) {
+        deadlineNanos = repairs.nanos() + LEAVE_OR_JOIN_TIMEOUT.toNanos();
         return failed;
     }
 
@@ -318,17 +318,17 @@ final class RejoinKeeper implements Keeper {
     private boolean isTokenOfOwnCopy(Secret token) {
         return ports.administration().tokens() instanceof ApiReply.Ok<SwarmAdministration.JoinTokens>(var mine)
                 ? token.equals(mine.manager()) || token.equals(mine.worker())
-                : !foundLeader;
+                : !hasLeader;
     }
 
-    private JoinAccess wayBack(PendingJoin join) {
+    private JoinAccess findJoinAccess(PendingJoin join) {
         if (!(addresses.apply(join.address()) instanceof AdvertiseAddress.Usable(var address))) {
             return new JoinAccess.Closed(new Plan.Refuse(Reason.ADVERTISE_ADDRESS_UNKNOWN, join.address()));
         }
-        boolean late = pending != null && repairs.nanos() - leftNanos > ONLY_THE_NEWEST.toNanos();
-        List<AgentReport> members = survivors.members(join.clusterId());
+        boolean late = pending != null && repairs.nanos() - leftNanos > NEWEST_COPY_ONLY_TIME.toNanos();
+        List<AgentReport> members = leaderSearch.members(join.clusterId());
         List<AgentReport> newEnough = members.stream()
-                .filter(report -> report.lineage().epoch() >= join.epoch() || (late && isQuorum(report, members)))
+                .filter(report -> report.lineage().epoch() >= join.epoch() || (late && hasSeveralManagers(report, members)))
                 .collect(Collectors.toCollection(ArrayList::new));
         if (late) {
             // Each agent gets its turn, so that one with wrong answers can't keep this node out.
@@ -339,7 +339,7 @@ final class RejoinKeeper implements Keeper {
     }
 
     /** Whether several managers share that copy. An old copy with one manager will be discarded, unless a second one joins it. */
-    private boolean isQuorum(AgentReport copy, List<AgentReport> members) {
+    private boolean hasSeveralManagers(AgentReport copy, List<AgentReport> members) {
         return copy.lineage().epoch() >= own.epoch()
                 && members.stream()
                                 .filter(other -> other.leaderId().equals(copy.leaderId()))

@@ -65,7 +65,7 @@ final class RejoinPolicy {
      * @param moved whether this host has lost the address by which the Swarm knows it
      * @param lost what would be lost with a fork; null if that is not known, or was not asked
      * @param advertise the address to join with
-     * @param repairsLately how often this node was taken out of a Swarm by its agent within the last hour
+     * @param repairsLately how often the agent made this node leave in the last hour
      */
     record Inputs(
             RejoinMode mode,
@@ -89,18 +89,18 @@ final class RejoinPolicy {
     record Survivor(AgentReport report, @Nullable NodeStatus standing) {}
 
     /** {@return why this node should rejoin, or null} */
-    static @Nullable Reason caseOf(Inputs in) {
-        return find(in) instanceof Plan.Act found ? found.reason() : null;
+    static @Nullable Reason rejoinReason(Inputs in) {
+        return diagnose(in) instanceof Plan.Act found ? found.reason() : null;
     }
 
-    /** Decides what to do now: to {@link Action#LEAVE}, which is followed by a join, or why not. */
+    /** Decides whether to {@link Action#LEAVE} and then join again, or says why not. */
     static Plan decide(Inputs in) {
-        Plan found = find(in);
-        return found instanceof Plan.Act ? repair(found.reason(), in) : found;
+        Plan found = diagnose(in);
+        return found instanceof Plan.Act ? applyLimits(found.reason(), in) : found;
     }
 
     /** {@return an act if this node should rejoin, before grace periods and limits apply; otherwise why not} */
-    private static Plan find(Inputs in) {
+    private static Plan diagnose(Inputs in) {
         SwarmSnapshot seen = in.snapshot();
         return switch (seen.state()) {
             case DOCKER_DOWN, STARTING, LOCKED ->
@@ -109,35 +109,35 @@ final class RejoinPolicy {
                 in.own().nodeId().isEmpty()
                         ? new Plan.Nothing(Reason.NEVER_A_MANAGER, "")
                         : new Plan.Nothing(Reason.ON_PURPOSE, "in no swarm");
-            // An engine in error forgets the node's id for a while, or for good; its agent knows it.
+            // An engine in error forgets the node's id, sometimes permanently. The agent has saved it.
             case BROKEN ->
-                seen.nodeId().isEmpty() && standing(in) == null
+                seen.nodeId().isEmpty() && nodeStatus(in) == null
                         ? new Plan.Refuse(Reason.ZOMBIE, seen.detail())
-                        : fallen(in, true);
-            case WORKER -> fallen(in, false);
-            case ELECTING, NO_LEADER, HAS_LEADER -> copy(in);
+                        : diagnoseDroppedOut(in, true);
+            case WORKER -> diagnoseDroppedOut(in, false);
+            case ELECTING, NO_LEADER, HAS_LEADER -> diagnoseCopy(in);
         };
     }
 
     /** The engine does not take part in the control plane. */
-    private static Plan fallen(Inputs in, boolean error) {
+    private static Plan diagnoseDroppedOut(Inputs in, boolean error) {
         if (!in.own().manager()) {
             return new Plan.Nothing(Reason.NEVER_A_MANAGER, "");
         }
         if (!in.channel()) {
             return new Plan.Refuse(Reason.PEER_CHANNEL_MISSING, in.snapshot().detail());
         }
-        NodeStatus standing = standing(in);
-        if (standing == null) {
+        NodeStatus nodeStatus = nodeStatus(in);
+        if (nodeStatus == null) {
             return new Plan.Refuse(Reason.NO_SURVIVOR, in.snapshot().detail());
         }
-        return switch (standing.kind()) {
-            case REACHABLE -> new Plan.Nothing(Reason.LEADER_REACHES_IT, said(in));
-            case WORKER -> new Plan.Nothing(Reason.ON_PURPOSE, said(in));
+        return switch (nodeStatus.kind()) {
+            case REACHABLE -> new Plan.Nothing(Reason.LEADER_REACHES_IT, source(in));
+            case WORKER -> new Plan.Nothing(Reason.ON_PURPOSE, source(in));
             case LIMBO -> leave(error ? Reason.ERROR : Reason.LIMBO);
             case ABSENT ->
-                standing.demoted() || !forcedSince(in)
-                        ? new Plan.Nothing(Reason.ON_PURPOSE, "no longer listed, " + said(in))
+                nodeStatus.demoted() || !forcedSince(in)
+                        ? new Plan.Nothing(Reason.ON_PURPOSE, "no longer listed, " + source(in))
                         : leave(Reason.EVICTED);
             // Raft still counts it. With an error it can't start its raft; otherwise it may be about to.
             case UNREACHABLE ->
@@ -152,85 +152,85 @@ final class RejoinPolicy {
     }
 
     /** The engine has a copy of the cluster: is it the right one? */
-    private static Plan copy(Inputs in) {
+    private static Plan diagnoseCopy(Inputs in) {
         SwarmSnapshot seen = in.snapshot();
         Survivor survivor = in.survivor();
-        NodeStatus standing = standing(in);
+        NodeStatus nodeStatus = nodeStatus(in);
         boolean leads = seen.state() == SwarmState.HAS_LEADER;
-        if (survivor == null || standing == null) {
+        if (survivor == null || nodeStatus == null) {
             return new Plan.Nothing(
                     leads ? Reason.AS_IT_SHOULD_BE : Reason.ENGINE_NOT_READY,
                     seen.state().name());
         }
         String ownLeader = seen.leader().map(Manager::id).orElse("");
-        if (standing.kind() == NodeStatus.Kind.REACHABLE
+        if (nodeStatus.kind() == NodeStatus.Kind.REACHABLE
                 || (leads && ownLeader.equals(survivor.report().leaderId()))) {
             return Plan.allWell();
         }
-        long mine = in.stateVersion().epoch();
-        long theirs = survivor.report().lineage().epoch();
-        if (theirs > mine) {
+        long ownEpoch = in.stateVersion().epoch();
+        long theirEpoch = survivor.report().lineage().epoch();
+        if (theirEpoch > ownEpoch) {
             // Unreachable managers count too: they may return soon.
             int managers = seen.managers().size();
             return leads && managers > 1 && in.mode() != RejoinMode.FORCE
                     ? new Plan.Refuse(
-                            Reason.FORK_IS_A_QUORUM, managers + " managers; a newer copy is there, " + said(in))
+                            Reason.FORK_IS_A_QUORUM, managers + " managers; a newer copy is there, " + source(in))
                     : leave(Reason.STALE_FORK);
         }
         if (leads) {
             String agent = survivor.report().agent();
-            return theirs < mine
+            return theirEpoch < ownEpoch
                     // The other node will rejoin.
                     ? new Plan.Nothing(Reason.AS_IT_SHOULD_BE, agent + " has an older copy")
                     : new Plan.Refuse(Reason.FORKS_OF_EQUAL_AGE, "the other one is that of " + agent);
         }
         // With equal epochs there was no force, and a leader's majority has all that this copy has.
-        return in.moved() && theirs == mine && !standing.belongs()
+        return in.moved() && theirEpoch == ownEpoch && !nodeStatus.belongs()
                 ? leave(Reason.ADDRESS_CHANGED)
                 : new Plan.Nothing(Reason.ENGINE_NOT_READY, seen.state().name());
     }
 
-    private static Plan repair(Reason name, Inputs in) {
+    private static Plan applyLimits(Reason cause, Inputs in) {
         Long since = in.caseSinceNanos();
-        BrokenNodeDiagnosis known = BrokenNodeDiagnosis.of(in.snapshot(), BrokenNodeDiagnosis.Known.NOTHING);
-        if (known != null && known.reason() == Reason.CLOCK_WRONG) {
-            return new Plan.Refuse(known.reason(), known.text());
+        BrokenNodeDiagnosis diagnosis = BrokenNodeDiagnosis.of(in.snapshot(), BrokenNodeDiagnosis.NodeFacts.NOTHING);
+        if (diagnosis != null && diagnosis.reason() == Reason.CLOCK_WRONG) {
+            return new Plan.Refuse(diagnosis.reason(), diagnosis.text());
         }
-        boolean hopeless = known != null
-                && (known.reason() == Reason.COPY_DAMAGED || known.reason() == Reason.CERTIFICATE_EXPIRED);
-        Duration grace = name == Reason.ADDRESS_CHANGED ? ADDRESS_GRACE : hopeless ? SHORT_GRACE : GRACE;
+        boolean permanent = diagnosis != null
+                && (diagnosis.reason() == Reason.COPY_DAMAGED || diagnosis.reason() == Reason.CERTIFICATE_EXPIRED);
+        Duration grace = cause == Reason.ADDRESS_CHANGED ? ADDRESS_GRACE : permanent ? SHORT_GRACE : GRACE;
         long graceEnd = (since == null ? in.nowNanos() : since) + grace.toNanos();
         if (graceEnd - in.nowNanos() > 0) {
-            return new Plan.Wait(Reason.GRACE, name.text(), graceEnd);
+            return new Plan.Wait(Reason.GRACE, cause.text(), graceEnd);
         }
         if (in.mode() == RejoinMode.OFF) {
-            return new Plan.Refuse(Reason.REJOIN_OFF, name.text());
+            return new Plan.Refuse(Reason.REJOIN_OFF, cause.text());
         }
         if (in.repairsLately() >= MAX_REPAIRS) {
-            return new Plan.Refuse(Reason.TOO_MANY_REPAIRS, name.text());
+            return new Plan.Refuse(Reason.TOO_MANY_REPAIRS, cause.text());
         }
         if (in.advertise() instanceof AdvertiseAddress.Unusable(var reason, String detail)) {
             return new Plan.Refuse(Reason.ADVERTISE_ADDRESS_UNKNOWN, reason.text() + ": " + detail);
         }
-        if (name != Reason.STALE_FORK || in.mode() == RejoinMode.FORCE) {
-            return leave(name);
+        if (cause != Reason.STALE_FORK || in.mode() == RejoinMode.FORCE) {
+            return leave(cause);
         }
         if (in.lost() == null) {
             return new Plan.Refuse(Reason.INVENTORY_UNKNOWN, "");
         }
         return in.lost().isEmpty()
-                ? leave(name)
+                ? leave(cause)
                 : new Plan.Refuse(
                         Reason.WOULD_BE_LOST,
                         in.lost().stream().map(SwarmObjects.Item::displayName).collect(Collectors.joining(", ")));
     }
 
-    private static @Nullable NodeStatus standing(Inputs in) {
+    private static @Nullable NodeStatus nodeStatus(Inputs in) {
         return in.survivor() == null ? null : in.survivor().standing();
     }
 
     /** Names the source, because the report may be false. */
-    private static String said(Inputs in) {
+    private static String source(Inputs in) {
         return in.survivor() == null ? "" : "as " + in.survivor().report().agent() + " says";
     }
 
@@ -247,7 +247,7 @@ final class RejoinPolicy {
      * @param address the address the Swarm knew it by, empty if none
      * @param port its raft port, 1 to 65535
      * @param manager whether it was a manager, as a leader last reported
-     * @param epoch how new the copy was that it took part in, see {@link dev.holdfast.swarm.peer.StateVersion#epoch()}
+     * @param epoch the epoch of its copy of the cluster, see {@link dev.holdfast.swarm.peer.StateVersion#epoch()}
      * @param trustRoot the certificate of the cluster's CA, PEM; null if it is not known, as in a file that an older agent
      *     wrote
      */

@@ -15,11 +15,11 @@ import org.jspecify.annotations.Nullable;
 /** Makes the calls that change the Swarm, each with a line in the journal and in the log before and after it. */
 final class RepairRunner {
 
-    /** After a call that did not help. */
+    /** Pause after a failed or refused call. */
     static final Duration PAUSE = Duration.ofSeconds(30);
 
-    private static final Duration LONGEST_PAUSE = Duration.ofMinutes(10);
-    private static final int MOST_DOUBLINGS = 10;
+    private static final Duration MAX_PAUSE = Duration.ofMinutes(10);
+    private static final int MAX_DOUBLINGS = 10;
 
     private final Journal journal;
     private final SwarmAdministration administration;
@@ -34,7 +34,7 @@ final class RepairRunner {
         this.clock = clock;
     }
 
-    void follow(BooleanSupplier policyIsObserve) {
+    void setObserving(BooleanSupplier policyIsObserve) {
         observing = policyIsObserve;
     }
 
@@ -57,30 +57,30 @@ final class RepairRunner {
      */
     synchronized Keeper.@Nullable Obstacle perform(Plan.Act act, Function<SwarmAdministration, ApiReply<String>> call) {
         if (!isAllowed(act)) {
-            return stop(new Plan.Refuse(Reason.POLICY_OBSERVE, ""), PAUSE);
+            return pauseWith(new Plan.Refuse(Reason.POLICY_OBSERVE, ""), PAUSE);
         }
         ApiReply<String> reply = journal.perform(act, () -> call.apply(administration));
-        boolean agreed = reply instanceof ApiReply.Ok<String>;
+        boolean succeeded = reply instanceof ApiReply.Ok<String>;
         if (act.action() == Action.JOIN) {
-            failedJoins = agreed ? 0 : failedJoins + 1;
+            failedJoins = succeeded ? 0 : failedJoins + 1;
         }
-        if (agreed) {
+        if (succeeded) {
             return null;
         }
-        return stop(
+        return pauseWith(
                 new Plan.Refuse(Reason.CALL_FAILED, act.action().label() + "; " + reply.text()),
                 act.action() == Action.JOIN ? pauseBeforeNextJoin() : PAUSE);
     }
 
     /** {@return an obstacle that replaces the action with this plan during the pause} */
-    Keeper.Obstacle stop(Plan plan, Duration pause) {
+    Keeper.Obstacle pauseWith(Plan plan, Duration pause) {
         return new Keeper.Obstacle(plan, clock.nanos() + pause.toNanos());
     }
 
     /** Doubles the pause after each failed join. If the leader can't connect back, each try leaves a node entry. */
     private Duration pauseBeforeNextJoin() {
-        long pause = PAUSE.toNanos() << Math.clamp(failedJoins - 1L, 0, MOST_DOUBLINGS);
-        return Duration.ofNanos(Math.min(pause, LONGEST_PAUSE.toNanos()));
+        long pause = PAUSE.toNanos() << Math.clamp(failedJoins - 1L, 0, MAX_DOUBLINGS);
+        return Duration.ofNanos(Math.min(pause, MAX_PAUSE.toNanos()));
     }
 
     long nanos() {

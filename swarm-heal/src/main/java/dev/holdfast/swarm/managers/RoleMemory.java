@@ -17,7 +17,7 @@ final class RoleMemory {
     /** The role of a manager that an agent has demoted so that it can join again. */
     private static final String RETURNING = "returning";
 
-    private static final int REMEMBERED = 500;
+    private static final int MAX_NODES = 500;
     private final StateFolder folder;
     /** By node id, the oldest first. */
     private Map<String, String> roles = new LinkedHashMap<>();
@@ -25,7 +25,7 @@ final class RoleMemory {
     /** Loads the roles. A damaged file counts as empty, because no action depends only on it. */
     RoleMemory(StateFolder folder) {
         this.folder = folder;
-        Map<?, ?> read = folder.recall(FILE, LinkedHashMap.class);
+        Map<?, ?> read = folder.loadOrNull(FILE, LinkedHashMap.class);
         if (read != null) {
             read.forEach((id, role) -> roles.put(String.valueOf(id), String.valueOf(role)));
         }
@@ -33,19 +33,19 @@ final class RoleMemory {
 
     /** {@return the node's role when it was last listed, empty if it never was} */
     synchronized String roleOf(String nodeId) {
-        return returns(nodeId) ? "manager" : roles.getOrDefault(nodeId, "");
+        return isReturning(nodeId) ? "manager" : roles.getOrDefault(nodeId, "");
     }
 
     /** {@return whether an agent has demoted this manager so that it can join again} */
-    synchronized boolean returns(String nodeId) {
+    synchronized boolean isReturning(String nodeId) {
         return RETURNING.equals(roles.get(nodeId));
     }
 
     /** A manager is about to be demoted so that it can join again; {@return whether that is on disk} */
-    synchronized boolean letReturn(String nodeId) {
+    synchronized boolean markReturning(String nodeId) {
         Map<String, String> next = new LinkedHashMap<>(roles);
         next.put(nodeId, RETURNING);
-        return keep(next);
+        return save(next);
     }
 
     /** Records the roles from a poll. Without a leader nobody is listed. */
@@ -53,18 +53,18 @@ final class RoleMemory {
         Map<String, String> next = new LinkedHashMap<>(roles);
         for (SwarmNode node : nodes) {
             Manager raft = node.manager();
-            if (!returns(node.id()) || (raft != null && raft.isReached())) {
+            if (!isReturning(node.id()) || (raft != null && raft.isReached())) {
                 next.put(node.id(), node.role());
             }
         }
-        while (next.size() > REMEMBERED) {
+        while (next.size() > MAX_NODES) {
             next.remove(next.keySet().iterator().next());
         }
-        keep(next);
+        save(next);
     }
 
-    private boolean keep(Map<String, String> next) {
-        if (!next.equals(roles) && !folder.keep(FILE, next)) {
+    private boolean save(Map<String, String> next) {
+        if (!next.equals(roles) && !folder.trySave(FILE, next)) {
             return false;
         }
         roles = next;

@@ -8,32 +8,32 @@ import java.time.Duration;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Decides which entries of nodes are to be removed. Pure. A host that leaves and joins again is a new node; the old one
+ * Decides which node entries to remove. Pure. A host that leaves and joins again is a new node; the old one
  * stays in the list, down for ever, and if it was a manager it still counts in raft and makes the quorum larger.
  *
- * <p>An old entry is one that is down, while another node of the same host name and the same address is ready: on one
- * address there is one engine. Both must have been so for {@link ManagerCountPolicy#STABLE}. A member of raft is demoted
- * first, and never if the leader reaches it. An entry stays while it has labels that the new node lacks: a join by hand
- * does not copy them, and nothing else remembers them.
+ * <p>An old entry is one that is down, while another node of the same host name and the same address is ready: an address
+ * has only one engine. Both states must have lasted for {@link ManagerCountPolicy#STABLE_TIME}. A member of raft is demoted
+ * first, and never if the leader reaches it. An entry stays while it has labels that the new node lacks: a join by hand does
+ * not copy them, and nothing else remembers them.
  *
- * <p>An entry is also removed if its node has reported no name or address for {@link #NEVER}. A manager's join leaves
+ * <p>An entry is also removed if its node has reported no name or address for {@link #NEVER_CONNECTED_TIMEOUT}. A manager's join leaves
  * such an entry if the leader can't connect back.
  */
 final class StaleNodePolicy {
 
     /** A node that joins is heard within seconds. */
-    static final Duration NEVER = Duration.ofMinutes(10);
+    static final Duration NEVER_CONNECTED_TIMEOUT = Duration.ofMinutes(10);
 
     private StaleNodePolicy() {}
 
     /** {@return what to do about the first old entry; nothing if there is none, or this agent is not responsible} */
     static Plan decide(ManagerCountPolicy.Inputs in) {
-        if (in.config().rejoin() == ManagersConfig.RejoinMode.OFF || ManagerCountPolicy.mayChange(in) != null) {
+        if (in.config().rejoin() == ManagersConfig.RejoinMode.OFF || ManagerCountPolicy.whyNoChange(in) != null) {
             return Plan.allWell();
         }
-        Plan kept = Plan.allWell();
+        Plan fallback = Plan.allWell();
         for (SwarmNode node : in.snapshot().nodes()) {
-            if (hasNeverCome(node, in)) {
+            if (hasNeverConnected(node, in)) {
                 return new Plan.Act(Action.REMOVE, node.id(), Reason.NEVER_CAME, node.id(), false);
             }
             SwarmNode successor = successorOf(node, in);
@@ -44,7 +44,7 @@ final class StaleNodePolicy {
                 if (successor.labels().containsAll(node.labels())) {
                     return new Plan.Act(Action.REMOVE, node.id(), Reason.OLD_ENTRY, name(node, successor), false);
                 }
-                kept = new Plan.Refuse(
+                fallback = new Plan.Refuse(
                         Reason.LABELS_WOULD_BE_LOST,
                         name(node, successor)
                                 + "; copy them with docker node update --label-add, or run docker node rm "
@@ -55,7 +55,7 @@ final class StaleNodePolicy {
                 // Demoted already; raft has not removed it yet.
                 return Plan.allWell();
             }
-            long stableAt = in.history().membersSince() + ManagerCountPolicy.STABLE.toNanos();
+            long stableAt = in.history().membersSince() + ManagerCountPolicy.STABLE_TIME.toNanos();
             if (stableAt - in.nowNanos() > 0) {
                 return new Plan.Wait(Reason.STABILISING, name(node, successor), stableAt);
             }
@@ -64,20 +64,20 @@ final class StaleNodePolicy {
                     ? new Plan.Act(act.action(), act.subject(), act.reason(), name(node, successor), false)
                     : plan;
         }
-        return kept;
+        return fallback;
     }
 
-    private static boolean hasNeverCome(SwarmNode node, ManagerCountPolicy.Inputs in) {
+    private static boolean hasNeverConnected(SwarmNode node, ManagerCountPolicy.Inputs in) {
         return node.state().equals("unknown")
                 && node.hostname().isEmpty()
                 && node.address().isEmpty()
                 && node.manager() == null
-                && in.history().goneFor(node, in.nowNanos()) >= NEVER.toNanos();
+                && in.history().goneFor(node, in.nowNanos()) >= NEVER_CONNECTED_TIMEOUT.toNanos();
     }
 
     private static @Nullable SwarmNode successorOf(SwarmNode old, ManagerCountPolicy.Inputs in) {
-        String address = old.reachedAt();
-        long stable = ManagerCountPolicy.STABLE.toNanos();
+        String address = old.hostAddress();
+        long stable = ManagerCountPolicy.STABLE_TIME.toNanos();
         long now = in.nowNanos();
         if (!old.state().equals("down")
                 || old.hostname().isEmpty()
@@ -87,9 +87,9 @@ final class StaleNodePolicy {
         }
         return in.snapshot().nodes().stream()
                 .filter(node -> !node.id().equals(old.id()))
-                .filter(node -> node.isReady() && in.history().wellFor(node, now) >= stable)
+                .filter(node -> node.isReady() && in.history().healthyFor(node, now) >= stable)
                 .filter(node -> node.hostname().equals(old.hostname())
-                        && node.reachedAt().equals(address))
+                        && node.hostAddress().equals(address))
                 .findFirst()
                 .orElse(null);
     }

@@ -15,16 +15,16 @@ import org.jspecify.annotations.Nullable;
 final class TaskRebalanceKeeper implements Keeper {
 
     /** Interval between placement checks, and so between two rebalanced services. */
-    private static final Duration EVERY = Duration.ofMinutes(1);
+    private static final Duration CHECK_INTERVAL = Duration.ofMinutes(1);
 
     /** Pause before a service is rebalanced again, in case it can't run on that host. */
-    private static final Duration AGAIN = Duration.ofDays(1);
+    private static final Duration REPEAT_PAUSE = Duration.ofDays(1);
 
     private final SwarmAdministration administration;
     private final RepairRunner repairs;
     private NodeHistory history = NodeHistory.NONE;
     private Plan latest = Plan.allWell();
-    private final Map<String, Long> placed = new HashMap<>();
+    private final Map<String, Long> movedAtNanos = new HashMap<>();
     private @Nullable Long askedNanos;
 
     TaskRebalanceKeeper(SwarmAdministration administration, RepairRunner repairs) {
@@ -35,15 +35,15 @@ final class TaskRebalanceKeeper implements Keeper {
     @Override
     public Plan plan(Maintenance.Round round, ManagersConfig config) {
         history = history.after(round.snapshot());
-        placed.values().removeIf(at -> round.nowNanos() - at >= AGAIN.toNanos());
+        movedAtNanos.values().removeIf(at -> round.nowNanos() - at >= REPEAT_PAUSE.toNanos());
         ManagerCountPolicy.Inputs in = new ManagerCountPolicy.Inputs(
                 config, round.master(), round.snapshot(), history, Set.of(), Set.of(), round.nowNanos());
-        if (!config.rebalance() || !TaskRebalancePolicy.isCalm(in)) {
+        if (!config.rebalance() || !TaskRebalancePolicy.isStable(in)) {
             latest = Plan.allWell();
             return latest;
         }
         Long asked = askedNanos;
-        if (asked == null || round.nowNanos() - asked >= EVERY.toNanos()) {
+        if (asked == null || round.nowNanos() - asked >= CHECK_INTERVAL.toNanos()) {
             askedNanos = round.nowNanos();
             latest = administration.placements() instanceof ApiReply.Ok<Placements>(var placements)
                     ? TaskRebalancePolicy.decide(round.snapshot().nodes(), placements, this::risk)
@@ -53,7 +53,7 @@ final class TaskRebalanceKeeper implements Keeper {
     }
 
     private String risk(String serviceId) {
-        return placed.containsKey(serviceId)
+        return movedAtNanos.containsKey(serviceId)
                 ? "it was moved within the last day"
                 : administration.moveRisk(serviceId).text();
     }
@@ -61,7 +61,7 @@ final class TaskRebalanceKeeper implements Keeper {
     @Override
     public @Nullable Obstacle act(Plan.Act act, ManagersConfig config) {
         latest = new Plan.Nothing(Reason.CHANGE_UNDER_WAY, act.detail());
-        placed.put(act.subject(), repairs.nanos());
-        return repairs.perform(act, swarm -> swarm.placeAnew(act.subject()));
+        movedAtNanos.put(act.subject(), repairs.nanos());
+        return repairs.perform(act, swarm -> swarm.reschedule(act.subject()));
     }
 }

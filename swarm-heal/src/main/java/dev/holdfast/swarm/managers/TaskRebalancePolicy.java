@@ -23,16 +23,16 @@ import java.util.function.UnaryOperator;
 final class TaskRebalancePolicy {
 
     /** How long every node must have been healthy. */
-    static final Duration SETTLED = Duration.ofMinutes(5);
+    static final Duration MIN_HEALTHY_TIME = Duration.ofMinutes(5);
 
     private TaskRebalancePolicy() {}
 
     /** {@return whether the Swarm is stable enough to rebalance} */
-    static boolean isCalm(ManagerCountPolicy.Inputs in) {
-        return ManagerCountPolicy.mayChange(in) == null
+    static boolean isStable(ManagerCountPolicy.Inputs in) {
+        return ManagerCountPolicy.whyNoChange(in) == null
                 && in.snapshot().nodes().stream()
                         .allMatch(node ->
-                                node.isReady() && in.history().wellFor(node, in.nowNanos()) >= SETTLED.toNanos());
+                                node.isReady() && in.history().healthyFor(node, in.nowNanos()) >= MIN_HEALTHY_TIME.toNanos());
     }
 
     /**
@@ -50,7 +50,7 @@ final class TaskRebalancePolicy {
         for (Placements.Service service : placements.services()) {
             SwarmService spec = service.spec();
             Optional<SwarmNode> idle = nodes.stream()
-                    .filter(node -> node.version() > spec.version() && gains(node.id(), service, placements))
+                    .filter(node -> node.version() > spec.version() && wouldGetTask(node.id(), service, placements))
                     .findFirst();
             if (idle.isPresent()) {
                 String detail = spec.name() + ": no task on " + ManagerCountPolicy.name(idle.get());
@@ -65,7 +65,7 @@ final class TaskRebalancePolicy {
     }
 
     /** Swarm prefers the node with the fewest tasks of the service, and then the one with the fewest tasks of all. */
-    private static boolean gains(String nodeId, Placements.Service service, Placements placements) {
+    private static boolean wouldGetTask(String nodeId, Placements.Service service, Placements placements) {
         List<String> running = service.nodeIds();
         if (service.spec().once()
                 || running.size() != service.spec().replicas()

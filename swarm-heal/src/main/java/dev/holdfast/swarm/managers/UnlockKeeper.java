@@ -64,7 +64,7 @@ final class UnlockKeeper implements Keeper {
         }
         boolean open = state == SwarmState.HAS_LEADER || state == SwarmState.NO_LEADER || state == SwarmState.WORKER;
         if (open && tries.tries() > 0) {
-            keep(Tries.NONE);
+            saveTries(Tries.NONE);
         }
         if (state != SwarmState.LOCKED) {
             return new Plan.Nothing(Reason.AS_IT_SHOULD_BE, "not locked");
@@ -89,14 +89,14 @@ final class UnlockKeeper implements Keeper {
             return null;
         }
         // Count first, so that a crash cannot allow an extra try.
-        keep(new Tries(Tries.fingerprint(key), tries.of(key) + 1));
+        saveTries(new Tries(Tries.fingerprint(key), tries.of(key) + 1));
         repairs.perform(act, swarm -> swarm.unlock(key));
         lastNanos = repairs.nanos();
         // The number of tries says when the next one is due.
         return null;
     }
 
-    private void keep(Tries next) throws IOException {
+    private void saveTries(Tries next) throws IOException {
         folder.save(FILE, next);
         tries = next;
     }

@@ -1,5 +1,5 @@
 /**
- * Maintains the managers of a Swarm: replaces those that died, and unlocks a locked one. The decisions are pure, and
+ * Maintains a Swarm: bootstrap, unlock, rejoin, the number of managers, old nodes and task balance. The decisions are pure, and
  * most are in the classes named {@code ...Policy}; the keepers carry them out, one after the other.
  */
 @NullMarked

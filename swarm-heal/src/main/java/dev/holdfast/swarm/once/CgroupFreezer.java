@@ -15,31 +15,31 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Freezes containers through cgroups v1 or v2. This works even if the engine hangs. Unlike after {@code docker pause},
- * the engine does not thaw such a container before stopping it.
+ * Freezes containers through cgroups v1 or v2. This works even if the engine hangs. Before the engine stops a container, it undoes a
+ * {@code docker pause}, but not this freeze.
  */
 final class CgroupFreezer implements OnceKeeper.Freezer {
     private static final Logger LOG = LoggerFactory.getLogger(CgroupFreezer.class);
 
     /** Deeper than any engine puts its containers. */
-    private static final int DEPTH = 8;
+    private static final int MAX_DEPTH = 8;
 
     /** The values for "not frozen" in v2 and v1. */
-    private static final Set<String> RUNS = Set.of("0", "THAWED");
+    private static final Set<String> THAWED_VALUES = Set.of("0", "THAWED");
 
     private final Path root;
-    private final FreezeWatchdog guard = new FreezeWatchdog();
+    private final FreezeWatchdog watchdog = new FreezeWatchdog();
     private final Map<String, Path> groups = new HashMap<>();
 
     /** @param root where the control groups are mounted */
     CgroupFreezer(Path root) {
-        Path first = root.resolve("freezer");
-        this.root = Files.isDirectory(first) ? first : root;
+        Path v1Root = root.resolve("freezer");
+        this.root = Files.isDirectory(v1Root) ? v1Root : root;
     }
 
     @Override
     public void close() {
-        guard.close();
+        watchdog.close();
     }
 
     /** {@return the control group of a container, under any parent; null if there is none} */
@@ -51,7 +51,7 @@ final class CgroupFreezer implements OnceKeeper.Freezer {
         groups.values().removeIf(group -> !Files.isDirectory(group));
         try (Stream<Path> found = Files.find(
                 root,
-                DEPTH,
+                MAX_DEPTH,
                 (path, attributes) -> attributes.isDirectory()
                         && path.getFileName().toString().contains(container))) {
             Path group = found.findFirst().orElse(null);
@@ -66,9 +66,9 @@ final class CgroupFreezer implements OnceKeeper.Freezer {
     }
 
     /** {@return the file that freezes a group} */
-    private static Path lever(Path group) {
-        Path second = group.resolve("cgroup.freeze");
-        return Files.exists(second) ? second : group.resolve("freezer.state");
+    private static Path freezeFile(Path group) {
+        Path v2File = group.resolve("cgroup.freeze");
+        return Files.exists(v2File) ? v2File : group.resolve("freezer.state");
     }
 
     @Override
@@ -79,7 +79,7 @@ final class CgroupFreezer implements OnceKeeper.Freezer {
     @Override
     public boolean canFreeze(String container) {
         Path group = group(container);
-        return group != null && Files.isWritable(lever(group));
+        return group != null && Files.isWritable(freezeFile(group));
     }
 
     @Override
@@ -87,7 +87,7 @@ final class CgroupFreezer implements OnceKeeper.Freezer {
         Path group = group(container);
         try {
             return group != null
-                    && !RUNS.contains(Files.readString(lever(group)).strip());
+                    && !THAWED_VALUES.contains(Files.readString(freezeFile(group)).strip());
         } catch (IOException e) {
             return false;
         }
@@ -95,7 +95,7 @@ final class CgroupFreezer implements OnceKeeper.Freezer {
 
     @Override
     public void freezeAt(long millis, List<String> containers) {
-        guard.setDeadline(
+        watchdog.setDeadline(
                 millis,
                 containers.stream().map(this::group).filter(Objects::nonNull).toList());
     }
@@ -109,7 +109,7 @@ final class CgroupFreezer implements OnceKeeper.Freezer {
     }
 
     @Override
-    public void end(String container) {
+    public void kill(String container) {
         Path group = group(container);
         if (group == null) {
             return;
@@ -129,9 +129,9 @@ final class CgroupFreezer implements OnceKeeper.Freezer {
     }
 
     private static void thaw(Path group) {
-        Path lever = lever(group);
+        Path file = freezeFile(group);
         try {
-            Files.writeString(lever, lever.endsWith("cgroup.freeze") ? "0" : "THAWED");
+            Files.writeString(file, file.endsWith("cgroup.freeze") ? "0" : "THAWED");
         } catch (IOException e) {
             LOG.warn("Cannot thaw {}: {}", group, e.toString());
         }

@@ -15,7 +15,7 @@ import org.slf4j.LoggerFactory;
 final class FreezeWatchdog implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(FreezeWatchdog.class);
 
-    /** Each line it reads is {@code UNTIL CGROUP...}, with hundredths of a second since boot, or {@code end}. */
+    /** Each input line is {@code end} or {@code UNTIL CGROUP...}. UNTIL is in hundredths of a second since boot. */
     static final String SCRIPT = """
             set -f
             trap '' HUP INT TERM PIPE
@@ -51,13 +51,13 @@ final class FreezeWatchdog implements AutoCloseable {
             """;
 
     private @Nullable Process process;
-    private @Nullable Writer lines;
+    private @Nullable Writer stdin;
 
     /**
      * Sets the deadline, replacing the previous one.
      *
-     * @param untilMillis since the host booted; they are frozen at once if that has passed
-     * @param groups their control groups
+     * @param untilMillis since boot; if that time has passed, it freezes at once
+     * @param groups the cgroups to freeze
      */
     void setDeadline(long untilMillis, List<Path> groups) {
         if (groups.isEmpty() && process == null) {
@@ -71,18 +71,18 @@ final class FreezeWatchdog implements AutoCloseable {
                         .redirectOutput(ProcessBuilder.Redirect.DISCARD)
                         .redirectError(ProcessBuilder.Redirect.DISCARD)
                         .start();
-                lines = process.outputWriter(StandardCharsets.UTF_8);
+                stdin = process.outputWriter(StandardCharsets.UTF_8);
             }
-            say(untilMillis / 10 + groups.stream().map(group -> " " + group).collect(Collectors.joining()));
+            writeLine(untilMillis / 10 + groups.stream().map(group -> " " + group).collect(Collectors.joining()));
         } catch (IOException e) {
             LOG.warn("Cannot guard the tasks that must not run twice: {}", e.toString());
         }
     }
 
-    private void say(String line) throws IOException {
-        if (lines != null) {
-            lines.write(line + "\n");
-            lines.flush();
+    private void writeLine(String line) throws IOException {
+        if (stdin != null) {
+            stdin.write(line + "\n");
+            stdin.flush();
         }
     }
 
@@ -90,7 +90,7 @@ final class FreezeWatchdog implements AutoCloseable {
     @Override
     public void close() {
         try {
-            say("end");
+            writeLine("end");
         } catch (IOException e) {
             LOG.debug("The guard has ended before: {}", e.toString());
         }

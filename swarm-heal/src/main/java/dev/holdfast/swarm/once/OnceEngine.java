@@ -9,7 +9,7 @@ import org.jspecify.annotations.Nullable;
 /** Engine queries about tasks that must not run twice. Methods may block for some seconds, and throw nothing. */
 public interface OnceEngine extends AutoCloseable {
 
-    /** The label, {@code true} on a service or on its containers. */
+    /** Set to {@code true} on a service or on its containers. */
     String LABEL = "holdfast.once";
 
     /** {@return the running containers of all services here; null if the engine does not answer} */
@@ -23,7 +23,7 @@ public interface OnceEngine extends AutoCloseable {
     /** {@return the managers' addresses if this engine is a worker; otherwise empty} */
     List<Endpoint> managers();
 
-    /** {@return whether this host has a TCP connection to the port of these managers on which data gets through} */
+    /** {@return whether this host has a working TCP connection to the port of one of these managers} */
     default boolean isConnected(List<Endpoint> managers) {
         return false;
     }

@@ -36,23 +36,23 @@ import org.slf4j.LoggerFactory;
 public final class OnceKeeper implements PeerRequestHandler, AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(OnceKeeper.class);
     private static final String FILE = "once.json";
-    private static final Duration EVERY = Duration.ofSeconds(1);
+    private static final Duration POLL_INTERVAL = Duration.ofSeconds(1);
 
     /** Poll interval while there is nothing to guard. */
-    private static final Duration IDLE = Duration.ofSeconds(3);
+    private static final Duration IDLE_INTERVAL = Duration.ofSeconds(3);
 
     /** Poll interval for new containers while the leader is silent. */
-    private static final Duration NEW_CONTAINERS = Duration.ofMillis(200);
+    private static final Duration NEW_CONTAINERS_INTERVAL = Duration.ofMillis(200);
     /** The leader counts as silent after this time without an answer, in milliseconds. */
-    private static final long SILENT = 4_000;
+    private static final long SILENCE_MILLIS = 4_000;
     /** Time for a starting agent to get the leader's first answer, in milliseconds. */
-    private static final long FIRST_POLL = 3_000;
+    private static final long FIRST_POLL_MILLIS = 3_000;
 
-    private static final Duration PEER_LIMIT = Duration.ofSeconds(1);
-    private static final int MOST_PEERS = 3;
+    private static final Duration PEER_TIMEOUT = Duration.ofSeconds(1);
+    private static final int MAX_PEERS = 3;
 
     /** Twice as many heartbeats as a node may miss. */
-    private static final int LATE_BEATS = 6;
+    private static final int MAX_STUCK_HEARTBEATS = 6;
 
     /**
      * Saved state, for an agent that starts without a leader or while the engine hangs.
@@ -83,17 +83,17 @@ public final class OnceKeeper implements PeerRequestHandler, AutoCloseable {
     private final Freezer freezer;
     private final OncePolicy policy;
     private @Nullable Thread thread;
-    private Known known;
+    private Known saved;
     private List<TaskContainer> running;
     private volatile List<ManagersStatus.Task> status = List.of();
     private volatile Set<String> frozen = Set.of();
-    /** Containers that were frozen after the last poll. By now the engine reports whether somebody paused them. */
-    private Set<String> still = Set.of();
+    /** Containers found frozen at the last poll. If somebody paused one, the engine reports that by now. */
+    private Set<String> frozenAtLastPoll = Set.of();
 
     /**
      * Containers that could not be frozen at the last poll. Reported only the second time: they may just have ended.
      */
-    private Set<String> outOfReach = new HashSet<>();
+    private Set<String> unfreezable = new HashSet<>();
 
     /** Whether the leader has answered before. If not, silence does not indicate a partition. */
     private volatile boolean answered;
@@ -102,7 +102,7 @@ public final class OnceKeeper implements PeerRequestHandler, AutoCloseable {
     private boolean manager;
 
     /** Whether the leader's last answer listed this node as lost. */
-    private boolean givenUp;
+    private boolean nodeLost;
 
     /** When this worker's connection to a manager last worked; null if it was never found. */
     private @Nullable Long connectedAt;
@@ -122,7 +122,7 @@ public final class OnceKeeper implements PeerRequestHandler, AutoCloseable {
         this(engine, nodeId, peers, folder, HostUptime.ofThisHost(), new CgroupFreezer(Path.of("/sys/fs/cgroup")));
     }
 
-    /** The same for a simulation. */
+    /** For simulations, with their own clock and freezer. */
     OnceKeeper(
             OnceEngine engine,
             Supplier<String> nodeId,
@@ -136,15 +136,15 @@ public final class OnceKeeper implements PeerRequestHandler, AutoCloseable {
         this.folder = folder;
         this.clock = clock;
         this.freezer = freezer;
-        this.known =
-                Objects.requireNonNullElse(folder.recall(FILE, Known.class), new Known(Set.of(), List.of(), 0, false));
-        this.running = known.guarded();
-        this.manager = Boolean.TRUE.equals(known.manager());
-        this.answered = manager || !known.guarded().isEmpty();
+        this.saved =
+                Objects.requireNonNullElse(folder.loadOrNull(FILE, Known.class), new Known(Set.of(), List.of(), 0, false));
+        this.running = saved.guarded();
+        this.manager = Boolean.TRUE.equals(saved.manager());
+        this.answered = manager || !saved.guarded().isEmpty();
         long now = clock.sinceBoot().toMillis();
-        this.policy = new OncePolicy(known.services(), known.until(), now);
+        this.policy = new OncePolicy(saved.services(), saved.until(), now);
         // The first poll may take long if the engine hangs.
-        freezer.freezeAt(Math.max(policy.until(), now + FIRST_POLL), containers(known.guarded()));
+        freezer.freezeAt(Math.max(policy.until(), now + FIRST_POLL_MILLIS), containers(saved.guarded()));
     }
 
     /** Starts the threads. Call once. */
@@ -153,16 +153,16 @@ public final class OnceKeeper implements PeerRequestHandler, AutoCloseable {
         thread = Thread.ofPlatform()
                 .daemon()
                 .name("swarm-once")
-                .start(() -> repeat(this::poll, () -> isInUse() ? EVERY : IDLE));
+                .start(() -> repeat(this::poll, () -> isInUse() ? POLL_INTERVAL : IDLE_INTERVAL));
         Thread.ofVirtual()
                 .name("swarm-once-new")
-                .start(() -> repeat(this::guardNewContainers, () -> isInUse() ? NEW_CONTAINERS : IDLE));
+                .start(() -> repeat(this::guardNewContainers, () -> isInUse() ? NEW_CONTAINERS_INTERVAL : IDLE_INTERVAL));
     }
 
     private void save(Known now) {
-        if (!now.equals(known)) {
-            known = now;
-            folder.keep(FILE, now);
+        if (!now.equals(saved)) {
+            saved = now;
+            folder.trySave(FILE, now);
         }
     }
 
@@ -195,23 +195,23 @@ public final class OnceKeeper implements PeerRequestHandler, AutoCloseable {
             guardNothing();
             return;
         }
-        long asked = clock.sinceBoot().toMillis();
-        TaskAssignments word = engine.ask(node);
-        if (word != null) {
+        long askedAt = clock.sinceBoot().toMillis();
+        TaskAssignments assignments = engine.ask(node);
+        if (assignments != null) {
             manager = true;
         } else {
             List<Endpoint> managers = engine.managers();
-            // A worker's engine takes a second to refuse, which must not shorten the time that the answer gives.
-            asked = managers.isEmpty() ? asked : clock.sinceBoot().toMillis();
-            word = askOthers(node, managers);
-            asked = word == null || !word.isReady() ? asked : validFrom(asked, word, managers);
+            // A worker's engine takes a second to refuse, which must not shorten the answer's validity.
+            askedAt = managers.isEmpty() ? askedAt : clock.sinceBoot().toMillis();
+            assignments = askOthers(node, managers);
+            askedAt = assignments == null || !assignments.isReady() ? askedAt : validFrom(askedAt, assignments, managers);
             if (manager && !managers.isEmpty()) {
                 // It was demoted. Its engine will never answer again, and there may be no agent to ask.
                 manager = false;
-                answered = word != null;
+                answered = assignments != null;
             }
         }
-        save(apply(asked, word));
+        save(apply(askedAt, assignments));
     }
 
     /**
@@ -219,11 +219,11 @@ public final class OnceKeeper implements PeerRequestHandler, AutoCloseable {
      * So while its connection is stuck, the answer counts from when the connection last worked. If the worker is still
      * ready much later, its heartbeats take a path that this agent does not see, such as a forwarded port.
      */
-    private long validFrom(long asked, TaskAssignments word, List<Endpoint> managers) {
-        if ((isInUse() || !word.services().isEmpty()) && engine.isConnected(managers)) {
-            connectedAt = asked;
+    private long validFrom(long askedAt, TaskAssignments assignments, List<Endpoint> managers) {
+        if ((isInUse() || !assignments.services().isEmpty()) && engine.isConnected(managers)) {
+            connectedAt = askedAt;
         }
-        return connectedAt == null || asked - connectedAt > LATE_BEATS * word.heartbeatMillis() ? asked : connectedAt;
+        return connectedAt == null || askedAt - connectedAt > MAX_STUCK_HEARTBEATS * assignments.heartbeatMillis() ? askedAt : connectedAt;
     }
 
     private synchronized boolean exists(TaskContainer task) {
@@ -236,7 +236,7 @@ public final class OnceKeeper implements PeerRequestHandler, AutoCloseable {
         freezer.freezeAt(0, List.of());
     }
 
-    /** The engine starts a task that it was given even after it has lost the leader, while {@link #poll} waits seconds for an answer. */
+    /** The engine starts assigned tasks even without a leader. {@link #poll} is too slow then: it waits seconds for an answer. */
     void guardNewContainers() {
         List<TaskContainer> seen = isCutOff() && isInUse() && !nodeId.get().isEmpty() ? engine.tasks() : null;
         synchronized (this) {
@@ -246,16 +246,16 @@ public final class OnceKeeper implements PeerRequestHandler, AutoCloseable {
         }
     }
 
-    /** {@return whether the leader is silent, or has given this node up} */
+    /** {@return whether the leader is silent, or lists this node as lost} */
     private synchronized boolean isCutOff() {
-        return answered && (givenUp || clock.sinceBoot().toMillis() - policy.heard() >= SILENT);
+        return answered && (nodeLost || clock.sinceBoot().toMillis() - policy.lastAnsweredAt() >= SILENCE_MILLIS);
     }
 
-    private synchronized Known apply(long asked, @Nullable TaskAssignments word) {
-        answered |= word != null;
-        givenUp = word == null ? givenUp : word.isLost();
+    private synchronized Known apply(long askedAt, @Nullable TaskAssignments assignments) {
+        answered |= assignments != null;
+        nodeLost = assignments == null ? nodeLost : assignments.isLost();
         OncePolicy.Step step =
-                policy.next(asked, word, running, task -> !task.paused() && still.contains(task.container()));
+                policy.next(askedAt, assignments, running, task -> !task.paused() && frozenAtLastPoll.contains(task.container()));
         List<TaskContainer> guarded = answered ? step.guarded() : List.of();
         freezer.freezeAt(step.until(), containers(guarded));
         for (TaskContainer task : step.end()) {
@@ -266,7 +266,7 @@ public final class OnceKeeper implements PeerRequestHandler, AutoCloseable {
             LOG.warn(
                     "Swarm: {} runs in another task, or is not wanted any more: the old task is killed",
                     task.service());
-            freezer.end(task.container());
+            freezer.kill(task.container());
         }
         for (TaskContainer task : step.thaw()) {
             if (clock.sinceBoot().toMillis() >= step.until()) {
@@ -276,12 +276,12 @@ public final class OnceKeeper implements PeerRequestHandler, AutoCloseable {
             LOG.info("Swarm: {} resumes: the leader still wants its task here", task.service());
             freezer.thaw(task.container());
         }
-        still = ids(running, task -> !task.paused() && freezer.isFrozen(task.container()));
-        frozen = ids(step.guarded(), task -> still.contains(task.container()));
-        Set<String> unreached = ids(step.guarded(), task -> !freezer.canFreeze(task.container()));
-        outOfReach.retainAll(unreached);
-        conclude(step.guarded().stream().map(this::describe).toList());
-        outOfReach = unreached;
+        frozenAtLastPoll = ids(running, task -> !task.paused() && freezer.isFrozen(task.container()));
+        frozen = ids(step.guarded(), task -> frozenAtLastPoll.contains(task.container()));
+        Set<String> unfreezableNow = ids(step.guarded(), task -> !freezer.canFreeze(task.container()));
+        unfreezable.retainAll(unfreezableNow);
+        updateStatus(step.guarded().stream().map(this::describe).toList());
+        unfreezable = unfreezableNow;
         return new Known(policy.services(), guarded, 0, manager);
     }
 
@@ -294,21 +294,21 @@ public final class OnceKeeper implements PeerRequestHandler, AutoCloseable {
     }
 
     private ManagersStatus.Task describe(TaskContainer task) {
-        boolean still = frozen.contains(task.container());
-        Reason reason = still
+        boolean isFrozen = frozen.contains(task.container());
+        Reason reason = isFrozen
                 ? Reason.ONCE_CUT_OFF
                 : !answered
                         ? Reason.ONCE_NOBODY_TO_ASK
-                        : outOfReach.contains(task.container()) ? Reason.ONCE_NOT_PERMITTED : Reason.AS_IT_SHOULD_BE;
-        State state = still ? State.FROZEN : reason == Reason.AS_IT_SHOULD_BE ? State.RUNNING : State.NOT_GUARDED;
+                        : unfreezable.contains(task.container()) ? Reason.ONCE_NOT_PERMITTED : Reason.AS_IT_SHOULD_BE;
+        State state = isFrozen ? State.FROZEN : reason == Reason.AS_IT_SHOULD_BE ? State.RUNNING : State.NOT_GUARDED;
         return new ManagersStatus.Task(
                 MaintenanceTask.ONCE, state.label(), reason.label(), task.service() + ": " + reason.text(), null);
     }
 
-    private void conclude(List<ManagersStatus.Task> now) {
-        List<ManagersStatus.Task> news = new ArrayList<>(now);
-        news.removeAll(status);
-        for (ManagersStatus.Task task : news) {
+    private void updateStatus(List<ManagersStatus.Task> now) {
+        List<ManagersStatus.Task> changed = new ArrayList<>(now);
+        changed.removeAll(status);
+        for (ManagersStatus.Task task : changed) {
             if (!task.reason().equals(Reason.AS_IT_SHOULD_BE.label())) {
                 LOG.warn("Swarm, once: {}: {} [{}]", task.plan(), task.explanation(), task.reason());
             }
@@ -323,24 +323,24 @@ public final class OnceKeeper implements PeerRequestHandler, AutoCloseable {
     private @Nullable TaskAssignments askOthers(String node, List<Endpoint> managers) {
         long now = System.nanoTime();
         Set<String> left = peers.left().keySet();
-        Set<String> beside = managers.stream().map(peers::beside).collect(Collectors.toSet());
+        Set<String> managerAgents = managers.stream().map(peers::agentAt).collect(Collectors.toSet());
         List<String> agents = peers.heard().stream()
                 .filter(heard -> heard.report().state() == SwarmState.HAS_LEADER)
                 .sorted(Comparator.comparingLong(heard -> now - heard.atNanos()))
                 .map(heard -> heard.report().agent())
-                .filter(agent -> beside.contains(agent) && !left.contains(agent))
-                .limit(MOST_PEERS)
+                .filter(agent -> managerAgents.contains(agent) && !left.contains(agent))
+                .limit(MAX_PEERS)
                 .toList();
         TaskAssignments other = null;
         for (String agent : agents) {
-            if (peers.ask(agent, new PeerRequest.Word(node), PEER_LIMIT)
-                    instanceof PeerReply.Word(TaskAssignments word)) {
+            if (peers.ask(agent, new PeerRequest.Word(node), PEER_TIMEOUT)
+                    instanceof PeerReply.Word(TaskAssignments assignments)) {
                 helpers.add(agent);
                 // If the Swarm has forked, prefer the copy in which this node is ready.
-                if (word.isReady()) {
-                    return word;
+                if (assignments.isReady()) {
+                    return assignments;
                 }
-                other = other == null ? word : other;
+                other = other == null ? assignments : other;
             }
         }
         if (other != null) {
@@ -355,10 +355,10 @@ public final class OnceKeeper implements PeerRequestHandler, AutoCloseable {
 
     @Override
     public PeerReply answer(String from, PeerRequest request) {
-        TaskAssignments word = request instanceof PeerRequest.Word(String nodeId) ? engine.ask(nodeId) : null;
-        return word == null
+        TaskAssignments assignments = request instanceof PeerRequest.Word(String nodeId) ? engine.ask(nodeId) : null;
+        return assignments == null
                 ? new PeerReply.Refused(Reason.NO_LEADER.label(), Reason.NO_LEADER.text())
-                : new PeerReply.Word(word);
+                : new PeerReply.Word(assignments);
     }
 
     /** {@return the tasks here that must not run twice} */
@@ -387,8 +387,8 @@ public final class OnceKeeper implements PeerRequestHandler, AutoCloseable {
             freezer.close();
         }
         engine.close();
-        if (!known.guarded().isEmpty()) {
-            save(new Known(known.services(), known.guarded(), policy.until(), manager));
+        if (!saved.guarded().isEmpty()) {
+            save(new Known(saved.services(), saved.guarded(), policy.until(), manager));
         }
         if (!status.isEmpty()) {
             LOG.warn("Swarm: nobody guards the tasks that must not run twice until the agent is back");
@@ -398,7 +398,7 @@ public final class OnceKeeper implements PeerRequestHandler, AutoCloseable {
     /** Freezes containers by id. */
     interface Freezer extends AutoCloseable {
 
-        /** {@return whether this process may freeze a container: not from inside most containers} */
+        /** {@return whether this process may freeze a container; usually not if it runs in one} */
         boolean canFreeze(String container);
 
         default boolean exists(String container) {
@@ -418,8 +418,8 @@ public final class OnceKeeper implements PeerRequestHandler, AutoCloseable {
         /** Resumes the container. */
         void thaw(String container);
 
-        /** Kills a frozen container. It runs no more code, not even signal handlers. */
-        void end(String container);
+        /** Kills a container, frozen or not. It runs no more code, not even signal handlers. */
+        void kill(String container);
 
         /** Cancels pending freezes. Frozen containers stay frozen. */
         @Override

@@ -22,37 +22,37 @@ import org.jspecify.annotations.Nullable;
 final class OncePolicy {
 
     /** Covers network delay, heartbeat jitter and the time to freeze. */
-    private static final long MARGIN = 3_000;
+    private static final long MARGIN_MILLIS = 3_000;
 
     /**
      * A leader that is cut off goes on answering for up to 20 s. The next one is elected after 10 s at the earliest, and waits for
      * 27 s before it calls a node lost, whatever the heartbeat is.
      */
-    private static final long LONGEST = 15_000;
+    private static final long MAX_LEASE_MILLIS = 15_000;
 
     /** For a Swarm with very short heartbeats: less would freeze healthy tasks. */
-    private static final long SHORTEST = 3_000;
+    private static final long MIN_LEASE_MILLIS = 3_000;
 
     /** Heartbeat periods after an outage until the node is either lost or safely back. */
-    private static final int BEATS = 4;
+    private static final int UNSURE_HEARTBEATS = 4;
 
     /** A leader that has just seen a node come back may still be moving its tasks. */
-    private static final int SURE = 2;
+    private static final int READY_ANSWERS_TO_THAW = 2;
 
     /** Time for one poll interval and the kill. */
-    private static final long TO_END = 2_000;
+    private static final long KILL_MARGIN_MILLIS = 2_000;
 
     /** Deadlines of tasks that are being replaced, by task id. */
-    private final Map<String, Long> ending = new HashMap<>();
+    private final Map<String, Long> killDeadlines = new HashMap<>();
 
     private Set<String> services;
     private long until;
-    private int ready;
+    private int readyAnswers;
     private long unsureUntil;
-    private long heartbeat;
+    private long heartbeatMillis;
 
     /** When the last answered request was sent. */
-    private long heard;
+    private long lastAnsweredAt;
 
     /**
      * Continues from the saved state.
@@ -63,8 +63,8 @@ final class OncePolicy {
     OncePolicy(Set<String> services, long until, long now) {
         this.services = services;
         // The host may have booted since.
-        this.until = Math.min(until, now + LONGEST);
-        this.heard = now;
+        this.until = Math.min(until, now + MAX_LEASE_MILLIS);
+        this.lastAnsweredAt = now;
     }
 
     /**
@@ -81,83 +81,83 @@ final class OncePolicy {
     /**
      * Processes one answer of the leader.
      *
-     * @param asked when the question was sent
-     * @param word null if there was no answer
+     * @param askedAt when the request was sent
+     * @param assignments null if there was no answer
      * @param running all tasks of this host
      * @param frozen whether one is frozen, and nobody paused it
      */
     Step next(
-            long asked, @Nullable TaskAssignments word, List<TaskContainer> running, Predicate<TaskContainer> frozen) {
-        ready = word != null && word.isReady() ? ready + 1 : 0;
-        if (word != null) {
+            long askedAt, @Nullable TaskAssignments assignments, List<TaskContainer> running, Predicate<TaskContainer> frozen) {
+        readyAnswers = assignments != null && assignments.isReady() ? readyAnswers + 1 : 0;
+        if (assignments != null) {
             // The task of a removed service stays guarded while it ends: the service may be created again at once.
             services = Stream.concat(
-                            word.services().keySet().stream(),
+                            assignments.services().keySet().stream(),
                             running.stream()
-                                    .filter(task -> services.contains(task.serviceId()) && !isWanted(task, word))
+                                    .filter(task -> services.contains(task.serviceId()) && !isWanted(task, assignments))
                                     .map(TaskContainer::serviceId))
                     .collect(Collectors.toSet());
-            ending.keySet().retainAll(word.followed().keySet());
-            word.followed().forEach((id, millis) -> ending.putIfAbsent(id, heard + millis - TO_END));
-            heard = asked;
-            if (word.isReady()) {
-                until = asked
-                        + (asked < unsureUntil
-                                ? SHORTEST
-                                : Math.clamp(2 * word.heartbeatMillis() - MARGIN, SHORTEST, LONGEST));
-            } else if (word.isLost()) {
+            killDeadlines.keySet().retainAll(assignments.followed().keySet());
+            assignments.followed().forEach((id, millis) -> killDeadlines.putIfAbsent(id, lastAnsweredAt + millis - KILL_MARGIN_MILLIS));
+            lastAnsweredAt = askedAt;
+            if (assignments.isReady()) {
+                until = askedAt
+                        + (askedAt < unsureUntil
+                                ? MIN_LEASE_MILLIS
+                                : Math.clamp(2 * assignments.heartbeatMillis() - MARGIN_MILLIS, MIN_LEASE_MILLIS, MAX_LEASE_MILLIS));
+            } else if (assignments.isLost()) {
                 until = 0;
             }
-            heartbeat = word.heartbeatMillis();
+            heartbeatMillis = assignments.heartbeatMillis();
         }
-        if (ready == 0) {
-            unsureUntil = asked + BEATS * heartbeat;
+        if (readyAnswers == 0) {
+            unsureUntil = askedAt + UNSURE_HEARTBEATS * heartbeatMillis;
         }
         List<TaskContainer> guarded = guarded(running);
         return new Step(
                 deadline(running),
                 guarded,
                 running.stream()
-                        .filter(task -> ready >= SURE && isWanted(task, word) && frozen.test(task))
+                        .filter(task -> readyAnswers >= READY_ANSWERS_TO_THAW && isWanted(task, assignments) && frozen.test(task))
                         .toList(),
-                word == null
+                assignments == null
                         ? List.of()
                         : guarded.stream()
-                                .filter(task -> word.replaced().contains(task.taskId())
-                                        || isRemade(task, word)
-                                        || asked >= ending.getOrDefault(task.taskId(), Long.MAX_VALUE)
-                                        || (!isWanted(task, word) && frozen.test(task)))
+                                .filter(task -> assignments.replaced().contains(task.taskId())
+                                        || isServiceRecreated(task, assignments)
+                                        || askedAt >= killDeadlines.getOrDefault(task.taskId(), Long.MAX_VALUE)
+                                        || (!isWanted(task, assignments) && frozen.test(task)))
                                 .toList());
     }
 
-    /** {@return those that must not run twice} */
+    /** {@return the tasks that must not run twice} */
     List<TaskContainer> guarded(List<TaskContainer> running) {
         return running.stream()
                 .filter(task -> task.labelled() || services.contains(task.serviceId()))
                 .toList();
     }
 
-    /** {@return when to freeze them} That is also when one must end, in case the agent dies before it kills it. */
+    /** {@return when to freeze the guarded tasks} No later than any kill deadline, in case the agent dies first. */
     long deadline(List<TaskContainer> running) {
         return guarded(running).stream()
-                .mapToLong(task -> ending.getOrDefault(task.taskId(), Long.MAX_VALUE))
+                .mapToLong(task -> killDeadlines.getOrDefault(task.taskId(), Long.MAX_VALUE))
                 .reduce(until, Math::min);
     }
 
     /** {@return when the last answered request was sent} */
-    long heard() {
-        return heard;
+    long lastAnsweredAt() {
+        return lastAnsweredAt;
     }
 
-    /** Its service was removed, and there is another one of that name, as after a stack was taken down and deployed again. */
-    private static boolean isRemade(TaskContainer task, TaskAssignments word) {
-        return !word.services().containsKey(task.serviceId())
-                && word.services().containsValue(task.service())
-                && !isWanted(task, word);
+    /** The task's service was removed, and a new one has the same name, e.g. after a stack was deployed again. */
+    private static boolean isServiceRecreated(TaskContainer task, TaskAssignments assignments) {
+        return !assignments.services().containsKey(task.serviceId())
+                && assignments.services().containsValue(task.service())
+                && !isWanted(task, assignments);
     }
 
-    private static boolean isWanted(TaskContainer task, @Nullable TaskAssignments word) {
-        return word != null && word.wanted().contains(task.taskId());
+    private static boolean isWanted(TaskContainer task, @Nullable TaskAssignments assignments) {
+        return assignments != null && assignments.wanted().contains(task.taskId());
     }
 
     /** {@return the current freeze deadline} */

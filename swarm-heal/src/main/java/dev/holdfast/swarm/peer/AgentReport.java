@@ -10,16 +10,15 @@ import org.jspecify.annotations.Nullable;
  * @param agent its name ({@code holdfast.node}), unique among the agents
  * @param master whether it holds a virtual address
  * @param state its Swarm state; null before its first poll, or if it does not watch one
- * @param stateMillis for how long, without a break, milliseconds
+ * @param stateMillis how long it has been in that state, in milliseconds
  * @param nodeId its node id in the Swarm, empty if none
- * @param nodeAddress the address the Swarm knows that node by; over plain HTTP where the agent was asked, empty if
- *     nobody knows that a manager is there
+ * @param nodeAddress the address the Swarm knows that node by; over plain HTTP, the address that was asked, or empty if no manager is known there
  * @param clusterId empty if not known
  * @param leaderId the node id of the leader it sees, empty without one
  * @param lineage how new its copy of the cluster is
  * @param everInSwarm whether it has ever seen its engine in a Swarm, also before a restart
  * @param observes whether it only says what it would do; null from an older agent, which does not say
- * @param runningServices the ids of the services that have a container on its host; null if it does not say, as a manager with a leader
+ * @param runningServices the ids of the services that have a container on its host; null if not reported, e.g. by a manager with a leader
  */
 public record AgentReport(
         String agent,
@@ -36,10 +35,10 @@ public record AgentReport(
         @Nullable Set<String> runningServices) {
 
     /** A host with more services does not list them. */
-    public static final int MOST_SERVICES = 200;
+    public static final int MAX_SERVICES = 200;
 
     public AgentReport {
-        runningServices = runningServices == null || runningServices.size() > MOST_SERVICES ? null : runningServices;
+        runningServices = runningServices == null || runningServices.size() > MAX_SERVICES ? null : runningServices;
     }
 
     /** {@return whether its manager runs and has no leader, or can't tell for a moment} */

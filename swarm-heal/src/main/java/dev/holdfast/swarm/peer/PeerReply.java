@@ -24,10 +24,10 @@ public sealed interface PeerReply {
         };
     }
 
-    /** The other's report. */
+    /** The peer's report. */
     record Report(AgentReport theirs) implements PeerReply {}
 
-    /** Whether the other reached the manager. */
+    /** Whether the peer reached the manager. */
     record Reached(boolean answers) implements PeerReply {}
 
     /** What the leader says of a node. */
@@ -56,11 +56,11 @@ public sealed interface PeerReply {
     /** The services and their running tasks. */
     record Services(ServiceList list) implements PeerReply {}
 
-    /** What the Swarm holds. */
+    /** The Swarm's objects. */
     record Inventory(String clusterId, dev.holdfast.swarm.cluster.SwarmObjects inventory) implements PeerReply {}
 
     /**
-     * The other has promised, and its promise is on its disk.
+     * The peer has promised, and has saved its promise.
      *
      * @param nodeId the Swarm node it is or was last on, also while its engine does not run; empty if none
      * @param worker whether its node is a worker now
@@ -68,9 +68,9 @@ public sealed interface PeerReply {
     record Promised(long epoch, String nodeId, boolean worker) implements PeerReply {}
 
     /**
-     * The other does not promise.
+     * The peer does not promise.
      *
-     * @param reason a label, as of {@link dev.holdfast.swarm.plan.Reason}
+     * @param reason the label of a {@link dev.holdfast.swarm.plan.Reason}
      * @param highest the greatest epoch it knows of
      */
     record NotPromised(String reason, String detail, long highest) implements PeerReply {}

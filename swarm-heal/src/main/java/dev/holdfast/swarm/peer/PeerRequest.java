@@ -35,7 +35,7 @@ public sealed interface PeerRequest {
      * Asks for a join token: answered with {@link PeerReply.Tokens}.
      *
      * @param clusterId the cluster the asking agent means
-     * @param formerNodeId the node id by which it was a manager of that cluster; empty if it is fresh
+     * @param formerNodeId its former node id as a manager of that cluster; empty if it is fresh
      */
     record Tokens(String clusterId, String formerNodeId) implements PeerRequest {}
 
@@ -71,8 +71,7 @@ public sealed interface PeerRequest {
      *
      * @param identity of the asking agent's promise state; changes after its state directory was lost
      * @param epoch the number the force should have, 1 to {@value #MAX_EPOCH}
-     * @param called the epoch of its last call, 0 if it never called: those between the two were not and will not be
-     *     called
+     * @param called the epoch of its last force, 0 if none; it never forces with an epoch between this one and {@code epoch}
      * @param nodeId the node that would be forced
      * @param clusterId empty if not known
      * @param lineage how new its copy is

@@ -29,10 +29,10 @@ public interface Peers {
     }
 
     /**
-     * Who the agents are, as far as it is known.
+     * The known agents.
      *
      * @param self this agent's name, empty if there is no channel
-     * @param address this agent's own among the configured addresses, empty if it is not there
+     * @param address this agent's entry in the configured addresses; empty if it has none
      * @param silent the others that count and are not heard now, by name or address, and why
      */
     record Roster(String self, String address, List<String> silent) {
@@ -51,7 +51,7 @@ public interface Peers {
     /** {@return the latest report of every other agent that was ever heard since this one started, in the order of their names} */
     List<Heard> heard();
 
-    /** {@return the reports among them that are not older than that} */
+    /** {@return the latest reports that are not older than {@code age}} */
     default List<AgentReport> heardWithin(Duration age, long nowNanos) {
         return heard().stream()
                 .filter(heard -> nowNanos - heard.atNanos() <= age.toNanos())
@@ -63,7 +63,7 @@ public interface Peers {
      * {@return the agent that answers at a manager's address, or answered there last; empty if none is known} An agent
      * can claim any node id; use this to verify the claim.
      */
-    String beside(Endpoint manager);
+    String agentAt(Endpoint manager);
 
     /**
      * {@return the agents that were stopped on purpose and were not heard since, by name, and when they said so} A
@@ -102,7 +102,7 @@ public interface Peers {
         /**
          * {@return the reports of the agents that answered within about two seconds} Throws nothing.
          *
-         * @param managers who is to be asked besides the agents that are known anyway
+         * @param managers hosts to ask in addition to the known agents
          */
         List<AgentReport> ask(List<Manager> managers);
 
@@ -111,7 +111,7 @@ public interface Peers {
             return false;
         }
 
-        /** {@return why a manager is expected back, if its agent has said goodbye over HTTP; otherwise null} */
+        /** {@return why a manager is expected back, if its agent announced its stop over HTTP; otherwise null} */
         default @Nullable String expectedBack(Manager manager, long lostNanos) {
             return null;
         }

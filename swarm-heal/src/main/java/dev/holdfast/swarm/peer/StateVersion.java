@@ -5,7 +5,7 @@ import java.util.Comparator;
 /**
  * How new a manager's copy of the cluster is. Of two copies that are no longer in touch, the greater one has the newer state.
  *
- * @param epoch the number of the last force, of whichever agent, that this copy comes from; 0 before the first
+ * @param epoch the number of the last force, by any agent, in this copy's history; 0 before the first
  * @param index the greatest index of raft that this node's engine showed while it had a leader; 0 if it never did
  */
 public record StateVersion(long epoch, long index) implements Comparable<StateVersion> {

@@ -38,7 +38,7 @@ public enum Action implements LabelledEnum {
     REMOVE,
     /** The tasks of a service are rescheduled. */
     REBALANCE,
-    /** A locked Swarm is opened. */
+    /** A locked Swarm is unlocked. */
     UNLOCK;
 
     /** Fixes for services that run but are unreachable. */

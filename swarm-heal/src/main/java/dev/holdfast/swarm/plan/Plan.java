@@ -55,7 +55,7 @@ public sealed interface Plan {
     /**
      * Something is done.
      *
-     * @param subject what it is done to, a node id or an address; empty for this node
+     * @param subject the target: the id of a node, service or container, or an address; empty for this node
      * @param dryRun whether it is only reported, because the policy or the mode is observe
      */
     record Act(Action action, String subject, Reason reason, String detail, boolean dryRun) implements Plan {

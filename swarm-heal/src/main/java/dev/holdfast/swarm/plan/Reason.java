@@ -31,7 +31,7 @@ public enum Reason implements LabelledEnum {
     COOLDOWN("too many forces in a row; pausing, check the swarm"),
     QUORUM_LOST("the swarm has lost its quorum permanently, as far as this host can see"),
 
-    // Healing: why a MASTER does not force although the Swarm is not well.
+    // Healing: why a MASTER does not force although the Swarm is unhealthy.
 
     /** {@link ConnectionFault#NOT_RUNNING}, {@link ConnectionFault#NO_ANSWER} or {@link ConnectionFault#NOT_UNDERSTOOD}. */
     ENGINE_DOWN("the engine does not answer"),
@@ -68,7 +68,7 @@ public enum Reason implements LabelledEnum {
     PEER_NOT_SURE("another agent is not sure that there is no leader"),
     STALE_COPY("another agent knows of a newer state than the one here"),
     PROMISE_OUTSTANDING("another agent holds a promise and may be forcing or have forced"),
-    /** Somebody has promised in a later epoch; the next try takes a greater number. */
+    /** An agent has promised in a later epoch; the next attempt uses a higher epoch. */
     EPOCH_PASSED("a promise was given in a later epoch"),
     PROMISES_UNREADABLE("the promises cannot be read, so this agent neither promises nor forces"),
     OTHER_MASTER("another MASTER has no leader either and takes precedence; only one may heal"),
@@ -86,7 +86,7 @@ public enum Reason implements LabelledEnum {
     WITNESS_IS_SELF("a witness is this host itself"),
     WITNESS_ELSEWHERE("a witness is not on the network of the swarm, so it proves nothing about it"),
     WITNESS_SILENT("a witness does not answer; this host may be cut off"),
-    /** Neither configured nor known to the Swarm, or no IP address. */
+    /** The address is neither configured nor known to the Swarm, or is not an IP address. */
     ADVERTISE_ADDRESS_UNKNOWN("no address is known to advertise"),
     ADVERTISE_ADDRESS_IS_VIP("the advertise address is a virtual address, which moves"),
     ADVERTISE_ADDRESS_NOT_LOCAL("the advertise address is not on this host"),
@@ -140,7 +140,7 @@ public enum Reason implements LabelledEnum {
     STABILISING("the last change must have been in effect for half a minute"),
     OLD_ENTRY("a node that rejoined left an old entry behind"),
     LABELS_WOULD_BE_LOST("the old entry of a node stays, because it has labels that the new one lacks"),
-    /** A join got as far as a certificate, and no further. */
+    /** The node got a certificate, but did not complete the join. */
     NEVER_CAME("a node started to join but never finished"),
     /** Tasks stay where they moved when their host was lost. */
     HOST_IDLE("a host that has returned is idle while others run several tasks"),
@@ -194,7 +194,7 @@ public enum Reason implements LabelledEnum {
 
     ONCE_CUT_OFF("it is frozen: this host has lost contact with the leader, which may start it elsewhere"),
     ONCE_NOBODY_TO_ASK("no agent on a manager answers, so this worker cannot ask the leader"),
-    /** Its control group is out of reach, as from inside most containers. */
+    /** The agent cannot access the task's cgroup, as is usual inside a container. */
     ONCE_NOT_PERMITTED("this process may not freeze it");
 
     /** What the metric {@code holdfast_swarm_heal_refusals_total{reason}} counts. */

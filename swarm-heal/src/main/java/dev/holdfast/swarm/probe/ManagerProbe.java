@@ -23,7 +23,7 @@ public interface ManagerProbe {
         /** Nobody listens there, or there is no such host. */
         SILENT,
         /**
-         * A firewall or a route seems to keep the connection away, so the manager may be running.
+         * A firewall or a route seems to block the connection, so the manager may be running.
          */
         HIDDEN
     }
@@ -31,7 +31,7 @@ public interface ManagerProbe {
     /**
      * {@return whether a TCP connection to the manager's raft port is accepted within about two seconds}
      *
-     * <p>Refused or silent is false.
+     * <p>False after a refusal or a time-out.
      */
     boolean answers(Endpoint manager);
 
@@ -41,9 +41,9 @@ public interface ManagerProbe {
     }
 
     /**
-     * {@return whether it proves within ten seconds to be a manager of that Swarm, other than this node}
+     * {@return whether the endpoint proves within ten seconds that it is a manager of that Swarm, other than this node}
      *
-     * @param ownNodeId see {@link SwarmCa#isProvenBy}
+     * @param ownNodeId see {@link SwarmCa#verifyManager}
      */
     default boolean isManagerOf(SwarmCa swarm, Endpoint manager, String ownNodeId) {
         return answers(manager);
@@ -65,10 +65,10 @@ public interface ManagerProbe {
         private static final Duration TIMEOUT = Duration.ofMillis(1500);
 
         /** The first handshake of a process loads all that TLS needs: 4 s on a busy host. */
-        private static final Duration PROOF = Duration.ofSeconds(10);
+        private static final Duration HANDSHAKE_TIMEOUT = Duration.ofSeconds(10);
 
         /** Other traffic causes ICMP errors too, but hardly during this many refused connections in a row. */
-        private static final int REJECTIONS = 4;
+        private static final int ICMP_REJECTIONS_NEEDED = 4;
 
         /** A probe that cannot distinguish a firewall from a dead host. */
         public TcpManagerProbe() {
@@ -83,12 +83,12 @@ public interface ManagerProbe {
         @Override
         public Outcome ask(Endpoint manager) {
             InetAddress address = manager.address();
-            // At the same time, so that a dead host takes no longer than a slow one.
+            // Probe the host in parallel, so that a dead host takes no longer than a slow one.
             CompletableFuture<Boolean> host = CompletableFuture.supplyAsync(
                     () -> address != null && hosts.test(address),
                     task -> Thread.ofVirtual().start(task));
             try {
-                for (int i = 0; i < REJECTIONS; i++) {
+                for (int i = 0; i < ICMP_REJECTIONS_NEEDED; i++) {
                     String before = ProcNet.unreachablesReceived();
                     try {
                         connect(manager, TIMEOUT);
@@ -113,7 +113,7 @@ public interface ManagerProbe {
 
         @Override
         public boolean isManagerOf(SwarmCa swarm, Endpoint manager, String ownNodeId) {
-            return swarm.isProvenBy(manager, ownNodeId, PROOF);
+            return swarm.verifyManager(manager, ownNodeId, HANDSHAKE_TIMEOUT);
         }
 
         @Override

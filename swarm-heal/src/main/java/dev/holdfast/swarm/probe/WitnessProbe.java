@@ -34,7 +34,7 @@ public interface WitnessProbe {
         ABSENT,
         /** It is an address of this host, which answers even when the host is cut off. */
         SELF,
-        /** It is reached over another interface than the Swarm, whose network may be cut all the same. */
+        /** It is reached over another interface than the Swarm's, so the Swarm's network may still be cut. */
         ELSEWHERE
     }
 
@@ -90,7 +90,7 @@ public interface WitnessProbe {
                     : answer;
         }
 
-        /** {@return where the witness is now; null without a default gateway, or if its name does not resolve} */
+        /** {@return the witness's current address; null without a default gateway, or if the witness is given by name} */
         public static @Nullable InetAddress addressOf(Witness witness, @Nullable InetAddress swarmAddress) {
             return switch (witness) {
                 case Witness.Gateway _ ->
@@ -141,10 +141,10 @@ public interface WitnessProbe {
             if (link != null) {
                 return link.inetAddresses().anyMatch(own::equals);
             }
-            LocalAddresses.Source source = LocalAddresses.ofThisHost().towards(target);
+            LocalAddresses.Source source = LocalAddresses.ofThisHost().sourceFor(target);
             try {
-                NetworkInterface home = NetworkInterface.getByInetAddress(own);
-                return source != null && home != null && home.getName().equals(source.interfaceName());
+                NetworkInterface ownInterface = NetworkInterface.getByInetAddress(own);
+                return source != null && ownInterface != null && ownInterface.getName().equals(source.interfaceName());
             } catch (SocketException e) {
                 return false;
             }

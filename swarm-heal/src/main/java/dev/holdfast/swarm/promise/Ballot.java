@@ -17,7 +17,7 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One round of voting, after this agent has promised itself. Pure.
+ * One round of voting, after this agent has granted its own request. Pure.
  *
  * @param request what every agent was asked
  * @param members the managers of the copy that would be forced
@@ -38,7 +38,7 @@ record Ballot(PeerRequest.Promise request, RaftMembership members) {
     /** One such refusal overrides a majority. This is a precaution that the proof does not need. */
     private static final Set<Reason> VETO = EnumSet.of(Reason.PEER_SEES_LEADER, Reason.STALE_COPY);
 
-    /** {@return how many promises it takes, this agent's own among them} */
+    /** {@return how many promises are needed, including this agent's own} */
     int needed() {
         return request.agents() / 2 + 1;
     }
@@ -63,7 +63,7 @@ record Ballot(PeerRequest.Promise request, RaftMembership members) {
             }
             why.add(agent + ": " + reply.objection());
             Reason reason =
-                    reply instanceof PeerReply.NotPromised no ? LabelledEnum.parse(Reason.class, no.reason()) : null;
+                    reply instanceof PeerReply.NotPromised notPromised ? LabelledEnum.parse(Reason.class, notPromised.reason()) : null;
             if (reason != null) {
                 reasons.add(reason);
             }
@@ -98,14 +98,14 @@ record Ballot(PeerRequest.Promise request, RaftMembership members) {
                     .collect(Collectors.toSet());
             int managers = known.size() + 1;
             int silent = known.size() - heard.size();
-            // A member that was made a worker since this copy had a leader counts once.
+            // A manager that was demoted after this copy lost its leader counts only once.
             long workers = promised.stream()
                     .filter(promise -> promise.worker() && !known.contains(promise.nodeId()))
                     .count();
-            long part = 1 + heard.size() + workers;
-            if (silent >= managers / 2 + 1 && part < needed()) {
+            long clusterPromises = 1 + heard.size() + workers;
+            if (silent >= managers / 2 + 1 && clusterPromises < needed()) {
                 return "%d of %d agents promised, %d of them in this cluster, and %d of its %d managers did not"
-                        .formatted(promised.size() + 1, request.agents(), part, silent, managers);
+                        .formatted(promised.size() + 1, request.agents(), clusterPromises, silent, managers);
             }
         }
         return "";

@@ -17,17 +17,16 @@ import org.jspecify.annotations.Nullable;
  * An agent's promises and its own forces. Immutable. Each new state must be saved before it is announced.
  *
  * <p>Safety rule: a grant stays until its holder says that it never forced, or until the requester has a copy that
- * comes from that force. It never expires. So of any two forces the second continues the first.
+ * comes from that force. It never expires. So each force starts from the result of the force before it.
  *
  * @param identity a unique id; changes if the state is lost
  * @param highest the greatest epoch ever granted or heard of, 0 at first
  * @param lastOwn the epoch this agent last wanted to force in, 0 if it never did
  * @param lastCalled the epoch it last prepared to call the engine for, 0 if it never did; not greater than
  *     {@code lastOwn}
- * @param calledNode the node it called that for, empty if it never did
+ * @param calledNode the node of that call, empty if it never did
  * @param grants the open promises, in the order they were given
- * @param forces the greatest epoch of a force that is known to have happened, by cluster: older copies are promised
- *     nothing
+ * @param forces the greatest epoch of a force that is known to have happened, by cluster: a request with an older copy is refused
  */
 public record PromiseState(
         String identity,
@@ -39,13 +38,13 @@ public record PromiseState(
         SortedMap<String, Long> forces) {
 
     /**
-     * The largest accepted jump of the epoch, so that a lying agent can't use up the numbers. An agent that is further
+     * The largest accepted jump of the epoch, so that a faulty or malicious agent can't use up the numbers. An agent that is further
      * behind catches up in steps. A year without a leader uses about five million epochs.
      */
-    static final long MOST_AHEAD = 1 << 20;
+    static final long MAX_EPOCH_JUMP = 1 << 20;
 
     /** The limit of open grants. Normally there are a few for each agent. */
-    private static final int MOST_GRANTS = 1_000;
+    private static final int MAX_GRANTS = 1_000;
 
     public PromiseState {
         grants = List.copyOf(grants);
@@ -77,7 +76,7 @@ public record PromiseState(
      *
      * @param state to be on disk before the answer is given
      * @param refusal null if it is promised
-     * @param detail why it is refused, in words and numbers
+     * @param detail details of the refusal
      */
     public record Answer(PromiseState state, @Nullable Reason refusal, String detail) {}
 
@@ -86,51 +85,51 @@ public record PromiseState(
      *
      * @param holder the name of the agent that asks
      */
-    public Answer answer(String holder, PeerRequest.Promise ask, LocalSwarmView own) {
-        if (ask.epoch() - highest > MOST_AHEAD) {
+    public Answer answer(String holder, PeerRequest.Promise request, LocalSwarmView own) {
+        if (request.epoch() - highest > MAX_EPOCH_JUMP) {
             return new Answer(
-                    heardOf(highest + MOST_AHEAD),
+                    heardOf(highest + MAX_EPOCH_JUMP),
                     Reason.EPOCH_PASSED,
-                    "epoch " + ask.epoch() + " is too far ahead of epoch " + highest);
+                    "epoch " + request.epoch() + " is too far ahead of epoch " + highest);
         }
         // The release applies even if the request is refused. The claimed epoch of the copy is not recorded: it may be
         // false.
-        PromiseState known = released(ask.identity(), ask.called(), ask.epoch() - 1);
-        Answer bySight = isSame(own.clusterId(), ask.clusterId()) ? known.bySight(ask, own) : null;
-        if (bySight != null) {
-            return bySight;
+        PromiseState known = released(request.identity(), request.called(), request.epoch() - 1);
+        Answer localRefusal = mayBeSameCluster(own.clusterId(), request.clusterId()) ? known.checkLocalView(request, own) : null;
+        if (localRefusal != null) {
+            return localRefusal;
         }
-        long forced = known.forced(ask.clusterId());
-        if (ask.lineage().epoch() < forced) {
-            return known.stale(ask, "there was a force in epoch " + forced);
+        long forced = known.lastForceEpoch(request.clusterId());
+        if (request.lineage().epoch() < forced) {
+            return known.stale(request, "there was a force in epoch " + forced);
         }
         for (Grant grant : known.grants) {
-            if (blocks(grant, ask)) {
+            if (blocks(grant, request)) {
                 return new Answer(
                         known,
                         Reason.PROMISE_OUTSTANDING,
                         "epoch " + grant.epoch() + " is promised to " + grant.holder());
             }
         }
-        Grant wanted = new Grant(ask.epoch(), ask.identity(), holder, ask.nodeId(), ask.clusterId());
+        Grant wanted = new Grant(request.epoch(), request.identity(), holder, request.nodeId(), request.clusterId());
         if (known.grants.contains(wanted)) {
             return new Answer(known, null, "");
         }
-        if (ask.epoch() <= known.highest) {
-            return new Answer(known, Reason.EPOCH_PASSED, "epoch " + ask.epoch() + " after epoch " + known.highest);
+        if (request.epoch() <= known.highest) {
+            return new Answer(known, Reason.EPOCH_PASSED, "epoch " + request.epoch() + " after epoch " + known.highest);
         }
-        if (known.grants.size() >= MOST_GRANTS) {
+        if (known.grants.size() >= MAX_GRANTS) {
             return new Answer(
                     known,
                     Reason.PROMISE_OUTSTANDING,
                     known.grants.size() + " promises, the last to "
                             + known.grants.getLast().holder());
         }
-        return new Answer(known.with(wanted, ask.called()), null, "");
+        return new Answer(known.with(wanted, request.called()), null, "");
     }
 
     /** Checks the request against this agent's own engine state. */
-    private @Nullable Answer bySight(PeerRequest.Promise ask, LocalSwarmView own) {
+    private @Nullable Answer checkLocalView(PeerRequest.Promise request, LocalSwarmView own) {
         SwarmState state = own.state();
         Reason refusal = switch (state) {
             case HAS_LEADER -> Reason.PEER_SEES_LEADER;
@@ -143,13 +142,13 @@ public record PromiseState(
         }
         // The index counts only if the engine runs and has a copy. The epoch always counts.
         boolean newer = state == SwarmState.NO_LEADER
-                ? own.stateVersion().compareTo(ask.lineage()) > 0
-                : own.stateVersion().epoch() > ask.lineage().epoch();
-        return newer ? stale(ask, "here is " + text(own.stateVersion())) : null;
+                ? own.stateVersion().compareTo(request.lineage()) > 0
+                : own.stateVersion().epoch() > request.lineage().epoch();
+        return newer ? stale(request, "here is " + text(own.stateVersion())) : null;
     }
 
-    private Answer stale(PeerRequest.Promise ask, String than) {
-        return new Answer(this, Reason.STALE_COPY, "its copy is of " + text(ask.lineage()) + ", " + than);
+    private Answer stale(PeerRequest.Promise request, String newerState) {
+        return new Answer(this, Reason.STALE_COPY, "its copy is of " + text(request.lineage()) + ", " + newerState);
     }
 
     private static String text(StateVersion version) {
@@ -157,20 +156,20 @@ public record PromiseState(
     }
 
     /** A grant blocks all copies except those that come from its force, and the node it was given for. */
-    private static boolean blocks(Grant grant, PeerRequest.Promise ask) {
-        return isSame(grant.cluster(), ask.clusterId())
-                && !grant.node().equals(ask.nodeId())
-                && ask.lineage().epoch() < grant.epoch();
+    private static boolean blocks(Grant grant, PeerRequest.Promise request) {
+        return mayBeSameCluster(grant.cluster(), request.clusterId())
+                && !grant.node().equals(request.nodeId())
+                && request.lineage().epoch() < grant.epoch();
     }
 
     /** An unknown cluster may be the same one. */
-    private static boolean isSame(String cluster, String other) {
+    private static boolean mayBeSameCluster(String cluster, String other) {
         return cluster.isEmpty() || other.isEmpty() || cluster.equals(other);
     }
 
-    private long forced(String cluster) {
+    private long lastForceEpoch(String cluster) {
         return forces.entrySet().stream()
-                .filter(e -> isSame(e.getKey(), cluster))
+                .filter(e -> mayBeSameCluster(e.getKey(), cluster))
                 .mapToLong(Map.Entry::getValue)
                 .max()
                 .orElse(0);
@@ -196,8 +195,8 @@ public record PromiseState(
         List<Grant> kept = grants.stream()
                 .filter(g -> !(g.identity().equals(holderIdentity) && g.epoch() > after && g.epoch() <= through))
                 .toList();
-        // Its requests for those epochs may still be on their way.
-        long heard = Math.max(highest, Math.min(through, highest + MOST_AHEAD));
+        // Its requests for those epochs may still be in transit.
+        long heard = Math.max(highest, Math.min(through, highest + MAX_EPOCH_JUMP));
         return new PromiseState(identity, heard, lastOwn, lastCalled, calledNode, kept, forces);
     }
 
@@ -244,7 +243,7 @@ public record PromiseState(
     }
 
     /** {@return whether the identity belongs to another agent; only the holder may release a promise} */
-    public boolean isAnothers(String holderIdentity, String agent) {
+    public boolean belongsToOtherAgent(String holderIdentity, String agent) {
         return holderIdentity.equals(identity)
                 || grants.stream()
                         .anyMatch(g -> g.identity().equals(holderIdentity)
@@ -252,14 +251,14 @@ public record PromiseState(
     }
 
     /** {@return the grant to another agent that was given last, or null} */
-    public @Nullable Grant lastToAnother() {
+    public @Nullable Grant lastGrantToOtherAgent() {
         return grants.reversed().stream()
                 .filter(g -> !g.identity().equals(identity))
                 .findFirst()
                 .orElse(null);
     }
 
-    /** {@return whether this agent may still call for that epoch: it wants to, has not called, and has not given it up} */
+    /** {@return whether this agent may still force in that epoch: it has its own grant, and has neither used nor released it} */
     public boolean holds(long epoch, String nodeId) {
         return epoch > lastCalled
                 && grants.stream()
@@ -271,7 +270,7 @@ public record PromiseState(
     /**
      * A promise not to force, or support another force, because the holder may be forcing.
      *
-     * @param epoch the number of the force it is for, 1 or more; a promiser grants each number once
+     * @param epoch the number of the force it is for, 1 or more; an agent grants each number once
      * @param identity the holder's unique id
      * @param holder the holder's name, for display
      * @param node the Swarm node whose copy the holder wants to force
@@ -280,7 +279,7 @@ public record PromiseState(
     public record Grant(long epoch, String identity, String holder, String node, String cluster) {}
 
     /**
-     * What a promiser sees of the Swarm itself.
+     * The promising agent's own view of the Swarm.
      *
      * @param state null if its engine was not polled recently
      * @param nodeId the node it is or was last on, empty if none

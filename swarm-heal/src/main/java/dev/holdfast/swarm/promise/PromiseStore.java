@@ -37,7 +37,7 @@ public final class PromiseStore {
             PeerRequest.@Nullable Promise request, @Nullable Reason refusal, String detail) {}
 
     /**
-     * The last call of this agent.
+     * The last force call of this agent.
      *
      * @param epoch 0 if there never was one
      * @param nodeId the node that was or may have been forced
@@ -47,17 +47,17 @@ public final class PromiseStore {
     private final StateFolder folder;
     private final HealClock clock;
     private @Nullable PromiseState state;
-    private String unreadable = "";
-    /** Who named the greatest epoch that is known; empty if that was this agent, or before it was started. */
-    private String highestOf = "";
+    private String loadError = "";
+    /** The agent that sent the highest known epoch; empty if it was this agent, or if the epoch was loaded from disk. */
+    private String highestEpochFrom = "";
 
-    private long givenNanos;
+    private long lastGrantNanos;
 
     /** Loads the promises. Their age is unknown, so they count as given now. */
     public PromiseStore(StateFolder folder, HealClock clock) {
         this.folder = folder;
         this.clock = clock;
-        this.givenNanos = clock.nanos();
+        this.lastGrantNanos = clock.nanos();
         try {
             Line line = folder.load(FILE, Line.class);
             if (line != null && line.version() != VERSION) {
@@ -65,8 +65,8 @@ public final class PromiseStore {
             }
             state = line == null ? PromiseState.fresh(UUID.randomUUID().toString()) : line.state();
         } catch (IOException e) {
-            unreadable = e.getMessage() == null ? e.toString() : e.getMessage();
-            LOG.error("Swarm: cannot read the promises, so nothing will be promised: {}", unreadable);
+            loadError = e.getMessage() == null ? e.toString() : e.getMessage();
+            LOG.error("Swarm: cannot read the promises, so nothing will be promised: {}", loadError);
         }
     }
 
@@ -84,9 +84,9 @@ public final class PromiseStore {
      */
     public synchronized PeerReply answer(String from, PeerRequest.Promise request, LocalSwarmView own, int agents) {
         if (state == null) {
-            return refused(Reason.PROMISES_UNREADABLE, unreadable);
+            return refused(Reason.PROMISES_UNREADABLE, loadError);
         }
-        if (state.isAnothers(request.identity(), from)) {
+        if (state.belongsToOtherAgent(request.identity(), from)) {
             return refused(
                     Reason.PEERS_DIFFER, "its state directory is a copy of another agent's, or it had another name");
         }
@@ -100,10 +100,10 @@ public final class PromiseStore {
             return refused(Reason.STATE_NOT_SAVED, FILE);
         }
         if (answer.refusal() != null) {
-            boolean others = answer.refusal() == Reason.EPOCH_PASSED && !highestOf.isEmpty() && !highestOf.equals(from);
-            return refused(answer.refusal(), answer.detail() + (others ? ", which " + highestOf + " has named" : ""));
+            boolean namedByOther = answer.refusal() == Reason.EPOCH_PASSED && !highestEpochFrom.isEmpty() && !highestEpochFrom.equals(from);
+            return refused(answer.refusal(), answer.detail() + (namedByOther ? ", which " + highestEpochFrom + " has named" : ""));
         }
-        givenNanos = clock.nanos();
+        lastGrantNanos = clock.nanos();
         LOG.warn("Swarm: promised {} not to force, epoch {}", from, request.epoch());
         return new PeerReply.Promised(request.epoch(), own.nodeId(), own.state() == SwarmState.WORKER);
     }
@@ -115,9 +115,9 @@ public final class PromiseStore {
     /** Handles another agent's release of unused epochs. */
     public synchronized PeerReply release(String from, PeerRequest.Release request) {
         if (state == null) {
-            return PeerReply.refused(Reason.PROMISES_UNREADABLE, unreadable);
+            return PeerReply.refused(Reason.PROMISES_UNREADABLE, loadError);
         }
-        if (state.isAnothers(request.identity(), from)) {
+        if (state.belongsToOtherAgent(request.identity(), from)) {
             return PeerReply.refused(Reason.PEERS_DIFFER, "the state directory is a copy");
         }
         return save(state.released(request.identity(), request.after(), request.through()), from)
@@ -128,7 +128,7 @@ public final class PromiseStore {
     /** Takes the next epoch for this agent itself, under the same rules as for others. */
     synchronized Proposal propose(LocalSwarmView own, int agents) {
         if (state == null) {
-            return new Proposal(null, Reason.PROMISES_UNREADABLE, unreadable);
+            return new Proposal(null, Reason.PROMISES_UNREADABLE, loadError);
         }
         if (state.highest() == PeerRequest.Promise.MAX_EPOCH || own.nodeId().isEmpty()) {
             return new Proposal(null, Reason.EPOCH_PASSED, "there is no next one");
@@ -167,7 +167,7 @@ public final class PromiseStore {
         return save(state.called(epoch, nodeId), "") ? null : Reason.STATE_NOT_SAVED;
     }
 
-    /** The same without anybody's promise, where the policy needs none; {@return as {@link #begin} does} */
+    /** Like {@link #begin}, for a force that needs no promises; {@return as {@link #begin} does} */
     public synchronized @Nullable Reason beginUnpromised(String nodeId) {
         // An unreadable file does not block this force: here the epoch is only a label.
         if (state == null || state.highest() == PeerRequest.Promise.MAX_EPOCH) {
@@ -176,7 +176,7 @@ public final class PromiseStore {
         return save(state.called(state.highest() + 1, nodeId), "") ? null : Reason.STATE_NOT_SAVED;
     }
 
-    /** The engine was not called after all, and never will be for that epoch. */
+    /** Restores the previous call after a cancelled force. The cancelled epoch is never used again. */
     public synchronized void takeBack(Called before) {
         if (state != null) {
             save(state.takenBack(before.epoch(), before.nodeId()), "");
@@ -193,8 +193,8 @@ public final class PromiseStore {
     /** Records an epoch, so that the next proposal is greater. */
     synchronized void heardOf(long epoch) {
         if (state != null && epoch <= PeerRequest.Promise.MAX_EPOCH) {
-            // Not saved: no promise depends on it. The others must not find the next one too far ahead.
-            state = state.heardOf(Math.min(epoch, state.highest() + PromiseState.MOST_AHEAD / 2));
+            // Not saved: no promise depends on it. The cap keeps the next proposal within the jump that the others accept.
+            state = state.heardOf(Math.min(epoch, state.highest() + PromiseState.MAX_EPOCH_JUMP / 2));
         }
     }
 
@@ -203,8 +203,8 @@ public final class PromiseStore {
      * need none.
      */
     public synchronized String promisedTo(Duration within) {
-        PromiseState.Grant last = state == null ? null : state.lastToAnother();
-        return last != null && clock.nanos() - givenNanos < within.toNanos() ? last.holder() : "";
+        PromiseState.Grant last = state == null ? null : state.lastGrantToOtherAgent();
+        return last != null && clock.nanos() - lastGrantNanos < within.toNanos() ? last.holder() : "";
     }
 
     /** @param from the agent that caused the change, empty if that is this one */
@@ -216,7 +216,7 @@ public final class PromiseStore {
         try {
             folder.save(FILE, new Line(VERSION, changed));
             state = changed;
-            highestOf = before != null && before.highest() < changed.highest() ? from : highestOf;
+            highestEpochFrom = before != null && before.highest() < changed.highest() ? from : highestEpochFrom;
             return true;
         } catch (IOException e) {
             LOG.warn("Swarm: cannot save the promises: {}", e.toString());

@@ -31,7 +31,7 @@ public final class Proposer {
     static final Duration VALID = Duration.ofSeconds(10);
 
     /** Time-out for one agent, well below {@link #VALID}. */
-    private static final Duration WITHIN = Duration.ofMillis(2500);
+    private static final Duration REQUEST_TIMEOUT = Duration.ofMillis(2500);
 
     /** Retries wait a random time in this range, so that two agents do not keep colliding. */
     private static final Duration PAUSE_MIN = Duration.ofSeconds(3);
@@ -45,11 +45,11 @@ public final class Proposer {
     private final Executor executor;
     private final Set<String> notified = new HashSet<>();
     private PeerRequest.@Nullable Release release;
-    /** What a majority has promised recently, and when the first agent was asked. */
+    /** The request that a majority promised in the last vote, or null. */
     private PeerRequest.@Nullable Promise promised;
 
     private long askedNanos;
-    private Plan.@Nullable Refuse last;
+    private Plan.@Nullable Refuse lastRefusal;
     private long pauseUntil;
 
     /**
@@ -75,20 +75,20 @@ public final class Proposer {
      * @return null if a majority has promised, or else why it has not
      */
     public Plan.@Nullable Refuse ask(PromiseState.LocalSwarmView own, RaftMembership members) {
-        if (last != null && pauseUntil - clock.nanos() > 0) {
-            return last;
+        if (lastRefusal != null && pauseUntil - clock.nanos() > 0) {
+            return lastRefusal;
         }
-        last = vote(own, members);
-        if (last != null && last.reason() == Reason.EPOCH_PASSED) {
+        lastRefusal = vote(own, members);
+        if (lastRefusal != null && lastRefusal.reason() == Reason.EPOCH_PASSED) {
             // Retry with the epoch learned from the refusals.
-            last = vote(own, members);
+            lastRefusal = vote(own, members);
         }
-        if (last != null) {
+        if (lastRefusal != null) {
             long spread = PAUSE_MAX.minus(PAUSE_MIN).toNanos();
             pauseUntil = clock.nanos() + PAUSE_MIN.toNanos() + random.nextLong(spread);
             release();
         }
-        return last;
+        return lastRefusal;
     }
 
     private Plan.@Nullable Refuse vote(PromiseState.LocalSwarmView own, RaftMembership members) {
@@ -98,11 +98,11 @@ public final class Proposer {
             return new Plan.Refuse(agents == 0 ? Reason.PEER_CHANNEL_MISSING : Reason.PEERS_TOO_FEW, "");
         }
         askedNanos = clock.nanos();
-        PromiseStore.Proposal mine = promises.propose(own, agents);
-        PeerRequest.Promise request = mine.request();
+        PromiseStore.Proposal proposal = promises.propose(own, agents);
+        PeerRequest.Promise request = proposal.request();
         if (request == null) {
-            Reason why = mine.refusal() == null ? Reason.EPOCH_PASSED : mine.refusal();
-            return new Plan.Refuse(why, "this agent: " + mine.detail());
+            Reason why = proposal.refusal() == null ? Reason.EPOCH_PASSED : proposal.refusal();
+            return new Plan.Refuse(why, "this agent: " + proposal.detail());
         }
         Map<String, PeerReply> replies = send(request, others());
         replies.values().forEach(reply -> {
@@ -118,7 +118,7 @@ public final class Proposer {
     /**
      * Marks the epoch as used. Call it after all other checks, right before calling the engine.
      *
-     * @return why the engine must not be called, or null if it may, once
+     * @return why the engine must not be called, or null if it may be called once
      */
     public @Nullable Reason begin(String nodeId) {
         if (promised == null || !promised.nodeId().equals(nodeId)) {
@@ -134,17 +134,17 @@ public final class Proposer {
      * not, so that an outage or a restart leaves no promise behind. Promises used for a force stay.
      */
     public void release() {
-        PeerRequest.Release undone = promises.abandon();
-        if (undone == null) {
+        PeerRequest.Release abandoned = promises.abandon();
+        if (abandoned == null) {
             return;
         }
-        if (!undone.equals(release)) {
-            release = undone;
+        if (!abandoned.equals(release)) {
+            release = abandoned;
             notified.clear();
         }
         List<String> missing =
                 others().stream().filter(a -> !notified.contains(a)).toList();
-        send(undone, missing).forEach((agent, reply) -> {
+        send(abandoned, missing).forEach((agent, reply) -> {
             if (reply instanceof PeerReply.Done) {
                 notified.add(agent);
             }
@@ -163,8 +163,8 @@ public final class Proposer {
             PeerReply late = new PeerReply.NoAnswer("it took too long");
             pending.put(
                     agent,
-                    CompletableFuture.supplyAsync(() -> peers.ask(agent, request, WITHIN), executor)
-                            .completeOnTimeout(late, 2 * WITHIN.toMillis(), TimeUnit.MILLISECONDS)
+                    CompletableFuture.supplyAsync(() -> peers.ask(agent, request, REQUEST_TIMEOUT), executor)
+                            .completeOnTimeout(late, 2 * REQUEST_TIMEOUT.toMillis(), TimeUnit.MILLISECONDS)
                             .exceptionally(e -> new PeerReply.NoAnswer(e.toString())));
         }
         Map<String, PeerReply> replies = new LinkedHashMap<>();

@@ -29,10 +29,10 @@ import java.util.function.Supplier;
  */
 public final class DownNodeReconnector {
     /** A node that returns needs up to 8 s for its next try. */
-    static final Duration PERSISTS = Duration.ofSeconds(10);
+    static final Duration CONFIRM_TIME = Duration.ofSeconds(10);
 
-    /** If so many resets do not help, the cause is another one. */
-    static final int MOST = 3;
+    /** If this many resets do not help, the cause is elsewhere. */
+    static final int MAX_RESETS = 3;
 
     /** The connections that other hosts have opened to this one. */
     public interface Connections {
@@ -69,7 +69,7 @@ public final class DownNodeReconnector {
                 // A host that joined again leaves an old entry behind, and the connections are those of its new one.
                 .filter(node -> seen.nodes().stream()
                         .noneMatch(other -> !other.state().equals("down")
-                                && other.reachedAt().equals(node.reachedAt())))
+                                && other.hostAddress().equals(node.hostAddress())))
                 .toList();
         if (own != null) {
             suspects.keySet().retainAll(down.stream().map(SwarmNode::id).toList());
@@ -89,15 +89,15 @@ public final class DownNodeReconnector {
 
     private void check(SwarmNode node, int port, long nowNanos) {
         Suspect before = suspects.get(node.id());
-        InetAddress address = AdvertiseAddress.literal(node.reachedAt());
+        InetAddress address = AdvertiseAddress.literal(node.hostAddress());
         if (address == null
                 || (before != null
-                        && (before.resets() >= MOST || nowNanos - before.checkedNanos() < PERSISTS.toNanos()))) {
+                        && (before.resets() >= MAX_RESETS || nowNanos - before.checkedNanos() < CONFIRM_TIME.toNanos()))) {
             return;
         }
         // The connections of a dead host stay for minutes.
         boolean answers = connections.existFrom(address, port)
-                && probe.answers(new Endpoint(node.reachedAt(), ServiceWatcher.NETWORK_PORT));
+                && probe.answers(new Endpoint(node.hostAddress(), ServiceWatcher.NETWORK_PORT));
         int resets = before == null ? 0 : before.resets();
         boolean stuck = answers && before != null && before.answered();
         suspects.put(node.id(), new Suspect(nowNanos, answers && !stuck, stuck ? resets + 1 : resets));
@@ -106,7 +106,7 @@ public final class DownNodeReconnector {
         }
         Plan.Act act = new Plan.Act(
                 Action.RECONNECT,
-                node.reachedAt(),
+                node.hostAddress(),
                 Reason.DOWN_BUT_CONNECTED,
                 node.hostname(),
                 policy.get() == HealMode.OBSERVE);

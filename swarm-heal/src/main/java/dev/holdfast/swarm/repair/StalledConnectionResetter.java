@@ -21,7 +21,7 @@ import java.util.function.Supplier;
 /**
  * Resets the engine's stalled connections to a manager as soon as that manager accepts new ones.
  *
- * <p>During a cut, TCP doubles the time between its retries, up to two minutes. Raft keeps such a connection, so a host stays out of the Swarm
+ * <p>During a partition, TCP doubles the time between its retries, up to two minutes. Raft keeps such a connection, so a host stays out of the Swarm
  * long after its link is back. After a reset the engine connects again at once, and raft repeats what was lost.
  */
 public final class StalledConnectionResetter {
@@ -32,7 +32,7 @@ public final class StalledConnectionResetter {
     static final Duration PAUSE = Duration.ofSeconds(30);
 
     /** The limit per hour for one manager. A link that stalls more often needs a person. */
-    static final int MOST = 20;
+    static final int MAX_RESETS_PER_HOUR = 20;
 
     /** The TCP connections of this host. */
     public interface Connections {
@@ -110,6 +110,6 @@ public final class StalledConnectionResetter {
                 .filter(reset -> reset.manager().equals(manager))
                 .toList();
         return resets.isEmpty()
-                || (resets.size() < MOST && clock.nanos() - resets.getLast().atNanos() >= PAUSE.toNanos());
+                || (resets.size() < MAX_RESETS_PER_HOUR && clock.nanos() - resets.getLast().atNanos() >= PAUSE.toNanos());
     }
 }

@@ -29,24 +29,24 @@ public final class CurePolicy {
      * Wait this long after the last change of the nodes and of the service: a host that returns was seen to need up to
      * 77 s.
      */
-    static final Duration PERSISTS = Duration.ofSeconds(90);
+    static final Duration FAULT_GRACE = Duration.ofSeconds(90);
 
     /** An engine's own port is open within 12 s of its start, or stays closed. */
-    static final Duration NETWORK_PERSISTS = Duration.ofSeconds(30);
+    static final Duration NETWORK_GRACE = Duration.ofSeconds(30);
 
     /**
      * Delay between the engine restarts of two agents. They check every 10 s, so they notice an engine that is down.
      */
-    static final Duration ENGINE_TURN = Duration.ofSeconds(30);
+    static final Duration ENGINE_STAGGER = Duration.ofSeconds(30);
 
     /** Delay between two agents that see the same fault. Longer than the longest check interval. */
-    static final Duration SERVICE_TURN = Duration.ofSeconds(75);
+    static final Duration SERVICE_STAGGER = Duration.ofSeconds(75);
 
     /** An older result must be checked again before acting. */
-    static final Duration FRESH = Duration.ofSeconds(5);
+    static final Duration MAX_RESULT_AGE = Duration.ofSeconds(5);
 
     /** Limit per hour for each kind of fix. For engine restarts the limit is one. */
-    static final int MOST = 3;
+    static final int MAX_FIXES_PER_HOUR = 3;
 
     private CurePolicy() {}
 
@@ -68,10 +68,10 @@ public final class CurePolicy {
             long nowNanos) {
         List<Plan> plans = health.faults().stream()
                 .filter(fault -> isCurable(fault.check(), seen.nodeId()))
-                // A worker knows the tasks only from another agent, and stops none on its word.
+                // A worker knows the tasks only from another agent, so it stops none of them.
                 .filter(fault ->
                         seen.state() != SwarmState.WORKER || fault.check().kind() == CheckResult.Kind.NETWORK)
-                // Without the engine's network no name is right, so nothing else is tried.
+                // Without the engine's network no name resolves, so nothing else is tried.
                 .filter(fault -> health.networkUp() || fault.check().kind() == CheckResult.Kind.NETWORK)
                 .sorted(Comparator.comparing((ServiceHealth.Fault fault) -> !fault.worked())
                         .thenComparing(fault -> cure(fault.check())))
@@ -81,7 +81,7 @@ public final class CurePolicy {
                         plan = ifSafe(act, fault.check().subject(), health, risk);
                     }
                     // Last, so that a refusal stays in the status between two checks.
-                    boolean stale = nowNanos - fault.seenNanos() > FRESH.toNanos();
+                    boolean stale = nowNanos - fault.seenNanos() > MAX_RESULT_AGE.toNanos();
                     return plan instanceof Plan.Act && stale
                             ? new Plan.Wait(Reason.SETTLING, plan.detail(), nowNanos)
                             : plan;
@@ -123,12 +123,12 @@ public final class CurePolicy {
         boolean task = action == Action.RESTART_TASK;
         boolean network = check.kind() == CheckResult.Kind.NETWORK;
         long until = fault.sinceNanos()
-                + (network ? NETWORK_PERSISTS : PERSISTS).toNanos()
-                + (task ? 0 : turn(seen, health)) * (network ? ENGINE_TURN : SERVICE_TURN).toNanos();
+                + (network ? NETWORK_GRACE : FAULT_GRACE).toNanos()
+                + (task ? 0 : rank(seen, health)) * (network ? ENGINE_STAGGER : SERVICE_STAGGER).toNanos();
         if (until - nowNanos > 0) {
             return new Plan.Wait(Reason.SETTLING, check.text(), until);
         }
-        if (!fault.worked() || (action == Action.REFRESH_SERVICE && isBetweenHosts(health, begun))) {
+        if (!fault.worked() || (action == Action.REFRESH_SERVICE && isRefreshUseless(health, begun))) {
             return network
                     ? new Plan.Refuse(
                             Reason.NETWORK_DEAD, "restarting the engine did not help; see journalctl -u docker")
@@ -141,10 +141,10 @@ public final class CurePolicy {
             String first = leaderUnknown ? "if docker node ls answers on a manager, " : "";
             return new Plan.Refuse(Reason.NETWORK_DEAD, first + "restart the engine: systemctl restart docker");
         }
-        if (network && isNeeded(seen)) {
+        if (network && isNeededForQuorum(seen)) {
             return new Plan.Refuse(Reason.WOULD_LOSE_QUORUM, "when this host's engine restarts");
         }
-        if (begun.applyAsInt(action) >= (network ? 1 : MOST)) {
+        if (begun.applyAsInt(action) >= (network ? 1 : MAX_FIXES_PER_HOUR)) {
             return new Plan.Refuse(Reason.CURED_LATELY, check.text());
         }
         Reason reason = network ? Reason.NETWORK_DEAD : Reason.NOT_REACHED;
@@ -152,8 +152,8 @@ public final class CurePolicy {
                 action, task ? check.target() : check.subject(), reason, check.text(), mode == HealMode.OBSERVE);
     }
 
-    /** Names travel by gossip, so no refresh helps while a node's gossip port is blocked. Nor does a second one where the first did not. */
-    private static boolean isBetweenHosts(ServiceHealth health, ToIntFunction<Action> begun) {
+    /** Gossip spreads the names, so a refresh does not help while a gossip port is blocked, or if an earlier one did not help. */
+    private static boolean isRefreshUseless(ServiceHealth health, ToIntFunction<Action> begun) {
         return health.faults().stream().anyMatch(fault -> switch (fault.check().kind()) {
             case OVERLAY -> true;
             case NAME -> !fault.worked() && begun.applyAsInt(Action.REFRESH_SERVICE) > 0;
@@ -161,17 +161,17 @@ public final class CurePolicy {
         });
     }
 
-    private static boolean isCurable(CheckResult check, String here) {
+    private static boolean isCurable(CheckResult check, String ownNodeId) {
         return switch (check.kind()) {
             case NODE, OVERLAY, TASKS, PORT, CONTAINER, ADDRESS, NOT_CHECKED -> false;
             case NETWORK, NAME, LOCAL_TASK -> true;
             // Between this host and another there may be a firewall.
-            case MESH -> check.target().startsWith(here + ":");
+            case MESH -> check.target().startsWith(ownNodeId + ":");
         };
     }
 
     /** {@return how many nodes act before this one: the managers by id, then the workers} */
-    private static long turn(SwarmSnapshot seen, ServiceHealth health) {
+    private static long rank(SwarmSnapshot seen, ServiceHealth health) {
         List<String> managers = seen.managers().stream().map(Manager::id).toList();
         boolean worker = seen.state() == SwarmState.WORKER;
         Stream<String> sameRole =
@@ -181,10 +181,10 @@ public final class CurePolicy {
     }
 
     /**
-     * {@return whether the managers would be no quorum without this one} False with two managers or fewer, where a
+     * {@return whether the quorum is lost without this manager} False with two managers or fewer, where a
      * restart always interrupts the quorum.
      */
-    private static boolean isNeeded(SwarmSnapshot seen) {
+    private static boolean isNeededForQuorum(SwarmSnapshot seen) {
         long all = seen.managers().size();
         long others = seen.managers().stream()
                 .filter(manager -> !manager.id().equals(seen.nodeId()) && manager.isReached())

@@ -34,9 +34,9 @@ final class FaultTracker {
 
     FaultTracker(StateFolder folder) {
         this.folder = folder;
-        Worked read = folder.recall(FILE, Worked.class);
+        Worked read = folder.loadOrNull(FILE, Worked.class);
         worked = new HashSet<>(read == null ? Set.of() : read.checks());
-        restart = Objects.requireNonNullElse(folder.recall(RESTART_FILE, Restart.class), new Restart(false));
+        restart = Objects.requireNonNullElse(folder.loadOrNull(RESTART_FILE, Restart.class), new Restart(false));
     }
 
     /**
@@ -45,14 +45,14 @@ final class FaultTracker {
      * @param kinds the kinds that were checked; their old faults are replaced
      * @param services the current services; a change to one restarts its fault timers
      */
-    void enter(Set<CheckResult.Kind> kinds, List<CheckResult> checks, List<SwarmService> services, long now) {
+    void update(Set<CheckResult.Kind> kinds, List<CheckResult> checks, List<SwarmService> services, long now) {
         Map<String, Long> current =
                 services.stream().collect(Collectors.toMap(SwarmService::id, SwarmService::version));
         Set<String> changing = ids(services, SwarmService::changing);
         Set<String> curable = ids(services, service -> !service.once() && !service.refreshed());
         Map<String, ServiceHealth.Fault> before = Map.copyOf(faults);
         faults.values().removeIf(fault -> kinds.contains(fault.check().kind()));
-        Set<String> right = new HashSet<>(worked);
+        Set<String> passedKeys = new HashSet<>(worked);
         // Checks on several networks share a key. It has passed only if all of them have.
         Set<String> failed = checks.stream()
                 .filter(check -> !check.good())
@@ -61,42 +61,42 @@ final class FaultTracker {
         checks.stream()
                 .map(CheckResult::key)
                 .filter(key -> !failed.contains(key))
-                .forEach(right::add);
+                .forEach(passedKeys::add);
         for (CheckResult check : checks) {
             boolean network = check.kind() == CheckResult.Kind.NETWORK;
             if (!check.good()) {
                 ServiceHealth.Fault known = before.get(check.key());
                 long since = known == null || !known.check().target().equals(check.target()) ? now : known.sinceNanos();
                 boolean passed =
-                        network ? !restart.inVain() : curable.contains(check.subject()) && right.contains(check.key());
+                        network ? !restart.inVain() : curable.contains(check.subject()) && passedKeys.contains(check.key());
                 faults.put(check.key(), new ServiceHealth.Fault(check, since, now, passed));
             } else if (network && restart.inVain()) {
-                keep(new Restart(false));
+                saveRestart(new Restart(false));
             }
         }
         faults.replaceAll((_, fault) -> {
             String id = fault.check().subject();
             return Objects.equals(current.get(id), versions.get(id)) && !changing.contains(id)
                     ? fault
-                    : anew(fault, now);
+                    : withTimerReset(fault, now);
         });
         versions = current;
         // A service whose tasks must not run twice counts as one that never worked: nobody restarts it.
-        right.removeIf(key -> !curable.contains(key.split(" ", -1)[1]));
-        if (!right.equals(worked)) {
-            worked = right;
-            folder.keep(FILE, new Worked(worked));
+        passedKeys.removeIf(key -> !curable.contains(key.split(" ", -1)[1]));
+        if (!passedKeys.equals(worked)) {
+            worked = passedKeys;
+            folder.trySave(FILE, new Worked(worked));
         }
     }
 
     /** After a restart, no other is allowed until the network port is seen open. */
     void setEngineRestarted(boolean restarted) {
-        keep(new Restart(restarted));
+        saveRestart(new Restart(restarted));
     }
 
-    private void keep(Restart latest) {
+    private void saveRestart(Restart latest) {
         restart = latest;
-        folder.keep(RESTART_FILE, latest);
+        folder.trySave(RESTART_FILE, latest);
     }
 
     private static Set<String> ids(List<SwarmService> services, Predicate<SwarmService> wanted) {
@@ -104,11 +104,11 @@ final class FaultTracker {
     }
 
     /** Restarts all fault timers after a node came or went. */
-    void beginAnew(long now) {
-        faults.replaceAll((_, fault) -> anew(fault, now));
+    void resetTimers(long now) {
+        faults.replaceAll((_, fault) -> withTimerReset(fault, now));
     }
 
-    private static ServiceHealth.Fault anew(ServiceHealth.Fault fault, long now) {
+    private static ServiceHealth.Fault withTimerReset(ServiceHealth.Fault fault, long now) {
         return new ServiceHealth.Fault(fault.check(), now, fault.seenNanos(), fault.worked());
     }
 
@@ -122,7 +122,7 @@ final class FaultTracker {
                 .collect(Collectors.toSet());
         faults.values().removeIf(fault -> subjects.contains(fault.check().subject()));
         if (worked.removeIf(key -> subjects.contains(key.split(" ", -1)[1]))) {
-            folder.keep(FILE, new Worked(worked));
+            folder.trySave(FILE, new Worked(worked));
         }
     }
 

@@ -61,18 +61,18 @@ final class InContainerCheck {
             "names and tasks on some networks, because no container there on this host could be asked (it needs a shell with nslookup or getent, and free memory)";
 
     /** The most names, and the most addresses, checked from one container. */
-    private static final int MOST_WORDS = 40;
+    private static final int MAX_TARGETS = 40;
 
     /** Bytes for the question and the records in a 512-byte DNS answer. Each record repeats the name. */
-    private static final int ROOM_OF_ANSWER = 494;
+    private static final int DNS_PAYLOAD_BYTES = 494;
 
     /** An image without a shell fails fast and counts as one failure. A time-out counts as five. */
-    private static final int MOST_FAILURES = 10;
+    private static final int MAX_FAILURES = 10;
 
     private static final Pattern ADDRESS = Pattern.compile("(?<![\\d.])(?!127\\.)\\d{1,3}(?:\\.\\d{1,3}){3}(?![\\d.])");
 
     /** A container here, and its address on each of its networks, by the network's id. */
-    private record Inside(TaskContainer container, Map<String, String> addresses) {
+    private record LocalTask(TaskContainer container, Map<String, String> addresses) {
         Set<String> networks() {
             return addresses.keySet();
         }
@@ -81,9 +81,9 @@ final class InContainerCheck {
     /**
      * The output of the script in one container.
      *
-     * @param names the addresses to which {@code tasks.NAME} leads, by the name of the service
+     * @param names the addresses that {@code tasks.NAME} resolves to, by service name
      * @param plainNames the same for the name itself, which clients use: its virtual address, or its tasks
-     * @param addresses which ones it tried
+     * @param addresses the addresses it pinged
      * @param silent which of them did not answer
      * @param withoutTcp which of them answered a ping, but not TCP
      */
@@ -95,7 +95,7 @@ final class InContainerCheck {
             Set<String> withoutTcp) {
 
         /** {@return whether no name at all was found} */
-        boolean isDeaf() {
+        boolean resolvedNoName() {
             return !names.isEmpty() && names.values().stream().allMatch(Set::isEmpty);
         }
     }
@@ -109,10 +109,10 @@ final class InContainerCheck {
         Map<String, Map<String, String>> addresses = tasks.stream()
                 .filter(SwarmTask::isRunning)
                 .collect(Collectors.toMap(SwarmTask::id, SwarmTask::addresses, (one, _) -> one));
-        List<Inside> here = running.stream()
+        List<LocalTask> localTasks = running.stream()
                 .filter(container -> !container.paused())
-                .map(container -> new Inside(container, addresses.getOrDefault(container.taskId(), Map.of())))
-                .sorted(Comparator.comparing(inside -> inside.container().container()))
+                .map(container -> new LocalTask(container, addresses.getOrDefault(container.taskId(), Map.of())))
+                .sorted(Comparator.comparing(localTask -> localTask.container().container()))
                 .toList();
         List<CheckResult> checks = new ArrayList<>();
         // The kernel still accepts connections and answers pings for a paused container.
@@ -128,44 +128,44 @@ final class InContainerCheck {
         Set<String> asked = new HashSet<>();
         Set<String> done = new HashSet<>();
         int failures = 0;
-        for (Inside inside : here) {
-            if (done.containsAll(inside.networks()) || failures >= MOST_FAILURES) {
+        for (LocalTask localTask : localTasks) {
+            if (done.containsAll(localTask.networks()) || failures >= MAX_FAILURES) {
                 continue;
             }
-            List<String> words = words(inside, services, tasks);
-            ApiReply<String> reply = gateway.runInside(inside.container().container(), SCRIPT, words);
+            List<String> arguments = scriptArguments(localTask, services, tasks);
+            ApiReply<String> reply = gateway.runInside(localTask.container().container(), SCRIPT, arguments);
             Answer answer = parse(reply);
             if (answer == null) {
                 failures += reply instanceof ApiReply.Failed<String> ? 5 : 1;
                 continue;
             }
-            asked.addAll(inside.networks());
-            checks.addAll(evaluate(inside.container(), inside.networks(), services, tasks, answer));
-            checks.addAll(leftOut(inside, services, tasks, answer));
-            for (String network : inside.networks()) {
-                if (reachesAnother(inside, network, tasks, answer)) {
-                    checks.addAll(localTasks(inside, network, here, answer));
+            asked.addAll(localTask.networks());
+            checks.addAll(evaluate(localTask.container(), localTask.networks(), services, tasks, answer));
+            checks.addAll(skippedChecks(localTask, services, tasks, answer));
+            for (String network : localTask.networks()) {
+                if (reachesAnother(localTask, network, tasks, answer)) {
+                    checks.addAll(checkLocalTasks(localTask, network, localTasks, answer));
                     done.add(network);
                 } else if (answer.silent().isEmpty()) {
                     done.add(network);
                 }
             }
             // A container that reaches nobody may be broken itself, so try the next one.
-            failures += done.containsAll(inside.networks()) ? 0 : 5;
+            failures += done.containsAll(localTask.networks()) ? 0 : 5;
         }
-        if (here.stream().anyMatch(inside -> !asked.containsAll(inside.networks()))) {
+        if (localTasks.stream().anyMatch(localTask -> !asked.containsAll(localTask.networks()))) {
             checks.add(CheckResult.notChecked(NOT_TRIED));
         }
         return List.copyOf(checks);
     }
 
     /** {@return one line for the names and one for the tasks that the script did not try, if there are any} */
-    private static List<CheckResult> leftOut(
-            Inside inside, List<SwarmService> services, List<SwarmTask> tasks, Answer answer) {
+    private static List<CheckResult> skippedChecks(
+            LocalTask localTask, List<SwarmService> services, List<SwarmTask> tasks, Answer answer) {
         Set<String> unresolved = new TreeSet<>();
         Set<String> unpinged = new TreeSet<>();
         for (SwarmService service : services) {
-            for (Set<String> each : addresses(service, tasks, inside.networks())) {
+            for (Set<String> each : addresses(service, tasks, localTask.networks())) {
                 if (!answer.names().containsKey(service.name())) {
                     unresolved.add(service.name());
                 }
@@ -175,8 +175,8 @@ final class InContainerCheck {
                 }
             }
         }
-        String from = ", asked in " + inside.container().service();
-        String limit = " (a check ends after " + MOST_WORDS + " of them or 8 s)";
+        String from = ", asked in " + localTask.container().service();
+        String limit = " (a check ends after " + MAX_TARGETS + " of them or 8 s)";
         List<CheckResult> checks = new ArrayList<>();
         if (!unresolved.isEmpty()) {
             checks.add(CheckResult.notChecked("names of " + String.join(", ", unresolved) + from + limit));
@@ -188,7 +188,7 @@ final class InContainerCheck {
         return checks;
     }
 
-    private static boolean reachesAnother(Inside asked, String network, List<SwarmTask> tasks, Answer answer) {
+    private static boolean reachesAnother(LocalTask asked, String network, List<SwarmTask> tasks, Answer answer) {
         return tasks.stream()
                 .filter(task ->
                         task.isRunning() && !task.id().equals(asked.container().taskId()))
@@ -197,9 +197,9 @@ final class InContainerCheck {
                         answer.addresses().contains(address) && !answer.silent().contains(address));
     }
 
-    private static List<CheckResult> localTasks(Inside asked, String network, List<Inside> here, Answer answer) {
+    private static List<CheckResult> checkLocalTasks(LocalTask asked, String network, List<LocalTask> localTasks, Answer answer) {
         List<CheckResult> checks = new ArrayList<>();
-        for (Inside local : here) {
+        for (LocalTask local : localTasks) {
             String address = local.addresses().getOrDefault(network, "");
             if (answer.addresses().contains(address)) {
                 TaskContainer task = local.container();
@@ -214,21 +214,21 @@ final class InContainerCheck {
         return checks;
     }
 
-    private static List<String> words(Inside inside, List<SwarmService> services, List<SwarmTask> tasks) {
+    private static List<String> scriptArguments(LocalTask localTask, List<SwarmService> services, List<SwarmTask> tasks) {
         // Resolve the container's own service first.
         Set<String> names = new TreeSet<>(Comparator.comparing(
-                        (String name) -> !name.equals(inside.container().service()))
+                        (String name) -> !name.equals(localTask.container().service()))
                 .thenComparing(Comparator.naturalOrder()));
         Set<String> addresses = new TreeSet<>();
         for (SwarmService service : services) {
-            for (Set<String> each : addresses(service, tasks, inside.networks())) {
+            for (Set<String> each : addresses(service, tasks, localTask.networks())) {
                 names.add(service.name());
                 addresses.addAll(each);
             }
         }
-        List<String> words = new ArrayList<>(names.stream().limit(MOST_WORDS).toList());
-        words.addAll(addresses.stream().limit(MOST_WORDS).toList());
-        return words;
+        List<String> arguments = new ArrayList<>(names.stream().limit(MAX_TARGETS).toList());
+        arguments.addAll(addresses.stream().limit(MAX_TARGETS).toList());
+        return arguments;
     }
 
     /** {@return the addresses of a service's running tasks, for each of these networks that it is on} */
@@ -284,9 +284,9 @@ final class InContainerCheck {
     }
 
     /** {@return how many tasks fit in a DNS answer over UDP} */
-    private static int mostListed(String service) {
+    private static int maxDnsRecords(String service) {
         int name = "tasks.".length() + service.length();
-        return (ROOM_OF_ANSWER - name) / (name + 16);
+        return (DNS_PAYLOAD_BYTES - name) / (name + 16);
     }
 
     private static List<CheckResult> evaluate(
@@ -296,7 +296,7 @@ final class InContainerCheck {
             List<SwarmTask> tasks,
             Answer answer) {
         String from = ", asked in " + asked.service();
-        if (answer.isDeaf()) {
+        if (answer.resolvedNoName()) {
             return List.of(CheckResult.of(
                     CheckResult.Kind.CONTAINER, asked.serviceId(), false, "no name of a service is found" + from));
         }
@@ -312,19 +312,19 @@ final class InContainerCheck {
                 continue;
             }
             // Another service may have the same name as an alias.
-            boolean right = tasksOfAll.containsAll(listed)
+            boolean correct = tasksOfAll.containsAll(listed)
                     && wanted.stream()
                             .anyMatch(each -> listed.containsAll(each)
-                                    || (!listed.isEmpty() && each.size() > mostListed(service.name())));
+                                    || (!listed.isEmpty() && each.size() > maxDnsRecords(service.name())));
             boolean found =
                     !answer.plainNames().getOrDefault(service.name(), listed).isEmpty();
-            String verdict = !right
+            String verdict = !correct
                     ? "leads to " + listed + ", while its tasks have " + wanted.getFirst()
                     : found ? "right" : "not found, although its tasks are";
             checks.add(CheckResult.of(
                     CheckResult.Kind.NAME,
                     service.id(),
-                    right && found,
+                    correct && found,
                     "name " + service.name() + from + ": " + verdict));
             String fault = unreached(wanted, answer);
             if (!fault.isEmpty() || wanted.stream().allMatch(answer.addresses()::containsAll)) {

@@ -29,13 +29,13 @@ import java.util.stream.Collectors;
  */
 public final class ServiceCheck {
 
-    /** How the text of a check of a node's gossip port begins. */
+    /** The prefix of the text of a gossip port check. */
     public static final String OVERLAY_OF = "overlay network of ";
 
-    private static final Duration LATELY = Duration.ofMinutes(1);
+    private static final Duration FAILURE_WINDOW = Duration.ofMinutes(1);
 
     /** This many recent failures in one slot mean that a service keeps failing. */
-    private static final int SEVERAL = 2;
+    private static final int REPEATED_FAILURES = 2;
 
     private ServiceCheck() {}
 
@@ -49,7 +49,7 @@ public final class ServiceCheck {
     public static List<CheckResult> run(
             ServiceGateway gateway, SwarmSnapshot seen, ServiceList list, ManagerProbe probe, Executor executor) {
         List<SwarmService> services = list.services();
-        List<SwarmTask> tasks = SwarmTask.heard(list.tasks(), seen.nodes());
+        List<SwarmTask> tasks = SwarmTask.markUnknownOnUnreadyNodes(list.tasks(), seen.nodes());
         List<CheckResult> checks = new ArrayList<>(list.checks());
         Map<CheckResult, Endpoint> ports = new LinkedHashMap<>();
         if (seen.state() == SwarmState.WORKER && !seen.nodeAddress().isEmpty()) {
@@ -58,7 +58,7 @@ public final class ServiceCheck {
                     new Endpoint(seen.nodeAddress(), ServiceWatcher.NETWORK_PORT));
         }
         for (SwarmNode node : seen.nodes()) {
-            String host = node.reachedAt();
+            String host = node.hostAddress();
             if (!node.isReady() || host.isEmpty()) {
                 continue;
             }
@@ -147,33 +147,33 @@ public final class ServiceCheck {
                 .filter(task -> task.serviceId().equals(service.id()))
                 .toList();
         long running = own.stream().filter(SwarmTask::isRunning).count();
-        long ordered = own.stream().filter(SwarmTask::isWanted).count();
+        long scheduled = own.stream().filter(SwarmTask::isWanted).count();
         boolean job = service.replicas() == SwarmService.JOB;
-        long wanted = job ? 0 : service.replicas() == SwarmService.GLOBAL ? ordered : service.replicas();
+        long wanted = job ? 0 : service.replicas() == SwarmService.GLOBAL ? scheduled : service.replicas();
         SwarmTask latest = own.stream().max(Comparator.comparing(SwarmTask::at)).orElse(null);
         boolean failed = (job || service.replicas() == SwarmService.GLOBAL)
-                && ordered == 0
+                && scheduled == 0
                 && latest != null
                 && latest.hasFailedSince(Instant.EPOCH);
         Map<String, SwarmTask> newest = own.stream()
                 .collect(Collectors.toMap(
-                        SwarmTask::place, task -> task, BinaryOperator.maxBy(Comparator.comparing(SwarmTask::at))));
-        boolean done = ordered == 0
+                        SwarmTask::slotKey, task -> task, BinaryOperator.maxBy(Comparator.comparing(SwarmTask::at))));
+        boolean done = scheduled == 0
                 && !own.isEmpty()
                 && newest.values().stream().allMatch(task -> task.state().equals("complete"));
-        boolean failing = ordered > 0
+        boolean failing = scheduled > 0
                 && own.stream()
-                        .filter(task -> task.hasFailedSince(now.minus(LATELY)))
+                        .filter(task -> task.hasFailedSince(now.minus(FAILURE_WINDOW)))
                         // A host that boots rejects a task or misses its container. That is no crash of the service.
                         .filter(task -> running < wanted
                                 || !(task.state().equals("rejected")
                                         || task.message().startsWith("No such container")))
-                        .collect(Collectors.groupingBy(SwarmTask::place, Collectors.counting()))
+                        .collect(Collectors.groupingBy(SwarmTask::slotKey, Collectors.counting()))
                         .values()
                         .stream()
-                        .anyMatch(failures -> failures >= SEVERAL);
-        long resting = own.stream().filter(task -> isBetweenRuns(task, own)).count();
-        boolean good = !failed && (done || (running + resting >= wanted && !failing));
+                        .anyMatch(failures -> failures >= REPEATED_FAILURES);
+        long betweenRuns = own.stream().filter(task -> isBetweenRuns(task, own)).count();
+        boolean good = !failed && (done || (running + betweenRuns >= wanted && !failing));
         String why = own.stream()
                 .filter(task -> !task.isRunning() && !task.message().isEmpty())
                 .max(Comparator.comparing(SwarmTask::at))
@@ -186,7 +186,7 @@ public final class ServiceCheck {
                 good,
                 service.name()
                         + (wanted > 0 ? " " + running + "/" + wanted : "")
-                        + (failed ? ", failed" : done ? ", done" : resting > 0 ? ", waits for its next run" : "")
+                        + (failed ? ", failed" : done ? ", done" : betweenRuns > 0 ? ", waits for its next run" : "")
                         + (failing ? ", fails again and again" : "")
                         + (good ? "" : why));
     }
@@ -194,7 +194,7 @@ public final class ServiceCheck {
     private static boolean isBetweenRuns(SwarmTask next, List<SwarmTask> own) {
         return next.state().equals("waiting")
                 && own.stream()
-                        .filter(task -> !task.isWanted() && task.place().equals(next.place()))
+                        .filter(task -> !task.isWanted() && task.slotKey().equals(next.slotKey()))
                         .max(Comparator.comparing(SwarmTask::at))
                         .filter(last -> last.state().equals("complete"))
                         .isPresent();

@@ -23,9 +23,9 @@ import org.jspecify.annotations.Nullable;
 
 /** Gets the {@link ServiceList}. A manager reads it from its engine. A worker's engine has none, so its agent asks a manager's agent. */
 public final class ServiceListReader {
-    private static final Duration PATIENCE = Duration.ofSeconds(2);
-    private static final int MOST_AGENTS_ASKED = 7;
-    private static final int MOST_FAULTS = 20;
+    private static final Duration REQUEST_TIMEOUT = Duration.ofSeconds(2);
+    private static final int MAX_AGENTS_ASKED = 7;
+    private static final int MAX_FAULTS = 20;
 
     private ServiceListReader() {}
 
@@ -39,7 +39,7 @@ public final class ServiceListReader {
         }
         List<SwarmTask> marked = stopped == null ? tasks : stopped.marked(services, tasks);
         List<CheckResult> checks =
-                new ArrayList<>(ServiceCheck.tasks(services, SwarmTask.heard(marked, seen.nodes()), now));
+                new ArrayList<>(ServiceCheck.tasks(services, SwarmTask.markUnknownOnUnreadyNodes(marked, seen.nodes()), now));
         checks.addAll(ServiceCheck.nodes(seen));
         return new ServiceList(services, tasks, seen.readyNodes(), checks);
     }
@@ -49,10 +49,10 @@ public final class ServiceListReader {
         return seen.managers().stream()
                 .map(Manager::endpoint)
                 .filter(Objects::nonNull)
-                .map(peers::beside)
+                .map(peers::agentAt)
                 .filter(agent -> !agent.isEmpty())
-                .limit(MOST_AGENTS_ASKED)
-                .flatMap(agent -> peers.ask(agent, new PeerRequest.Services(), PATIENCE)
+                .limit(MAX_AGENTS_ASKED)
+                .flatMap(agent -> peers.ask(agent, new PeerRequest.Services(), REQUEST_TIMEOUT)
                                 instanceof PeerReply.Services(ServiceList list)
                         ? Stream.of(list)
                         : Stream.empty())
@@ -84,7 +84,7 @@ public final class ServiceListReader {
                 list.readyNodes(),
                 list.checks().stream()
                         .filter(check -> !check.good())
-                        .limit(MOST_FAULTS)
+                        .limit(MAX_FAULTS)
                         .toList());
     }
 
@@ -96,7 +96,7 @@ public final class ServiceListReader {
                 && list.tasks().stream()
                         .flatMap(task -> task.addresses().values().stream())
                         .allMatch(address -> address.matches("\\d{1,3}(\\.\\d{1,3}){3}|[0-9a-f:]+"))
-                && list.checks().size() <= MOST_FAULTS
+                && list.checks().size() <= MAX_FAULTS
                 && list.checks().stream()
                         .allMatch(check ->
                                 check.kind() == CheckResult.Kind.TASKS || check.kind() == CheckResult.Kind.NODE);

@@ -60,21 +60,21 @@ public final class ServiceWatcher {
     static final Duration SETTLE = Duration.ofSeconds(15);
 
     /** Missing tasks are logged only after this time, because a start takes some seconds. */
-    private static final Duration STAYS = Duration.ofSeconds(30);
+    private static final Duration REPORT_AFTER = Duration.ofSeconds(30);
 
-    private static final Duration LONGEST_PAUSE = Duration.ofMinutes(1);
+    private static final Duration MAX_RECHECK_INTERVAL = Duration.ofMinutes(1);
 
     /** An older drain does not indicate maintenance: many users drain their managers permanently. */
-    private static final Duration DRAINED_LATELY = Duration.ofHours(1);
+    private static final Duration RECENT_DRAIN = Duration.ofHours(1);
 
     /** Check interval without events. A short partition can go unnoticed and still break names and networks. */
-    private static final Duration ROUTINE = Duration.ofMinutes(10);
+    private static final Duration ROUTINE_INTERVAL = Duration.ofMinutes(10);
 
     private static final String NETWORK_DEAD = "the overlay network of this node is dead: nothing listens on port 7946";
 
     private static final String NOT_YET = "not checked yet: names and ports, since the last change";
     /** Checked at every poll. The Swarm itself handles missing tasks and nodes. */
-    private static final Set<CheckResult.Kind> SWARMS_OWN =
+    private static final Set<CheckResult.Kind> CHECKED_EVERY_POLL =
             Set.of(CheckResult.Kind.TASKS, CheckResult.Kind.NODE, CheckResult.Kind.NETWORK);
 
     /** In these states the engine lists its containers, but no tasks. */
@@ -91,21 +91,21 @@ public final class ServiceWatcher {
     private final Executor executor;
 
     /** When each node last answered, and each service was last reported running, by id. One lost packet must not start a force. */
-    private final Map<String, Long> answered = new HashMap<>();
+    private final Map<String, Long> lastSeenNanos = new HashMap<>();
 
     private final FaultTracker tracker;
     private final StoppedTasks stopped;
     private List<SwarmService> toStart = List.of();
     private Set<String> ready = Set.of();
-    private Map<String, String> told = Map.of();
+    private Map<String, String> loggedMissing = Map.of();
     private Set<String> missing = Set.of();
     private List<String> notChecked = List.of();
     private List<String> unreached = List.of();
-    private boolean trying;
+    private boolean rechecking;
     private long eventNanos;
     private long nextNanos;
     private long listedNanos;
-    private @Nullable List<TaskContainer> here;
+    private @Nullable List<TaskContainer> localContainers;
     private @Nullable TaskMap map;
     private @Nullable Set<String> runningHere;
     private Set<String> versionsOfEligible = Set.of();
@@ -140,7 +140,7 @@ public final class ServiceWatcher {
         this.executor = executor;
         this.tracker = new FaultTracker(folder);
         this.stopped = new StoppedTasks(folder);
-        this.map = folder.recall(
+        this.map = folder.loadOrNull(
                 FILE,
                 TaskMap.class,
                 DeserializationFeature.FAIL_ON_MISSING_CREATOR_PROPERTIES,
@@ -169,7 +169,7 @@ public final class ServiceWatcher {
             if (worker) {
                 forget();
                 refreshedNanos = now;
-                health = checkNetworkAlone(seen, now);
+                health = checkOnlyNetwork(seen, now);
             }
             return;
         }
@@ -177,14 +177,14 @@ public final class ServiceWatcher {
         List<SwarmService> services = list.services();
         toStart = worker ? List.of() : stopped.toStart(list);
         if (!worker) {
-            answered.clear();
-            remember(seen, services, list.tasks());
+            lastSeenNanos.clear();
+            saveTaskMap(seen, services, list.tasks());
             stopped.polled(seen, list.tasks(), ready.isEmpty(), clock.now());
         }
         List<CheckResult> checks = new ArrayList<>(list.checks());
         checkNetwork(seen).ifPresent(checks::add);
         networkDeadNanos = null;
-        tracker.enter(SWARMS_OWN, checks, services, now);
+        tracker.update(CHECKED_EVERY_POLL, checks, services, now);
         reportMissing(now);
         Set<String> before = missing;
         missing = tracker.faults().stream()
@@ -194,22 +194,22 @@ public final class ServiceWatcher {
                 .collect(Collectors.toSet());
         if (!missing.containsAll(before)) {
             // Check that clients reach the service that has just returned.
-            trying = true;
+            rechecking = true;
             nextNanos = Math.max(nextNanos, now + SETTLE.toNanos());
         }
         boolean asked = isRequestDue(now);
-        tryAll(seen, list, now);
+        runChecksIfDue(seen, list, now);
         // A worker's list is some seconds old, so a check must fail twice there.
         Map<Boolean, List<ServiceHealth.Fault>> confirmed = tracker.faults().stream()
                 .collect(Collectors.partitioningBy(fault -> !worker
-                        || SWARMS_OWN.contains(fault.check().kind())
+                        || CHECKED_EVERY_POLL.contains(fault.check().kind())
                         || fault.seenNanos() - fault.sinceNanos() > 0));
-        List<String> open = new ArrayList<>(notChecked);
+        List<String> skipped = new ArrayList<>(notChecked);
         List<ServiceHealth.Fault> unconfirmed = confirmed.getOrDefault(false, List.of());
         unconfirmed.forEach(
-                fault -> open.add("not confirmed yet: " + fault.check().text()));
+                fault -> skipped.add("not confirmed yet: " + fault.check().text()));
         if (asked) {
-            // Whoever asked waits for a new time of check, which then comes with the second round.
+            // The caller waits for a new checkedAt. With unconfirmed faults it comes after a second round.
             confirming = !confirming && !unconfirmed.isEmpty();
             requested.compareAndSet(false, confirming);
         }
@@ -218,7 +218,7 @@ public final class ServiceWatcher {
                 (int) services.stream().filter(SwarmService::wantsTasks).count(),
                 confirmed.getOrDefault(true, List.of()),
                 list.readyNodes(),
-                open,
+                skipped,
                 confirming && last != null ? last.checkedAt() : checkedAt);
     }
 
@@ -231,11 +231,11 @@ public final class ServiceWatcher {
     }
 
     /** A worker without a list of the services still knows its own port. {@return null unless that port stays closed} */
-    private @Nullable ServiceHealth checkNetworkAlone(SwarmSnapshot seen, long now) {
+    private @Nullable ServiceHealth checkOnlyNetwork(SwarmSnapshot seen, long now) {
         CheckResult failed = checkNetwork(seen).filter(check -> !check.good()).orElse(null);
         long since = Objects.requireNonNullElse(networkDeadNanos, now);
         networkDeadNanos = failed == null ? null : since;
-        return failed == null || now - since < STAYS.toNanos()
+        return failed == null || now - since < REPORT_AFTER.toNanos()
                 ? null
                 : new ServiceHealth(0, List.of(new ServiceHealth.Fault(failed, since, now, true)));
     }
@@ -257,7 +257,7 @@ public final class ServiceWatcher {
     private void listContainers() {
         runningHere = null;
         if (gateway.containers() instanceof ApiReply.Ok<List<TaskContainer>>(List<TaskContainer> running)) {
-            here = running;
+            localContainers = running;
             runningHere = running.stream().map(TaskContainer::serviceId).collect(Collectors.toSet());
             listedNanos = clock.nanos();
         }
@@ -282,32 +282,32 @@ public final class ServiceWatcher {
 
     /**
      * Runs all checks after a leader appears or the nodes change, at growing intervals until they pass. Otherwise runs
-     * them every {@link #ROUTINE}.
+     * them every {@link #ROUTINE_INTERVAL}.
      */
-    private void tryAll(SwarmSnapshot seen, ServiceList list, long now) {
+    private void runChecksIfDue(SwarmSnapshot seen, ServiceList list, long now) {
         Set<String> nodes = list.readyNodes();
         if (!nodes.equals(ready)) {
             ready = nodes;
-            tryAfterEvent(now);
-            tracker.beginAnew(now);
+            scheduleChecks(now);
+            tracker.resetTimers(now);
         }
-        if (now - nextNanos < (trying ? 0 : ROUTINE.toNanos()) && !isRequestDue(now)) {
+        if (now - nextNanos < (rechecking ? 0 : ROUTINE_INTERVAL.toNanos()) && !isRequestDue(now)) {
             return;
         }
         requested.set(false);
-        boolean wasTrying = trying;
+        boolean wasRechecking = rechecking;
         List<CheckResult> checks = ServiceCheck.run(gateway, seen, list, probe, executor);
-        tracker.enter(Set.of(CheckResult.Kind.values()), checks, list.services(), clock.nanos());
+        tracker.update(Set.of(CheckResult.Kind.values()), checks, list.services(), clock.nanos());
         reportNotChecked(checks);
         reportUnreached();
         checkedAt = clock.now();
         checkedNanos = clock.nanos();
         Duration since = Duration.ofNanos(clock.nanos() - eventNanos);
-        trying = tracker.faults().stream()
+        rechecking = tracker.faults().stream()
                 .map(fault -> fault.check().kind())
-                .anyMatch(kind -> kind == CheckResult.Kind.NETWORK || !SWARMS_OWN.contains(kind));
-        nextNanos = clock.nanos() + Math.clamp(since.toNanos() / 4, SETTLE.toNanos(), LONGEST_PAUSE.toNanos());
-        if (wasTrying && !trying) {
+                .anyMatch(kind -> kind == CheckResult.Kind.NETWORK || !CHECKED_EVERY_POLL.contains(kind));
+        nextNanos = clock.nanos() + Math.clamp(since.toNanos() / 4, SETTLE.toNanos(), MAX_RECHECK_INTERVAL.toNanos());
+        if (wasRechecking && !rechecking) {
             LOG.info(
                     "Swarm: {}, {} s after the last change of the nodes",
                     !notChecked.isEmpty()
@@ -328,7 +328,7 @@ public final class ServiceWatcher {
         return !requested.getAndSet(true);
     }
 
-    /** A request neither shortens the time in which an event settles, nor makes checks run all the time. */
+    /** A request waits until the last event has settled, and requests are rate-limited. */
     private boolean isRequestDue(long now) {
         return requested.get()
                 && !ready.isEmpty()
@@ -351,7 +351,7 @@ public final class ServiceWatcher {
         List<String> before = unreached;
         unreached = tracker.faults().stream()
                 .filter(fault ->
-                        !SWARMS_OWN.contains(fault.check().kind()) && fault.seenNanos() - fault.sinceNanos() > 0)
+                        !CHECKED_EVERY_POLL.contains(fault.check().kind()) && fault.seenNanos() - fault.sinceNanos() > 0)
                 .map(fault -> fault.check().text())
                 .toList();
         unreached.stream()
@@ -363,27 +363,27 @@ public final class ServiceWatcher {
     private void reportMissing(long now) {
         Map<String, String> lasting = tracker.faults().stream()
                 .filter(fault -> fault.check().kind() == CheckResult.Kind.TASKS)
-                .filter(fault -> now - fault.sinceNanos() >= STAYS.toNanos()
-                        || told.containsKey(fault.check().subject()))
+                .filter(fault -> now - fault.sinceNanos() >= REPORT_AFTER.toNanos()
+                        || loggedMissing.containsKey(fault.check().subject()))
                 .collect(Collectors.toMap(
                         fault -> fault.check().subject(), fault -> fault.check().text()));
         lasting.forEach((service, text) -> {
-            if (!told.containsKey(service)) {
+            if (!loggedMissing.containsKey(service)) {
                 LOG.warn("Swarm: a service lacks tasks: {}", text);
             }
         });
-        told.forEach((service, text) -> {
+        loggedMissing.forEach((service, text) -> {
             if (!lasting.containsKey(service)) {
                 LOG.info("Swarm: service {} no longer lacks tasks", text.replaceFirst("[ ,].*", ""));
             }
         });
-        told = lasting;
+        loggedMissing = lasting;
     }
 
-    private void remember(SwarmSnapshot seen, List<SwarmService> services, List<SwarmTask> tasks) {
+    private void saveTaskMap(SwarmSnapshot seen, List<SwarmService> services, List<SwarmTask> tasks) {
         Map<String, String> addresses = seen.nodes().stream()
-                .filter(node -> !node.reachedAt().isEmpty())
-                .collect(Collectors.toMap(SwarmNode::id, SwarmNode::reachedAt));
+                .filter(node -> !node.hostAddress().isEmpty())
+                .collect(Collectors.toMap(SwarmNode::id, SwarmNode::hostAddress));
         TaskMap before = map;
         long now = clock.now().getEpochSecond();
         Map<String, Long> drained = seen.nodes().stream()
@@ -397,10 +397,10 @@ public final class ServiceWatcher {
                 .collect(Collectors.toSet());
         TaskMap current = TaskMap.of(
                 seen.nodeId(), services, tasks, addresses, drained, eligibleNodes(seen, services), unavailable);
-        TaskMap latest = before == null ? current : current.keeping(before, seen.readyNodes());
+        TaskMap latest = before == null ? current : current.withLostPlacements(before, seen.readyNodes());
         if (!latest.equals(map)) {
             map = latest;
-            folder.keep(FILE, latest);
+            folder.trySave(FILE, latest);
         }
     }
 
@@ -421,14 +421,14 @@ public final class ServiceWatcher {
     /**
      * Schedules a new check after a fix. The fix is repeated only if it helped.
      *
-     * @param subject {@link CheckResult#subject}
+     * @param subject a {@link CheckResult#subject}, or the container of a restarted task
      */
     public void cured(String subject) {
         tracker.cured(subject);
-        tryAfterEvent(clock.nanos());
+        scheduleChecks(clock.nanos());
     }
 
-    /** Saves which tasks run here, before they are all stopped. {@return what takes that back if they are not} */
+    /** Saves which tasks run here, before they are all stopped. {@return an undo, in case they are not} */
     public Runnable beforeStoppingAll() {
         return gateway.allContainers() instanceof ApiReply.Ok<List<TaskContainer>>(List<TaskContainer> running)
                 ? stopped.remember(running, clock.now())
@@ -447,22 +447,22 @@ public final class ServiceWatcher {
 
     /** Restarts the engine. That is saved first, because the restart may end this agent too. */
     public ApiReply<String> restartEngine(Supplier<ApiReply<String>> command) {
-        Runnable notStopped = beforeStoppingAll();
+        Runnable undo = beforeStoppingAll();
         tracker.setEngineRestarted(true);
         ApiReply<String> reply = command.get();
         // A command that ran and failed may have stopped the containers all the same.
         if (reply instanceof ApiReply.Failed<String>(ConnectionFault fault, String _)
                 && fault == ConnectionFault.NOT_RUNNING) {
             tracker.setEngineRestarted(false);
-            notStopped.run();
+            undo.run();
         }
         return reply;
     }
 
-    private void tryAfterEvent(long now) {
+    private void scheduleChecks(long now) {
         eventNanos = now;
         nextNanos = now + SETTLE.toNanos();
-        trying = true;
+        rechecking = true;
         notChecked = List.of(NOT_YET);
     }
 
@@ -489,7 +489,7 @@ public final class ServiceWatcher {
             long sinceNanos,
             long withinNanos) {
         listContainers();
-        List<TaskContainer> containers = here;
+        List<TaskContainer> containers = localContainers;
         TaskMap known = map;
         if (containers == null || known == null || !known.nodeId().equals(seen.nodeId())) {
             return Outage.unknown(sinceNanos, containers == null ? Outage.NOT_KNOWN : containers.size());
@@ -498,7 +498,7 @@ public final class ServiceWatcher {
         Map<String, String> expected = new HashMap<>(away);
         long now = clock.now().getEpochSecond();
         known.drained().forEach((id, at) -> {
-            if (now - at < DRAINED_LATELY.toSeconds()) {
+            if (now - at < RECENT_DRAIN.toSeconds()) {
                 expected.put(id, "was drained");
             }
         });
@@ -520,12 +520,12 @@ public final class ServiceWatcher {
         for (TaskMap.Placement service : known.services()) {
             String id = service.serviceId();
             if (reported.running().contains(id)) {
-                answered.put(id, clock.nanos());
+                lastSeenNanos.put(id, clock.nanos());
             }
             boolean byMap = service.nodes().stream()
                     .anyMatch(node -> reported.unlisted().contains(node)
                             || (answering.contains(node) && !trusted.contains(node)));
-            if (byMap || (answered.containsKey(id) && clock.nanos() - answered.get(id) < withinNanos)) {
+            if (byMap || (lastSeenNanos.containsKey(id) && clock.nanos() - lastSeenNanos.get(id) < withinNanos)) {
                 running.add(id);
             }
         }
@@ -535,7 +535,7 @@ public final class ServiceWatcher {
     private boolean isFromItsNode(AgentReport report, TaskMap known) {
         String address = known.addresses().get(report.nodeId());
         return address != null
-                && peers.beside(new Endpoint(address, Endpoint.SWARM_PORT)).equals(report.agent());
+                && peers.agentAt(new Endpoint(address, Endpoint.SWARM_PORT)).equals(report.agent());
     }
 
     private Set<String> alive(TaskMap known, long withinNanos) {
@@ -549,11 +549,11 @@ public final class ServiceWatcher {
         });
         asked.forEach((id, answer) -> {
             if (answer.exceptionally(_ -> false).join()) {
-                answered.put(id, now);
+                lastSeenNanos.put(id, now);
             }
         });
         return asked.keySet().stream()
-                .filter(id -> answered.containsKey(id) && now - answered.get(id) < withinNanos)
+                .filter(id -> lastSeenNanos.containsKey(id) && now - lastSeenNanos.get(id) < withinNanos)
                 .collect(Collectors.toSet());
     }
 }

@@ -26,22 +26,22 @@ public final class StoppedTasks {
 
     private static final String RUNNING_FILE = "running-tasks.json";
 
-    /** A task that has run for less than this is not taken for a server. */
+    /** A task with a shorter runtime does not count as long-running. */
     private static final Duration MIN_RUNTIME = Duration.ofMinutes(1);
 
     /** A task that a reboot stops ends at most this long before or after it. */
     private static final Duration AROUND_REBOOT = Duration.ofMinutes(1);
 
     /** A host that boots may wait this long for a leader, and only then the end of its tasks is seen. */
-    private static final Duration LONGEST_BOOT = Duration.ofMinutes(10);
+    private static final Duration MAX_BOOT_TIME = Duration.ofMinutes(10);
 
-    private static final Duration KEPT = Duration.ofDays(30);
+    private static final Duration RETENTION = Duration.ofDays(30);
 
     /** @param tasks when each was about to be stopped, in seconds since 1970, by id */
     private record Stopped(Map<String, Long> tasks) {}
 
     /**
-     * @param nodeVersions for each task that has been running for a while, until shortly after its end, by id: the version of its node
+     * @param nodeVersions the node's version for each long-running task, by task id; kept until shortly after the task ends
      * @param interrupted when the node of such a task was found to be away or changed, in seconds since 1970, by the task's id
      */
     private record Running(Map<String, Long> nodeVersions, Map<String, Long> interrupted) {}
@@ -52,9 +52,9 @@ public final class StoppedTasks {
 
     StoppedTasks(StateFolder folder) {
         this.folder = folder;
-        this.stopped = Objects.requireNonNullElse(folder.recall(FILE, Stopped.class), new Stopped(Map.of()));
+        this.stopped = Objects.requireNonNullElse(folder.loadOrNull(FILE, Stopped.class), new Stopped(Map.of()));
         this.running =
-                Objects.requireNonNullElse(folder.recall(RUNNING_FILE, Running.class), new Running(Map.of(), Map.of()));
+                Objects.requireNonNullElse(folder.loadOrNull(RUNNING_FILE, Running.class), new Running(Map.of(), Map.of()));
     }
 
     /**
@@ -87,29 +87,29 @@ public final class StoppedTasks {
         Running latest = new Running(versions, interrupted);
         if (!latest.equals(running)) {
             running = latest;
-            folder.keep(RUNNING_FILE, latest);
+            folder.trySave(RUNNING_FILE, latest);
         }
     }
 
-    /** {@return what forgets them again, if they are not stopped after all} */
+    /** Saves the tasks that are about to be stopped. {@return an undo} */
     Runnable remember(List<TaskContainer> containers, Instant now) {
         if (containers.isEmpty()) {
             return () -> {};
         }
         Stopped before = stopped;
         Map<String, Long> tasks = new HashMap<>(stopped.tasks());
-        tasks.values().removeIf(at -> now.getEpochSecond() - at > KEPT.toSeconds());
+        tasks.values().removeIf(at -> now.getEpochSecond() - at > RETENTION.toSeconds());
         containers.forEach(container -> tasks.put(container.taskId(), now.getEpochSecond()));
-        keep(new Stopped(tasks));
-        return () -> keep(before);
+        save(new Stopped(tasks));
+        return () -> save(before);
     }
 
-    private void keep(Stopped latest) {
+    private void save(Stopped latest) {
         stopped = latest;
-        folder.keep(FILE, latest);
+        folder.trySave(FILE, latest);
     }
 
-    /** {@return the tasks; those that were stopped and not replaced count as failed, with what helps} Any thread may call it. */
+    /** {@return the tasks; those that were stopped and not replaced count as failed, with a hint} Any thread may call it. */
     public List<SwarmTask> marked(List<SwarmService> services, List<SwarmTask> tasks) {
         return tasks.stream()
                 .map(task -> services.stream()
@@ -157,7 +157,7 @@ public final class StoppedTasks {
                 && task.serviceId().equals(service.id())
                 && service.wantsTasks()
                 && task.state().equals("complete")
-                && task.at().isAfter(Instant.ofEpochSecond(at).minus(LONGEST_BOOT))
+                && task.at().isAfter(Instant.ofEpochSecond(at).minus(MAX_BOOT_TIME))
                 && task.at().isBefore(Instant.ofEpochSecond(at).plus(AROUND_REBOOT))
                 && tasks.stream()
                         .noneMatch(next -> isDelayed(next) && next.serviceId().equals(service.id()))
@@ -168,7 +168,7 @@ public final class StoppedTasks {
         return tasks.stream()
                 .filter(other -> !isDelayed(other))
                 .filter(other -> other.serviceId().equals(task.serviceId())
-                        && other.place().equals(task.place()))
+                        && other.slotKey().equals(task.slotKey()))
                 .noneMatch(other -> other.isWanted() || other.at().isAfter(task.at()));
     }
 

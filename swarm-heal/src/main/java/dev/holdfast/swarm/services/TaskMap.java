@@ -19,7 +19,7 @@ import java.util.stream.Stream;
  *
  * @param nodeId this node's id then; the map is invalid for another Swarm
  * @param services those that should have tasks, with the nodes on which one ran
- * @param addresses of these nodes, by id; unknown ones are omitted
+ * @param addresses of all nodes, by id; unknown ones are omitted
  * @param drained nodes that somebody has drained, by id, and when that was first seen, seconds since 1970: such a host
  *     is about to be worked on
  * @param eligible {@link Placements#eligibleNodes}
@@ -83,7 +83,7 @@ public record TaskMap(
      *
      * @param ready ids of the nodes that the leader hears
      */
-    TaskMap keeping(TaskMap before, Set<String> ready) {
+    TaskMap withLostPlacements(TaskMap before, Set<String> ready) {
         Map<String, Set<String>> places = new HashMap<>();
         before.services().forEach(service -> places.put(service.serviceId(), service.nodes()));
         return new TaskMap(

@@ -111,7 +111,7 @@ class SwarmCaTest {
                     // The client did not like it.
                 }
             });
-            return swarm.isProvenBy(new Endpoint("127.0.0.1", server.getLocalPort()), ownNodeId, LONG);
+            return swarm.verifyManager(new Endpoint("127.0.0.1", server.getLocalPort()), ownNodeId, LONG);
         }
     }
 
@@ -129,7 +129,7 @@ class SwarmCaTest {
     void whoeverSaysNothingProvesNothing() throws Exception {
         try (ServerSocket silent = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
             Endpoint manager = new Endpoint("127.0.0.1", silent.getLocalPort());
-            assertThat(own.isProvenBy(manager, "n1", Duration.ofMillis(200))).isFalse();
+            assertThat(own.verifyManager(manager, "n1", Duration.ofMillis(200))).isFalse();
         }
     }
 
@@ -137,9 +137,9 @@ class SwarmCaTest {
     void aTokenNamesTheCa() {
         SwarmCa real = new SwarmCa("c1", REAL);
         String digest = "5pdoh6n9qcf1f28y69pb69kgge86t904fahr9ffv3f36wyxk52";
-        assertThat(real.isNamedBy(new Secret("SWMTKN-1-" + digest + "-x"))).isTrue();
-        assertThat(real.isNamedBy(new Secret("SWMTKN-2-1-" + digest + "-x"))).isTrue();
-        assertThat(own.isNamedBy(new Secret("SWMTKN-1-" + digest + "-x"))).isFalse();
-        assertThat(real.isNamedBy(new Secret(digest))).isFalse();
+        assertThat(real.matchesToken(new Secret("SWMTKN-1-" + digest + "-x"))).isTrue();
+        assertThat(real.matchesToken(new Secret("SWMTKN-2-1-" + digest + "-x"))).isTrue();
+        assertThat(own.matchesToken(new Secret("SWMTKN-1-" + digest + "-x"))).isFalse();
+        assertThat(real.matchesToken(new Secret(digest))).isFalse();
     }
 }

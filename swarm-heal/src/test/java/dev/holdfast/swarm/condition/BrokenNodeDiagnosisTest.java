@@ -42,16 +42,16 @@ class BrokenNodeDiagnosisTest {
         return new SwarmSnapshot(state, detail, null, nodeId, "", List.of(), List.of(), null, 0);
     }
 
-    private static BrokenNodeDiagnosis.Known known(
+    private static BrokenNodeDiagnosis.NodeFacts known(
             int managers, String leading, @Nullable InetAddress lost, boolean forced) {
         List<Manager> all = Swarms.managers(managers, 0);
-        return new BrokenNodeDiagnosis.Known(
+        return new BrokenNodeDiagnosis.NodeFacts(
                 all.getFirst(),
                 all.subList(1, managers),
                 leading,
                 lost == null
                         ? null
-                        : new BrokenNodeDiagnosis.Moved(
+                        : new BrokenNodeDiagnosis.AddressChange(
                                 lost, new LocalAddresses.Source("eth0", Swarms.ip("10.0.0.99"))),
                 0,
                 forced,
@@ -60,9 +60,9 @@ class BrokenNodeDiagnosisTest {
     }
 
     static Stream<Arguments> ailments() {
-        BrokenNodeDiagnosis.Known alone = known(3, "", null, false);
-        BrokenNodeDiagnosis.Known moved = known(3, "", OLD, false);
-        BrokenNodeDiagnosis.Known forced = known(3, "", null, true);
+        BrokenNodeDiagnosis.NodeFacts alone = known(3, "", null, false);
+        BrokenNodeDiagnosis.NodeFacts moved = known(3, "", OLD, false);
+        BrokenNodeDiagnosis.NodeFacts forced = known(3, "", null, true);
         return Stream.of(
                 arguments(seen(SwarmState.BROKEN, "", EXPIRED), alone, "certificate-expired"),
                 arguments(
@@ -89,13 +89,13 @@ class BrokenNodeDiagnosisTest {
 
     @ParameterizedTest
     @MethodSource("ailments")
-    void everyAilmentHasItsName(SwarmSnapshot seen, BrokenNodeDiagnosis.Known known, String reason) {
+    void everyAilmentHasItsName(SwarmSnapshot seen, BrokenNodeDiagnosis.NodeFacts known, String reason) {
         BrokenNodeDiagnosis diagnosis = BrokenNodeDiagnosis.of(seen, known);
         assertThat(diagnosis == null ? "nothing" : diagnosis.reason().label()).isEqualTo(reason);
         assertThat(diagnosis == null || !diagnosis.steps().isEmpty()).isTrue();
     }
 
-    private static List<String> steps(SwarmSnapshot seen, BrokenNodeDiagnosis.Known known) {
+    private static List<String> steps(SwarmSnapshot seen, BrokenNodeDiagnosis.NodeFacts known) {
         BrokenNodeDiagnosis diagnosis = BrokenNodeDiagnosis.of(seen, known);
         assertThat(diagnosis).isNotNull();
         return diagnosis.steps().stream()
@@ -135,13 +135,13 @@ class BrokenNodeDiagnosisTest {
 
     @Test
     void aWorkerIsNeitherForcedNorPromoted() {
-        BrokenNodeDiagnosis.Known worker = new BrokenNodeDiagnosis.Known(
+        BrokenNodeDiagnosis.NodeFacts worker = new BrokenNodeDiagnosis.NodeFacts(
                 null, Swarms.managers(3, 0), "b", known(3, "", OLD, false).moved(), 0, false, false, "/data");
         assertThat(steps(seen(SwarmState.WORKER, "w1", "a worker"), worker))
                 .contains("docker swarm join-token worker", "docker node rm w1")
                 .anyMatch(step -> step.contains("--advertise-addr 10.0.0.99 "));
         BrokenNodeDiagnosis expired =
-                BrokenNodeDiagnosis.of(seen(SwarmState.BROKEN, "", EXPIRED), BrokenNodeDiagnosis.Known.NOTHING);
+                BrokenNodeDiagnosis.of(seen(SwarmState.BROKEN, "", EXPIRED), BrokenNodeDiagnosis.NodeFacts.NOTHING);
         assertThat(expired).isNotNull();
         assertThat(expired.steps().getFirst()).contains("this is a worker: skip the other steps", "join-token worker");
     }

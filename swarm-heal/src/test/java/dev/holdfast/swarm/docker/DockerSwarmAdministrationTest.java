@@ -97,7 +97,7 @@ class DockerSwarmAdministrationTest {
                 200,
                 "{\"Version\":{\"Index\":17},\"Spec\":{\"Name\":\"web\",\"TaskTemplate\":{\"ForceUpdate\":2},\"UpdateConfig\":{\"Delay\":5}}}");
         answer("/services/s1/update", 200, "{\"Warnings\":null}");
-        assertThat(administration.placeAnew("s1")).isEqualTo(new ApiReply.Ok<>("done"));
+        assertThat(administration.reschedule("s1")).isEqualTo(new ApiReply.Ok<>("done"));
         assertThat(requests.getLast())
                 .isEqualTo(
                         "POST /services/s1/update?version=17&registryAuthFrom=spec {\"Name\":\"web\",\"TaskTemplate\":{\"ForceUpdate\":3},\"UpdateConfig\":{\"Delay\":5}}");

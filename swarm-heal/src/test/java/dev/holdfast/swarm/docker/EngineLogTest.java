@@ -16,22 +16,22 @@ class EngineLogTest {
 
     @Test
     void theEndOfAnEngineIsToldAndNoOlderOne() {
-        assertThat(EngineLog.pick(
+        assertThat(EngineLog.findCrashLine(
                         "starting up\n" + PANIC + "\npanic: (*logrus.Entry) 0xc00083d0a0\n\ngoroutine 7 [running]:\n"))
                 .isEqualTo(PANIC);
-        assertThat(EngineLog.pick(PANIC + "\nmsg=\"API listen on /run/docker.sock\"\n"))
+        assertThat(EngineLog.findCrashLine(PANIC + "\nmsg=\"API listen on /run/docker.sock\"\n"))
                 .isEmpty();
-        assertThat(EngineLog.pick("msg=\"API listen on /run/docker.sock\"\n" + PANIC))
+        assertThat(EngineLog.findCrashLine("msg=\"API listen on /run/docker.sock\"\n" + PANIC))
                 .isEqualTo(PANIC);
-        assertThat(EngineLog.pick(PANIC + "\nmsg=\"Processing signal 'terminated'\"\n"))
+        assertThat(EngineLog.findCrashLine(PANIC + "\nmsg=\"Processing signal 'terminated'\"\n"))
                 .isEmpty();
-        assertThat(EngineLog.pick("")).isEmpty();
+        assertThat(EngineLog.findCrashLine("")).isEmpty();
     }
 
     /** As Docker 20.10.24 ends when a length in the log is wrong. */
     @Test
     void aPanicOverTheLogOfRaftIsKnownByItsCalls() {
-        assertThat(EngineLog.pick("""
+        assertThat(EngineLog.findCrashLine("""
             panic: runtime error: makeslice: len out of range
 
             goroutine 1 [running]:
@@ -45,8 +45,8 @@ class EngineLogTest {
         EngineLog log = new EngineLog(List.of("sh", "-c", "cat <<'END'\n" + PANIC + "\nEND"));
         Awaitility.await()
                 .atMost(Duration.ofSeconds(60))
-                .untilAsserted(() -> assertThat(log.lastWords()).isEqualTo(PANIC));
+                .untilAsserted(() -> assertThat(log.crashCause()).isEqualTo(PANIC));
         log.forget();
-        assertThat(new EngineLog(List.of("/no/such/program")).lastWords()).isEmpty();
+        assertThat(new EngineLog(List.of("/no/such/program")).crashCause()).isEmpty();
     }
 }

@@ -257,7 +257,7 @@ class KeepersRealEngineTest {
             awaitPoll(cluster, 1, seen -> managers(seen) == 3 && seen.nodes().size() == 4);
             String dead = cluster.poll(3).nodeId();
             ManagersConfig config = new ManagersConfig(
-                    3, MaintenanceMode.ON, ManagersConfig.LEAST_DEAD_AFTER, RejoinMode.AUTO, null, false, false);
+                    3, MaintenanceMode.ON, ManagersConfig.MIN_DEAD_AFTER, RejoinMode.AUTO, null, false, false);
             try (Agent agent = agent(cluster.engine(1), 1, config, NoPeers.NONE)) {
                 cluster.cut(3);
                 await().atMost(Duration.ofMinutes(5))
@@ -299,7 +299,7 @@ class KeepersRealEngineTest {
             }
 
             @Override
-            public String beside(Endpoint manager) {
+            public String agentAt(Endpoint manager) {
                 return "";
             }
 

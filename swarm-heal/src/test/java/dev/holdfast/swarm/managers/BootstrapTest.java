@@ -191,7 +191,7 @@ class BootstrapTest {
         }
 
         @Override
-        public String beside(Endpoint manager) {
+        public String agentAt(Endpoint manager) {
             return "";
         }
 

@@ -77,7 +77,7 @@ final class FakeAdministration implements SwarmAdministration {
     }
 
     @Override
-    public ApiReply<String> placeAnew(String serviceId) {
+    public ApiReply<String> reschedule(String serviceId) {
         return called("place " + serviceId);
     }
 

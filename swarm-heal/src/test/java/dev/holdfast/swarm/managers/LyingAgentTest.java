@@ -72,7 +72,7 @@ class LyingAgentTest {
         }
 
         @Override
-        public String beside(Endpoint manager) {
+        public String agentAt(Endpoint manager) {
             return "";
         }
 

@@ -73,7 +73,7 @@ class RejoinTest {
         }
 
         @Override
-        public String beside(Endpoint manager) {
+        public String agentAt(Endpoint manager) {
             return "";
         }
 
@@ -101,7 +101,7 @@ class RejoinTest {
         }
 
         @Override
-        public String beside(Endpoint manager) {
+        public String agentAt(Endpoint manager) {
             return manager.host().equals("10.0.0.1") ? "a" : "";
         }
 

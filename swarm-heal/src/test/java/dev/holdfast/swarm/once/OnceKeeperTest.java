@@ -316,7 +316,7 @@ class OnceKeeperTest {
         }
 
         @Override
-        public String beside(Endpoint manager) {
+        public String agentAt(Endpoint manager) {
             return manager.host();
         }
 
@@ -357,7 +357,7 @@ class OnceKeeperTest {
         public void thaw(String container) {}
 
         @Override
-        public void end(String container) {
+        public void kill(String container) {
             ended.add(container);
         }
 

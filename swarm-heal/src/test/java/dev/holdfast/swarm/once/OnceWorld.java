@@ -417,7 +417,7 @@ final class OnceWorld {
             }
 
             @Override
-            public void end(String container) {
+            public void kill(String container) {
                 tasks.stream().filter(task -> task.id.equals(container)).forEach(task -> task.ended = true);
             }
 

@@ -22,7 +22,7 @@ public final class NoPeers implements Peers {
     }
 
     @Override
-    public String beside(Endpoint manager) {
+    public String agentAt(Endpoint manager) {
         return "";
     }
 

@@ -119,7 +119,7 @@ class ProposerTest {
         }
 
         @Override
-        public String beside(Endpoint manager) {
+        public String agentAt(Endpoint manager) {
             return "";
         }
 

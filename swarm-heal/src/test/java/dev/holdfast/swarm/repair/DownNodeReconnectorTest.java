@@ -80,7 +80,7 @@ class DownNodeReconnectorTest implements DownNodeReconnector.Connections {
             clock.advance(Duration.ofSeconds(2));
         }
         assertThat(resets).hasSize(expected).allMatch("10.0.0.2 to 2371"::equals);
-        assertThat(journal.begun(Action.RECONNECT, Duration.ofDays(1))).isEqualTo(expected);
+        assertThat(journal.countCalls(Action.RECONNECT, Duration.ofDays(1))).isEqualTo(expected);
     }
 
     @Test
@@ -95,7 +95,7 @@ class DownNodeReconnectorTest implements DownNodeReconnector.Connections {
         for (int i = 0; i < 10; i++) {
             reconnector.run(new SwarmSnapshot(
                     SwarmState.HAS_LEADER, "", null, "n1", "", List.of(), nodes, null, clock.nanos()));
-            clock.advance(DownNodeReconnector.PERSISTS);
+            clock.advance(DownNodeReconnector.CONFIRM_TIME);
         }
         assertThat(resets).isEmpty();
     }

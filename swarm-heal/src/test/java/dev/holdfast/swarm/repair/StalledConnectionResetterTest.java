@@ -65,7 +65,7 @@ class StalledConnectionResetterTest implements StalledConnectionResetter.Connect
             clock.advance(StalledConnectionResetter.EVERY);
         }
         assertThat(resets).isEqualTo(expected);
-        assertThat(journal.begun(Action.RECONNECT, Duration.ofDays(1))).isEqualTo(expected);
+        assertThat(journal.countCalls(Action.RECONNECT, Duration.ofDays(1))).isEqualTo(expected);
     }
 
     @ParameterizedTest

@@ -453,7 +453,7 @@ class ServiceWatcherTest {
             }
 
             @Override
-            public String beside(Endpoint manager) {
+            public String agentAt(Endpoint manager) {
                 return manager.host().replace("10.0.0.", "n");
             }
 
@@ -497,7 +497,7 @@ class ServiceWatcherTest {
         List<CheckResult> checks = List.of(
                 CheckResult.of(CheckResult.Kind.NAME, "web", true, ""),
                 CheckResult.of(CheckResult.Kind.NAME, "web", false, ""));
-        tracker.enter(Set.of(CheckResult.Kind.NAME), checks, services, 0);
+        tracker.update(Set.of(CheckResult.Kind.NAME), checks, services, 0);
         assertThat(tracker.faults()).extracting(ServiceHealth.Fault::worked).containsExactly(false);
     }
 

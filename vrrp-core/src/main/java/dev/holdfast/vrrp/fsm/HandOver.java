@@ -25,8 +25,8 @@ final class HandOver {
     }
 
     private Phase phase = Phase.NONE;
-    private VrrpState otherwise = VrrpState.MASTER;
-    private int resignations;
+    private VrrpState fallbackState = VrrpState.MASTER;
+    private int resignationsLeft;
     private boolean announced;
     private long releaseAtNanos = NONE;
 
@@ -34,16 +34,16 @@ final class HandOver {
      * Starts a hand-over, or makes a running one stricter. The state to enter if nobody takes over is, from weakest to
      * strictest: MASTER, BACKUP, INIT.
      */
-    void begin(VrrpState whenNobodyFollows) {
+    void begin(VrrpState requestedFallback) {
         if (phase != Phase.RESIGNED) {
             phase = Phase.RESIGNED;
-            otherwise = VrrpState.MASTER;
-            resignations = RESIGNATIONS;
+            fallbackState = VrrpState.MASTER;
+            resignationsLeft = RESIGNATIONS;
             announced = false;
             releaseAtNanos = NONE;
         }
-        if (whenNobodyFollows.code() < otherwise.code()) {
-            otherwise = whenNobodyFollows;
+        if (requestedFallback.code() < fallbackState.code()) {
+            fallbackState = requestedFallback;
         }
     }
 
@@ -58,18 +58,18 @@ final class HandOver {
     }
 
     /** Whether the router is stopping. */
-    boolean isForGood() {
-        return otherwise == VrrpState.INIT;
+    boolean isStopping() {
+        return fallbackState == VrrpState.INIT;
     }
 
     /** The state to enter if nobody takes over. */
-    VrrpState otherwise() {
-        return otherwise;
+    VrrpState fallbackState() {
+        return fallbackState;
     }
 
     /** Uses up one resignation; false if none is left. */
     boolean takeResignation() {
-        return resignations-- > 0;
+        return resignationsLeft-- > 0;
     }
 
     /** How long to wait for a successor after a resignation, whatever its priority is. */
@@ -78,9 +78,9 @@ final class HandOver {
     }
 
     /** A successor was heard. It may have announced itself before. */
-    void followed(long now) {
+    void successorHeard(long now) {
         phase = Phase.FOLLOWED;
-        releaseAtNanos = now + (announced ? VirtualRouter.LINGER_NANOS : VirtualRouter.ANNOUNCEMENT_NANOS);
+        releaseAtNanos = now + (announced ? VirtualRouter.LINGER_NANOS : VirtualRouter.ANNOUNCEMENT_TIMEOUT_NANOS);
     }
 
     /** The successor announced its addresses. */

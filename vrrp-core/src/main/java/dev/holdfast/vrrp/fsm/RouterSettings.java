@@ -5,7 +5,7 @@ import dev.holdfast.vrrp.net.IpFamily;
 import dev.holdfast.vrrp.wire.VrrpVersion;
 
 /**
- * What a virtual router needs to know (RFC 9568 section 6.1).
+ * The parameters of a virtual router (RFC 9568 section 6.1).
  *
  * @param version the protocol's version; IPv6 implies 3
  * @param source the address that its advertisements come from, which breaks a tie between equal priorities
@@ -13,20 +13,19 @@ import dev.holdfast.vrrp.wire.VrrpVersion;
  * @param advertIntervalNanos version 2: whole seconds, 1..255; version 3: 10 ms..40.95 s in steps of 10 ms
  * @param preempt whether a higher priority takes the role from a running MASTER; see {@link #preempts(int)}
  * @param preemptDelayNanos how long to leave the role with a running MASTER before that, 0..1000 s
- * @param initialState BACKUP or MASTER. Every router but an owner starts by listening for Master_Down_Interval, also
- *     with MASTER: so does keepalived, and a host that comes back must not take the role before it has heard who has
- *     it. MASTER only says that this is the preferred holder: {@code preempt = false} and the delay don't apply to it,
- *     as in keepalived
- * @param lowerPriorityNoAdvert keepalived's {@code lower_prio_no_advert}: as MASTER don't answer an advert that loses
- *     against this router with one of its own; the rival hears the next one that is due. The addresses are announced
- *     again anyway. False is what RFC 9568 section 6.4.3 asks for
+ * @param initialState BACKUP or MASTER. As in keepalived, MASTER only marks the preferred holder: {@code preempt =
+ *     false} and the delay don't apply to it. Every router except an owner first listens for Master_Down_Interval, so
+ *     that a returning host hears the current MASTER before it takes over
+ * @param lowerPriorityNoAdvert keepalived's {@code lower_prio_no_advert}: a MASTER does not answer an advert that loses
+ *     against it; the rival hears the next periodic one. It still announces its addresses. False is what RFC 9568
+ *     section 6.4.3 asks for
  * @param higherPrioritySendAdvert keepalived's {@code higher_prio_send_advert}: as MASTER answer an advert that wins
  *     with a last one before becoming BACKUP. It makes the other MASTER announce its addresses again, so that the
  *     neighbours don't keep what this router announced last. False is the RFC, and keepalived's default
- * @param phaseNanos when a MASTER advertises: at this time of the callers' clock and whole intervals before and after
- *     it. Any number. Routers of one host that have the same phase share a wake-up of the host
+ * @param phaseNanos any time on the callers' clock; a MASTER advertises at this time plus or minus whole intervals.
+ *     Routers with the same phase share one wake-up of the host
  * @param downTimerAdverts keepalived's {@code down_timer_adverts}, 1..100: after how many missed adverts, and the skew,
- *     a BACKUP takes over. 3 is the RFC's; more is for links that lose many
+ *     a BACKUP takes over. The RFC uses 3; lossy links need more
  */
 public record RouterSettings(
         VrrpVersion version,
@@ -41,7 +40,7 @@ public record RouterSettings(
         long phaseNanos,
         int downTimerAdverts) {
     /** {@link #downTimerAdverts} of RFC 9568. */
-    public static final int USUAL_DOWN_TIMER_ADVERTS = 3;
+    public static final int DEFAULT_DOWN_TIMER_ADVERTS = 3;
 
     /** The largest {@link #downTimerAdverts}. */
     public static final int MAX_DOWN_TIMER_ADVERTS = 100;
@@ -58,7 +57,7 @@ public record RouterSettings(
         if (version == VrrpVersion.V2 && source.family() == IpFamily.IPV6) {
             throw new IllegalArgumentException("IPv6 needs version 3");
         }
-        if (!version.canSayInterval(advertIntervalNanos)) {
+        if (!version.supportsInterval(advertIntervalNanos)) {
             throw new IllegalArgumentException(
                     "version " + version.number() + " cannot advertise every " + advertIntervalNanos
                             + " ns: whole multiples of " + version.intervalUnitNanos() + " ns up to "

@@ -16,7 +16,7 @@ import org.jspecify.annotations.Nullable;
  * state. It has no clock, no thread and no I/O. Methods take the time in nanoseconds of a monotonic clock with any
  * origin, and pass actions to the consumer before they return.
  *
- * <p>Not thread-safe. The consumer must not call back into the router; it reports its findings after the call. The
+ * <p>Not thread-safe. The consumer must not call back into the router; it reports its results after the call. The
  * steady state ({@link #advertReceived} as BACKUP, {@link #timerExpired} as MASTER) does not allocate.
  *
  * <p>The order of actions is: the resignation, while the addresses are still here; then {@link StateChanged}; then the
@@ -31,17 +31,17 @@ import org.jspecify.annotations.Nullable;
  * <p>A planned hand-over ({@link #handOver}, {@link #leave}) extends the RFC, in which nobody holds the addresses for
  * Skew_Time after a resignation. Here the router stays MASTER until it hears its successor. It then keeps the addresses
  * until {@value #LINGER_NANOS} ns after the successor has announced them ({@link #successorAnnounced}), at most {@value
- * #ANNOUNCEMENT_NANOS} ns. During this time it neither advertises nor announces.
+ * #ANNOUNCEMENT_TIMEOUT_NANOS} ns. During this time it neither advertises nor announces.
  */
 public final class VirtualRouter {
     /**
-     * From the successor's announcement to the release. Neighbours that missed the announcement, or were just asking, are
-     * still answered meanwhile; a successor that repeats it has done so by then.
+     * The time from the successor's announcement to the release. Meanwhile this host still serves neighbours that
+     * missed the announcement or had just asked, and the successor can repeat it.
      */
     public static final long LINGER_NANOS = 150_000_000;
 
-    /** From the successor's advert to the release, if its announcement is never heard. */
-    public static final long ANNOUNCEMENT_NANOS = 500_000_000;
+    /** The time from the successor's advert to the release, if no announcement arrives. */
+    public static final long ANNOUNCEMENT_TIMEOUT_NANOS = 500_000_000;
 
     /** No deadline, no preemption planned. */
     private static final long NONE = Long.MAX_VALUE;
@@ -65,12 +65,12 @@ public final class VirtualRouter {
     private boolean obeysAnyMaster;
 
     /** None of its adverts leaves this host. */
-    private boolean unheard;
+    private boolean cannotSend;
 
     /** BACKUP in a group: its timer has expired, but it waits for the other members. */
     private boolean ready;
 
-    /** BACKUP: the interval that Skew_Time and Master_Down_Interval are made of, Active_Adver_Interval in the RFC. */
+    /** BACKUP: the base of Skew_Time and Master_Down_Interval; Active_Adver_Interval in the RFC. */
     private long activeIntervalNanos;
 
     /** BACKUP: when the preemption delay ends; NONE until the first advert of a lower priority arrives. */
@@ -80,7 +80,7 @@ public final class VirtualRouter {
     private TransitionReason takeoverReason = TransitionReason.MASTER_DOWN;
 
     /** BACKUP: the wait was restarted after a stall of this host, and nobody has been heard since. */
-    private boolean listeningAfresh;
+    private boolean waitRestarted;
 
     /** MASTER: when it last advertised. The timers of the other routers run from this time. */
     private long advertisedAtNanos;
@@ -92,7 +92,7 @@ public final class VirtualRouter {
     private long answerAgainAtNanos;
 
     /** Set for group members other than the one that breaks ties. */
-    private boolean waitsWithTies;
+    private boolean defersTieBreak;
 
     /** MASTER: when a rival of the same priority and a higher address was heard first; NONE if none was. */
     private long tiedSinceNanos = NONE;
@@ -141,17 +141,17 @@ public final class VirtualRouter {
 
     /** Master_Down_Interval: how long the others may be silent before this router takes over. */
     public long masterDownNanos() {
-        return silenceNanos(settings.downTimerAdverts());
+        return downIntervalNanos(settings.downTimerAdverts());
     }
 
-    private long silenceNanos(int adverts) {
+    private long downIntervalNanos(int adverts) {
         long interval = activeIntervalNanos();
         return adverts * interval + TimerMath.skewNanos(settings.version(), effectivePriority(), interval);
     }
 
     /**
-     * Leaves INIT: an owner becomes MASTER at once, everybody else BACKUP, and listens for Master_Down_Interval. With a
-     * fault raised before, FAULT. In any other state nothing happens.
+     * Leaves INIT: an owner becomes MASTER at once; any other router becomes BACKUP and listens for
+     * Master_Down_Interval. A router with a fault enters FAULT. In any other state nothing happens.
      */
     public void start(long now) {
         if (state != VrrpState.INIT) {
@@ -160,17 +160,19 @@ public final class VirtualRouter {
         if (isFaulty()) {
             transition(now, VrrpState.FAULT, faultReason());
         } else {
-            takePart(now, TransitionReason.STARTED);
+            joinElection(now, TransitionReason.STARTED);
         }
     }
 
     /**
-     * Handles an advertisement that has passed all checks. As BACKUP: 0 shortens the wait to Skew_Time; one that is to
-     * be obeyed restarts Master_Down_Interval (version 3 adopts its interval); one of a lower priority is ignored when
-     * it is to be preempted, so that the timer runs out. As MASTER: a higher priority, or the same from a higher
-     * address, ends the role; everything else is answered at once with an advert of our own (a rival twice per interval
-     * at most), and after a rival also with an announcement, since its gratuitous ARP has pointed the neighbours at it.
-     * Our own address (a reflected packet) is ignored.
+     * Handles an advertisement that has passed all checks. It ignores one from its own address (a reflected packet).
+     *
+     * <p>As BACKUP: priority 0 shortens the wait to Skew_Time. An advert that it obeys restarts Master_Down_Interval
+     * (version 3 adopts its interval). It ignores a MASTER that it preempts, so the timer runs out.
+     *
+     * <p>As MASTER: it steps down for a higher priority, or the same from a higher address. It answers other adverts at
+     * once, a rival at most twice per interval. After a rival it also announces, because the rival's gratuitous ARP has
+     * redirected the neighbours.
      *
      * @param now the time
      * @param priority 0..255
@@ -188,12 +190,12 @@ public final class VirtualRouter {
         }
         giveUpIfStalled(now);
         switch (state) {
-            case BACKUP -> heardAsBackup(now, priority, intervalNanos);
+            case BACKUP -> onAdvertAsBackup(now, priority, intervalNanos);
             case MASTER -> {
                 if (handOver.hasResigned()) {
-                    heardAsResigned(now, priority, intervalNanos);
+                    onAdvertAfterResigning(now, priority, intervalNanos);
                 } else {
-                    heardAsMaster(now, priority, bySource, intervalNanos);
+                    onAdvertAsMaster(now, priority, bySource, intervalNanos);
                 }
             }
             case INIT, FAULT -> {}
@@ -222,7 +224,7 @@ public final class VirtualRouter {
             case BACKUP -> backupTimerExpired(now, now - deadlineNanos);
             case MASTER -> {
                 if (handOver.hasResigned()) {
-                    nobodyFollowed(now);
+                    onNoSuccessor(now);
                 } else {
                     masterTimerExpired(now);
                 }
@@ -234,9 +236,8 @@ public final class VirtualRouter {
     /**
      * Trackers or an operator changed the priority. A MASTER advertises it at once: backups that now outrank it stop
      * obeying with the first advert they hear, and their preemption delay starts sooner. It does not resign: without a
-     * better backup that would only interrupt the service. A BACKUP's timer moves by the difference in skew; one that
-     * now outranks the MASTER takes over when it runs out, at the latest one Master_Down_Interval after the last advert
-     * it obeyed.
+     * better backup that would only interrupt the service. A BACKUP's timer moves by the difference in skew. If it now
+     * outranks the MASTER, it takes over at the latest one Master_Down_Interval after the last advert it obeyed.
      *
      * @param priority 1..255; 255 makes it the owner, which is MASTER at once
      */
@@ -249,7 +250,7 @@ public final class VirtualRouter {
         long oldSkew = skewNanos();
         advert = new SendAdvert(priority);
         switch (state) {
-            case MASTER -> sayWhatChanged(now);
+            case MASTER -> advertiseChange(now);
             case BACKUP -> {
                 moveDeadline(skewNanos() - oldSkew);
                 becomeMasterIfOwner(now);
@@ -311,10 +312,10 @@ public final class VirtualRouter {
     }
 
     /**
-     * An operator gives the role to somebody else: a MASTER resigns, and becomes BACKUP when it hears a successor. From then
-     * on it obeys any MASTER, whatever the priorities and {@code preempt} say, until that one resigns or falls silent for
-     * Master_Down_Interval, or until {@link #standForElection}. If nobody follows, it goes on as MASTER. In other states
-     * nothing happens.
+     * Gives the role to another router, at an operator's request: a MASTER resigns, and becomes BACKUP when it hears a
+     * successor. From then on it obeys any MASTER, whatever the priorities and {@code preempt} say, until that one
+     * resigns or is silent for Master_Down_Interval, or until {@link #standForElection}. Without a successor it stays
+     * MASTER. In other states nothing happens.
      */
     public void handOver(long now) {
         boolean wasMaster = state == VrrpState.MASTER;
@@ -339,8 +340,8 @@ public final class VirtualRouter {
      * Sets whether adverts leave this host. A MASTER that can't send gives way to any other MASTER, regardless of
      * priority, and obeys that one until it is gone or until {@link #standForElection}.
      */
-    public void heardByOthers(boolean heard) {
-        unheard = !heard;
+    public void setCanSend(boolean canSend) {
+        cannotSend = !canSend;
     }
 
     /** Turns preemption off, as after a hand-over, because this host does not know yet whether it is healthy. */
@@ -348,7 +349,7 @@ public final class VirtualRouter {
         obeysAnyMaster |= state != VrrpState.MASTER;
     }
 
-    /** Priorities count again, after a hand-over: an operator has reloaded the configuration. Or after {@link #obeyAnyMaster}. */
+    /** Lets priorities count again after a hand-over or {@link #obeyAnyMaster}, for example on a reload. */
     public void standForElection(long now) {
         giveUpIfStalled(now);
         obeysAnyMaster = false;
@@ -364,7 +365,7 @@ public final class VirtualRouter {
         return state == VrrpState.MASTER || handOver.lingers();
     }
 
-    /** Whether it has handed over, and leaves the role with whoever has it now. */
+    /** Whether preemption is suspended, for example after a hand-over. */
     public boolean obeysAnyMaster() {
         return obeysAnyMaster;
     }
@@ -382,23 +383,23 @@ public final class VirtualRouter {
         }
         long oldSkew = skewNanos();
         this.settings = settings;
-        boolean otherPriority = settings.priority() != old.priority();
-        if (otherPriority) {
+        boolean priorityDiffers = settings.priority() != old.priority();
+        if (priorityDiffers) {
             advert = new SendAdvert(settings.priority());
         }
         switch (state) {
-            case MASTER -> sayWhatChanged(now);
+            case MASTER -> advertiseChange(now);
             case BACKUP -> {
                 preemptAtNanos = NONE;
                 if (settings.version() != old.version()
                         || settings.advertIntervalNanos() != old.advertIntervalNanos()) {
                     // The MASTER may still use the longer interval. Its next advert will show that.
-                    adopt(Math.max(activeIntervalNanos, settings.advertIntervalNanos()));
+                    adoptInterval(Math.max(activeIntervalNanos, settings.advertIntervalNanos()));
                     awaitMaster(now);
                 } else {
                     moveDeadline(skewNanos() - oldSkew);
                 }
-                if (otherPriority) {
+                if (priorityDiffers) {
                     becomeMasterIfOwner(now);
                 }
             }
@@ -410,19 +411,19 @@ public final class VirtualRouter {
      * From now on the members of a group decide together who takes over. Where this router would become MASTER by
      * itself, it stays BACKUP and {@link #isReady}, until {@link #becomeMaster}. A MASTER stays one.
      *
-     * @param settlesTies whether this member gives way to a higher address at once. The others wait for the rival's
+     * @param breaksTies whether this member gives way to a higher address at once. The others wait for the rival's
      *     next advert. Otherwise two hosts that each have the higher address on one link would both give up the role,
      *     again and again
      */
-    public void joinGroup(boolean settlesTies) {
+    public void joinGroup(boolean breaksTies) {
         inGroup = true;
-        waitsWithTies = !settlesTies;
+        defersTieBreak = !breaksTies;
     }
 
     /** Leaves the group. A take-over that the group held back happens after another Master_Down_Interval. */
     public void leaveGroup(long now) {
         inGroup = false;
-        waitsWithTies = false;
+        defersTieBreak = false;
         if (ready) {
             ready = false;
             awaitMaster(now);
@@ -430,7 +431,7 @@ public final class VirtualRouter {
         groupFaultChanged(now, false);
     }
 
-    /** Whether it is a BACKUP that would be MASTER now, if it were not for its group; ends with an advert that it obeys. */
+    /** Whether it is a BACKUP that only waits for its group to take over. An advert that it obeys resets this. */
     public boolean isReady() {
         return ready;
     }
@@ -461,7 +462,7 @@ public final class VirtualRouter {
         }
     }
 
-    /** Another member of the group can't serve, or all can again; FAULT lasts until both this and its own faults are gone. */
+    /** Sets whether any member of the group has a fault. FAULT lasts until neither the group nor this router has one. */
     public void groupFaultChanged(long now, boolean faulty) {
         if (faulty == groupFault) {
             return;
@@ -484,7 +485,7 @@ public final class VirtualRouter {
     }
 
     private void enterFault(long now) {
-        if (handOver.hasResigned() && handOver.isForGood()) {
+        if (handOver.hasResigned() && handOver.isStopping()) {
             transition(now, VrrpState.INIT, TransitionReason.STOPPED);
         } else if (state == VrrpState.BACKUP || state == VrrpState.MASTER) {
             transition(now, VrrpState.FAULT, faultReason());
@@ -493,11 +494,11 @@ public final class VirtualRouter {
 
     private void leaveFault(long now) {
         if (state == VrrpState.FAULT && !isFaulty()) {
-            takePart(now, TransitionReason.FAULT_CLEARED);
+            joinElection(now, TransitionReason.FAULT_CLEARED);
         }
     }
 
-    private void takePart(long now, TransitionReason reason) {
+    private void joinElection(long now, TransitionReason reason) {
         boolean owner = effectivePriority() == RouterSettings.OWNER_PRIORITY && !obeysAnyMaster;
         if (!owner || inGroup) {
             transition(now, VrrpState.BACKUP, reason);
@@ -513,7 +514,7 @@ public final class VirtualRouter {
         }
     }
 
-    /** Becomes MASTER, or says that it is ready to. */
+    /** Becomes MASTER. A group member only becomes ready. */
     private void takeOver(long now, TransitionReason reason) {
         if (inGroup) {
             ready = true;
@@ -525,8 +526,8 @@ public final class VirtualRouter {
     }
 
     /**
-     * Others may have taken over once the MASTER has been silent for Master_Down_Interval. In a hand-over it is silent on
-     * purpose; then what counts is how late it is for its next step.
+     * Others may have taken over once the MASTER has been silent for Master_Down_Interval. In a hand-over it is silent
+     * on purpose, so the stall is measured from its deadline instead.
      */
     private void giveUpIfStalled(long now) {
         if (handOver.lingers() && now - handOver.releaseAtNanos() >= 0) {
@@ -536,11 +537,11 @@ public final class VirtualRouter {
             return;
         }
         if (!handOver.hasResigned()) {
-            if (now - advertisedAtNanos > patienceOfOthersNanos()) {
+            if (now - advertisedAtNanos > shortestMasterDownNanos()) {
                 transition(now, VrrpState.BACKUP, TransitionReason.STALLED);
             }
-        } else if (now - deadlineNanos > patienceOfOthersNanos()) {
-            if (handOver.isForGood()) {
+        } else if (now - deadlineNanos > shortestMasterDownNanos()) {
+            if (handOver.isStopping()) {
                 transition(now, VrrpState.INIT, TransitionReason.STOPPED);
             } else {
                 obeysAnyMaster = true;
@@ -550,13 +551,13 @@ public final class VirtualRouter {
     }
 
     /** The shortest time after which another router takes over. Others may wait for fewer adverts than this one. */
-    private long patienceOfOthersNanos() {
-        return silenceNanos(Math.min(settings.downTimerAdverts(), RouterSettings.USUAL_DOWN_TIMER_ADVERTS));
+    private long shortestMasterDownNanos() {
+        return downIntervalNanos(Math.min(settings.downTimerAdverts(), RouterSettings.DEFAULT_DOWN_TIMER_ADVERTS));
     }
 
-    private void beginHandOver(long now, VrrpState whenNobodyFollows) {
+    private void beginHandOver(long now, VrrpState fallbackState) {
         boolean begins = !handOver.hasResigned();
-        handOver.begin(whenNobodyFollows);
+        handOver.begin(fallbackState);
         if (begins && handOver.takeResignation()) {
             resign(now);
         }
@@ -568,13 +569,13 @@ public final class VirtualRouter {
     }
 
     /** Whoever advertises after our resignation is the MASTER now, whatever its priority is. */
-    private void heardAsResigned(long now, int priority, long intervalNanos) {
+    private void onAdvertAfterResigning(long now, int priority, long intervalNanos) {
         if (priority == 0) {
             return;
         }
-        handOver.followed(now);
-        adopt(intervalNanos);
-        if (handOver.isForGood()) {
+        handOver.successorHeard(now);
+        adoptInterval(intervalNanos);
+        if (handOver.isStopping()) {
             transition(now, VrrpState.INIT, TransitionReason.STOPPED);
         } else {
             obeysAnyMaster = true;
@@ -582,12 +583,12 @@ public final class VirtualRouter {
         }
     }
 
-    private void nobodyFollowed(long now) {
+    private void onNoSuccessor(long now) {
         if (handOver.takeResignation()) {
             resign(now);
             return;
         }
-        switch (handOver.otherwise()) {
+        switch (handOver.fallbackState()) {
             case INIT -> transition(now, VrrpState.INIT, TransitionReason.STOPPED);
             case BACKUP -> transition(now, VrrpState.BACKUP, TransitionReason.SYNC_GROUP);
             case MASTER, FAULT -> {
@@ -604,8 +605,8 @@ public final class VirtualRouter {
         actions.accept(RELEASE);
     }
 
-    private void heardAsBackup(long now, int priority, long intervalNanos) {
-        listeningAfresh = false;
+    private void onAdvertAsBackup(long now, int priority, long intervalNanos) {
+        waitRestarted = false;
         if (priority == 0) {
             obeysAnyMaster = false;
             if (!ready) {
@@ -613,7 +614,7 @@ public final class VirtualRouter {
             }
             takeoverReason = TransitionReason.MASTER_RESIGNED;
         } else if (obeys(now, priority)) {
-            adopt(intervalNanos);
+            adoptInterval(intervalNanos);
             awaitMaster(now);
         } else {
             takeoverReason = TransitionReason.PREEMPTED_LOWER_PRIORITY;
@@ -632,38 +633,37 @@ public final class VirtualRouter {
         return now - preemptAtNanos < 0;
     }
 
-    private void heardAsMaster(long now, int priority, int bySource, long intervalNanos) {
+    private void onAdvertAsMaster(long now, int priority, int bySource, long intervalNanos) {
         if (priority == 0) {
             sendAdvert(now);
-        } else if (unheard) {
-            giveWay(now, intervalNanos, TransitionReason.NOT_HEARD);
+        } else if (cannotSend) {
+            stepDown(now, intervalNanos, TransitionReason.NOT_HEARD);
             obeysAnyMaster = true;
         } else if (priority > effectivePriority()) {
-            giveWay(now, intervalNanos, TransitionReason.HIGHER_PRIORITY);
+            stepDown(now, intervalNanos, TransitionReason.HIGHER_PRIORITY);
         } else if (priority == effectivePriority() && bySource > 0 && losesTie(now, intervalNanos)) {
-            giveWay(now, intervalNanos, TransitionReason.HIGHER_ADDRESS);
+            stepDown(now, intervalNanos, TransitionReason.HIGHER_ADDRESS);
         } else {
             if (now - answerAgainAtNanos >= 0 && !settings.lowerPriorityNoAdvert()) {
                 sendAdvert(now);
-                // Half an interval: each advert that the rival sends by its timer is answered, its answers to ours are
-                // not.
+                // Half an interval: answer each periodic advert of the rival, but not its answers to ours.
                 answerAgainAtNanos = now + Math.min(intervalNanos, settings.advertIntervalNanos()) / 2;
             }
             actions.accept(ANNOUNCE);
         }
     }
 
-    /** Whether to give way to the same priority and a higher address now, or to see first if the rival leaves with its group. */
+    /** Whether to lose a tie now. A member that defers the tie-break first waits to see if the rival's group resigns. */
     private boolean losesTie(long now, long intervalNanos) {
         if (tiedSinceNanos == NONE || now - tiedSinceNanos > 3 * intervalNanos) {
             tiedSinceNanos = now;
         }
-        return !waitsWithTies || now - tiedSinceNanos > intervalNanos / 2;
+        return !defersTieBreak || now - tiedSinceNanos > intervalNanos / 2;
     }
 
     private void backupTimerExpired(long now, long lateNanos) {
-        if (lateNanos > activeIntervalNanos && !listeningAfresh) {
-            listeningAfresh = true;
+        if (lateNanos > activeIntervalNanos && !waitRestarted) {
+            waitRestarted = true;
             awaitMaster(now);
         } else {
             takeOver(now, takeoverReason);
@@ -675,12 +675,12 @@ public final class VirtualRouter {
      * split, the better MASTER may never have heard this router. The last advert makes it announce its addresses again,
      * which corrects the neighbours' caches.
      */
-    private void giveWay(long now, long intervalNanos, TransitionReason reason) {
+    private void stepDown(long now, long intervalNanos, TransitionReason reason) {
         // If no advert got out so far, this could be the first that arrives, and the other MASTER would give way.
         if (settings.higherPrioritySendAdvert() && reason != TransitionReason.NOT_HEARD) {
             sendAdvert(now);
         }
-        adopt(intervalNanos);
+        adoptInterval(intervalNanos);
         transition(now, VrrpState.BACKUP, reason);
     }
 
@@ -694,7 +694,7 @@ public final class VirtualRouter {
     }
 
     /** Advertises changed values, unless the MASTER has resigned. */
-    private void sayWhatChanged(long now) {
+    private void advertiseChange(long now) {
         if (!handOver.hasResigned()) {
             sendAdvert(now);
         }
@@ -720,8 +720,8 @@ public final class VirtualRouter {
         takeoverReason = TransitionReason.MASTER_DOWN;
     }
 
-    /** Version 3 waits by the MASTER's interval (RFC 9568 section 6.4.2), version 2 by its own. */
-    private void adopt(long intervalNanos) {
+    /** Version 3 uses the MASTER's interval (RFC 9568 section 6.4.2); version 2 uses its own. */
+    private void adoptInterval(long intervalNanos) {
         activeIntervalNanos = settings.version() == VrrpVersion.V3 ? intervalNanos : settings.advertIntervalNanos();
     }
 
@@ -744,13 +744,13 @@ public final class VirtualRouter {
         if (to == VrrpState.MASTER || to == VrrpState.INIT) {
             obeysAnyMaster = false;
         }
-        boolean heardNobody = reason == TransitionReason.STALLED || reason == TransitionReason.SYNC_GROUP;
-        if (from != VrrpState.BACKUP && (from != VrrpState.MASTER || heardNobody)) {
-            // Nothing heard before counts any more.
+        boolean noSuccessorHeard = reason == TransitionReason.STALLED || reason == TransitionReason.SYNC_GROUP;
+        if (from != VrrpState.BACKUP && (from != VrrpState.MASTER || noSuccessorHeard)) {
+            // Forget the interval of the previous MASTER.
             activeIntervalNanos = settings.advertIntervalNanos();
         }
         preemptAtNanos = NONE;
-        listeningAfresh = false;
+        waitRestarted = false;
         ready = false;
         tiedSinceNanos = NONE;
         answerAgainAtNanos = now;

@@ -10,8 +10,8 @@ public sealed interface VrrpAction {
     record SendAdvert(int priority) implements VrrpAction {}
 
     /**
-     * The addresses belong on this host, from now until {@link ReleaseAddresses}. They may be here already, when a hand-over
-     * ends in which this router keeps the role or takes it back.
+     * The addresses belong on this host, from now until {@link ReleaseAddresses}. They may be here already if this
+     * router keeps the role, or takes it back, during a hand-over.
      */
     record AcquireAddresses() implements VrrpAction {}
 
@@ -19,8 +19,8 @@ public sealed interface VrrpAction {
     record ReleaseAddresses() implements VrrpAction {}
 
     /**
-     * Tell the neighbours who holds the addresses now (gratuitous ARP, unsolicited neighbour advertisement). Comes after
-     * each advert of a rival too, so a rival that can't hear us asks for it once in each of its intervals.
+     * Tell the neighbours who holds the addresses now (gratuitous ARP, unsolicited neighbour advertisement). Also
+     * follows each advert of a rival, so a rival that can't hear us triggers it once per interval.
      */
     record Announce() implements VrrpAction {}
 

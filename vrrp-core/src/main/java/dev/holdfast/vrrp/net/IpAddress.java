@@ -59,7 +59,7 @@ public record IpAddress(IpFamily family, long high, long low) implements Compara
         return 31 * Long.hashCode(high) + Long.hashCode(low);
     }
 
-    /** Orders by family, then as unsigned numbers: the order that settles equal priorities (RFC 9568 section 6.4.3). */
+    /** Orders by family, then as unsigned numbers: this breaks a tie between equal priorities (RFC 9568 section 6.4.3). */
     @Override
     public int compareTo(IpAddress other) {
         int byFamily = family.compareTo(other.family);
@@ -93,7 +93,7 @@ public record IpAddress(IpFamily family, long high, long low) implements Compara
         };
     }
 
-    /** Whether the address names a group: 224.0.0.0/4 or ff00::/8. */
+    /** Whether the address is multicast: 224.0.0.0/4 or ff00::/8. */
     public boolean isMulticast() {
         return isMulticast(family, high, low);
     }
@@ -106,7 +106,7 @@ public record IpAddress(IpFamily family, long high, long low) implements Compara
         };
     }
 
-    /** This address for the JDK's own calls. */
+    /** Converts to the JDK's type, without a name lookup. */
     public InetAddress toInetAddress() {
         try {
             return InetAddress.getByAddress(toBytes());
@@ -115,7 +115,7 @@ public record IpAddress(IpFamily family, long high, long low) implements Compara
         }
     }
 
-    /** As everybody writes it: no leading zeros, the longest run of zero groups as "::" (RFC 5952 section 4). */
+    /** The canonical form: no leading zeros, the longest run of zero groups as "::" (RFC 5952 section 4). */
     private String ipv6Text() {
         int runFrom = 0;
         int runLength = 1;

@@ -1,7 +1,7 @@
 package dev.holdfast.vrrp.net;
 
 /**
- * A network: an address with a prefix length and no bit set behind it.
+ * A network: an address and a prefix length. All host bits are 0.
  *
  * @param address its first address
  * @param length 0..32, or 0..128 for IPv6
@@ -12,28 +12,28 @@ public record IpPrefix(IpAddress address, int length) {
         if (length < 0 || length > max) {
             throw new IllegalArgumentException("prefix length " + length + " is not in 0.." + max);
         }
-        int beyondLow = Math.min(max - length, Long.SIZE);
-        int beyondHigh = Math.max(0, max - length - Long.SIZE);
-        if (lowest(address.low(), beyondLow) != 0 || lowest(address.high(), beyondHigh) != 0) {
+        int hostBitsInLow = Math.min(max - length, Long.SIZE);
+        int hostBitsInHigh = Math.max(0, max - length - Long.SIZE);
+        if (lowBits(address.low(), hostBitsInLow) != 0 || lowBits(address.high(), hostBitsInHigh) != 0) {
             throw new IllegalArgumentException(address + "/" + length + " has bits set after its prefix");
         }
     }
 
-    private static long lowest(long of, int bits) {
-        return bits == 0 ? 0 : of & -1L >>> (Long.SIZE - bits);
+    private static long lowBits(long value, int bits) {
+        return bits == 0 ? 0 : value & -1L >>> (Long.SIZE - bits);
     }
 
-    /** {@return the network of that prefix length that has the address} */
-    public static IpPrefix around(IpAddress address, int length) {
+    /** {@return the network of that prefix length that contains the address} */
+    public static IpPrefix containing(IpAddress address, int length) {
         int hostBits = address.family().addressBytes() * 8 - length;
-        long high = address.high() ^ lowest(address.high(), Math.max(0, hostBits - Long.SIZE));
-        long low = address.low() ^ lowest(address.low(), Math.min(hostBits, Long.SIZE));
+        long high = address.high() ^ lowBits(address.high(), Math.max(0, hostBits - Long.SIZE));
+        long low = address.low() ^ lowBits(address.low(), Math.min(hostBits, Long.SIZE));
         return new IpPrefix(new IpAddress(address.family(), high, low), length);
     }
 
     /** {@return whether the address is in this network} */
     public boolean contains(IpAddress other) {
-        return other.family() == family() && around(other, length).equals(this);
+        return other.family() == family() && containing(other, length).equals(this);
     }
 
     /** All addresses of a family. */

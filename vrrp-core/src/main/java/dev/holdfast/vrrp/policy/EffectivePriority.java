@@ -7,13 +7,13 @@ import java.util.List;
  * The combined result of an instance's trackers.
  *
  * @param priority 1..255, what its adverts carry
- * @param faults what keeps it in FAULT, as text, such as a tracker's name; empty: it takes part
+ * @param faults what keeps it in FAULT, as text, such as a tracker's name; empty if there is no fault
  * @param settled whether all trackers have a first result; until then, a host that has just started does not preempt
  */
 public record EffectivePriority(int priority, List<String> faults, boolean settled) {
     private static final int OWNER = 255;
     private static final int LOWEST = 1;
-    private static final int HIGHEST_OF_OTHERS = 254;
+    private static final int HIGHEST_NON_OWNER = 254;
 
     /** All trackers have a result. */
     public EffectivePriority(int priority, List<String> faults) {
@@ -29,8 +29,8 @@ public record EffectivePriority(int priority, List<String> faults, boolean settl
     }
 
     /**
-     * Adds up the weights, as keepalived does: the sum is cut to 1..254, because 0 means resigning and 255 owning. The
-     * owner's 255 never changes; a tracker without a weight is a fault for it too.
+     * Adds up the weights, as keepalived does: the sum is clamped to 1..254, because 0 means resignation and 255 the
+     * owner. The owner's 255 never changes, but a failed tracker without a weight is still a fault.
      *
      * @param base the configured priority, 1..255
      * @param trackers all trackers of the instance
@@ -44,7 +44,7 @@ public record EffectivePriority(int priority, List<String> faults, boolean settl
             return new EffectivePriority(OWNER, faults);
         }
         int sum = base + trackers.stream().mapToInt(TrackerState::contribution).sum();
-        return new EffectivePriority(Math.clamp(sum, LOWEST, HIGHEST_OF_OTHERS), faults);
+        return new EffectivePriority(Math.clamp(sum, LOWEST, HIGHEST_NON_OWNER), faults);
     }
 
     /** Whether a tracker keeps the instance in FAULT. */
@@ -53,7 +53,7 @@ public record EffectivePriority(int priority, List<String> faults, boolean settl
     }
 
     /**
-     * What one tracker (a script, an interface, a file) says now about an instance.
+     * The current result of one tracker (a script, an interface, a file) for an instance.
      *
      * @param name shown as the reason of a fault
      * @param weight -254..254; 0: a failure is a fault
@@ -79,8 +79,8 @@ public record EffectivePriority(int priority, List<String> faults, boolean settl
 
         /** What it adds to the priority now, negative or positive: a positive weight counts while up, a negative while down. */
         public int contribution() {
-            int due = up == (weight > 0) ? weight : 0;
-            return reverse ? -due : due;
+            int applied = up == (weight > 0) ? weight : 0;
+            return reverse ? -applied : applied;
         }
     }
 }

@@ -13,7 +13,7 @@ import java.util.function.IntPredicate;
 public record PriorityRange(int base, List<Integer> weights) {
     /** {@return the priority while all trackers are healthy} */
     public int highest() {
-        return with(weight -> weight > 0);
+        return priorityWith(weight -> weight > 0);
     }
 
     /**
@@ -23,7 +23,7 @@ public record PriorityRange(int base, List<Integer> weights) {
      * @return why they can't; empty if they can, or if there are no weights
      */
     public Optional<String> neverFallsBelow(String host, PriorityRange other, String otherHost, boolean preempts) {
-        int lowest = with(weight -> weight < 0);
+        int lowest = priorityWith(weight -> weight < 0);
         if (weights.stream().allMatch(weight -> weight == 0) || (preempts && lowest < other.highest())) {
             return Optional.empty();
         }
@@ -35,14 +35,14 @@ public record PriorityRange(int base, List<Integer> weights) {
     }
 
     /** The owner's priority never changes. */
-    private int with(IntPredicate counts) {
+    private int priorityWith(IntPredicate weightFilter) {
         return base == 255
                 ? base
                 : Math.clamp(
                         base
                                 + weights.stream()
                                         .mapToInt(Integer::intValue)
-                                        .filter(counts)
+                                        .filter(weightFilter)
                                         .sum(),
                         1,
                         254);

@@ -20,7 +20,7 @@ public final class RiseFall {
     private final int fall;
     private State state = State.UNKNOWN;
     /** Results in a row that contradict the state. */
-    private int against;
+    private int oppositeResults;
 
     /**
      * @param rise successes in a row that end DOWN, at least 1
@@ -47,22 +47,22 @@ public final class RiseFall {
      * @return whether the state changed
      */
     public boolean record(boolean success) {
-        State said = success ? State.UP : State.DOWN;
-        if (said == state) {
-            against = 0;
+        State result = success ? State.UP : State.DOWN;
+        if (result == state) {
+            oppositeResults = 0;
             return false;
         }
-        against++;
+        oppositeResults++;
         int needed = switch (state) {
             case UNKNOWN -> 1;
             case UP -> fall;
             case DOWN -> rise;
         };
-        if (against < needed) {
+        if (oppositeResults < needed) {
             return false;
         }
-        state = said;
-        against = 0;
+        state = result;
+        oppositeResults = 0;
         return true;
     }
 }

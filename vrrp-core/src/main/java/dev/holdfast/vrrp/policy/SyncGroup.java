@@ -16,8 +16,8 @@ import java.util.List;
  * hosts with different broken links don't take the role from each other in turns. The drawback: if a MASTER is lost on
  * only one link and its group does not notice, nobody takes over there.
  *
- * <p>Members hand over together. If one finds a successor, all leave MASTER. A member that joins a MASTER group in a
- * reload listens first and does not affect the others.
+ * <p>Members hand over together. If one finds a successor, all leave MASTER. A new instance that joins a MASTER group
+ * in a reload listens first and does not affect the others.
  *
  * <p>Give all members on a host the same priority. If each host wins in a different member, the current MASTER keeps
  * the role.
@@ -35,9 +35,9 @@ public final class SyncGroup {
      * @param name for logs and hooks
      * @param members at least one, each only in this group; in the same order on all hosts, because the address of the
      *     first member breaks a tie between equal priorities
-     * @param torn whether a member that is BACKUP was not in the group before: one host is to get all of them then
+     * @param hasNewBackup whether a BACKUP member is new to the group; then the MASTER members resign, so that one host gets all
      */
-    public SyncGroup(String name, List<VirtualRouter> members, boolean torn) {
+    public SyncGroup(String name, List<VirtualRouter> members, boolean hasNewBackup) {
         if (members.isEmpty()) {
             throw new IllegalArgumentException("the sync group " + name + " needs at least one member");
         }
@@ -48,7 +48,7 @@ public final class SyncGroup {
             members.get(i).joinGroup(i == 0);
         }
         rememberMasters();
-        if (torn && isAny(VrrpState.MASTER) && isAny(VrrpState.BACKUP)) {
+        if (hasNewBackup && isAny(VrrpState.MASTER) && isAny(VrrpState.BACKUP)) {
             // The first settle gives up the role.
             Arrays.fill(wasMaster, true);
         }
@@ -60,8 +60,8 @@ public final class SyncGroup {
     }
 
     /**
-     * The state of the group, as hooks see it: the first of FAULT, MASTER, BACKUP and INIT that a member is in. One
-     * that has just joined a MASTER changes nothing. Does not allocate.
+     * The state of the group, as hooks see it: the first of FAULT, MASTER, BACKUP and INIT that a member is in. So a
+     * new BACKUP member does not change the state of a MASTER group. Does not allocate.
      */
     public VrrpState state() {
         if (isAny(VrrpState.FAULT)) {
@@ -79,15 +79,15 @@ public final class SyncGroup {
      */
     public void settle(long now) {
         boolean faulty = false;
-        boolean left = false;
+        boolean leftMaster = false;
         for (int i = 0; i < wasMaster.length; i++) {
             faulty |= members.get(i).hasFault();
-            left |= wasMaster[i] && members.get(i).state() != VrrpState.MASTER;
+            leftMaster |= wasMaster[i] && members.get(i).state() != VrrpState.MASTER;
         }
         for (int i = 0; i < wasMaster.length; i++) {
             members.get(i).groupFaultChanged(now, faulty);
         }
-        if (left) {
+        if (leftMaster) {
             for (int i = 0; i < wasMaster.length; i++) {
                 members.get(i).becomeBackup(now);
             }

@@ -70,9 +70,9 @@ public record Advertisement(
         }
     }
 
-    private static void require(boolean holds, String accepted, Object got) {
-        if (!holds) {
-            throw new IllegalArgumentException(accepted + got);
+    private static void require(boolean condition, String accepted, Object actual) {
+        if (!condition) {
+            throw new IllegalArgumentException(accepted + actual);
         }
     }
 }

@@ -43,8 +43,8 @@ public final class AdvertisementReader {
 
     /**
      * Checks one message (RFC 9568 section 7.1), and keeps it if it is well-formed. Over IPv4 a version 3 checksum is
-     * accepted with and without the pseudo-header, because stacks differ, and also with the group in it where a peer
-     * was the destination, as keepalived had it up to 1.3.6. What depends on an instance's configuration
+     * accepted with and without the pseudo-header, because stacks differ, and also with the multicast group in place of
+     * a unicast destination, as keepalived sent it up to 1.3.6. What depends on an instance's configuration
      * (authentication, interval, addresses, peers) is checked afterwards.
      *
      * @param message position to limit: the VRRP message without the IP header; any kind of buffer, any byte order;
@@ -87,8 +87,8 @@ public final class AdvertisementReader {
             return RejectReason.UNKNOWN_VRID;
         }
         int first = message.get(at) & 0xFF;
-        VrrpVersion said = versionOf(first >>> 4, family);
-        if (said == null) {
+        VrrpVersion messageVersion = versionOf(first >>> 4, family);
+        if (messageVersion == null) {
             return RejectReason.VERSION;
         }
         if ((first & 0xF) != AdvertisementWriter.TYPE_ADVERTISEMENT) {
@@ -97,32 +97,32 @@ public final class AdvertisementReader {
         int count = message.get(at + AdvertisementWriter.COUNT_OFFSET) & 0xFF;
         int expected = AdvertisementWriter.HEADER_LENGTH
                 + count * family.addressBytes()
-                + AdvertisementWriter.trailerLength(said);
+                + AdvertisementWriter.authDataLength(messageVersion);
         boolean signed = trailerAllowed && length == expected + HmacTrailer.LENGTH;
         // RFC 9568 section 5.2.5: version 3 without an address must be ignored.
-        if ((length != expected && !signed) || (said == VrrpVersion.V3 && count == 0)) {
+        if ((length != expected && !signed) || (messageVersion == VrrpVersion.V3 && count == 0)) {
             return RejectReason.LENGTH;
         }
-        // Over IPv6 the checksum is the kernel's, which takes the trailer for a part of the message.
-        int summed = family == IpFamily.IPV6 ? length : expected;
-        if (!checksumHolds(message, at, summed, said, family, srcHigh, srcLow, dstHigh, dstLow)) {
+        // Over IPv6 the kernel computes the checksum, so it includes the trailer.
+        int checksumLength = family == IpFamily.IPV6 ? length : expected;
+        if (!isChecksumValid(message, at, checksumLength, messageVersion, family, srcHigh, srcLow, dstHigh, dstLow)) {
             return RejectReason.CHECKSUM;
         }
         int lowInterval = message.get(at + AdvertisementWriter.INTERVAL_OFFSET) & 0xFF;
-        int fourth = message.get(at + AdvertisementWriter.AUTH_TYPE_OFFSET) & 0xFF;
-        int interval = said == VrrpVersion.V2 ? lowInterval : (fourth & 0xF) << 8 | lowInterval;
+        int authTypeOrHighInterval = message.get(at + AdvertisementWriter.AUTH_TYPE_OFFSET) & 0xFF;
+        int interval = messageVersion == VrrpVersion.V2 ? lowInterval : (authTypeOrHighInterval & 0xF) << 8 | lowInterval;
         if (interval == 0) {
             return RejectReason.ZERO_INTERVAL;
         }
         this.message = message;
         this.start = at;
-        this.version = said;
+        this.version = messageVersion;
         this.family = family;
         this.virtualRouterId = vrid;
         this.priority = message.get(at + AdvertisementWriter.PRIORITY_OFFSET) & 0xFF;
-        this.intervalNanos = interval * said.intervalUnitNanos();
+        this.intervalNanos = interval * messageVersion.intervalUnitNanos();
         this.addressCount = count;
-        this.authenticationType = said == VrrpVersion.V2 ? fourth : 0;
+        this.authenticationType = messageVersion == VrrpVersion.V2 ? authTypeOrHighInterval : 0;
         this.trailerAt = at + expected;
         this.hasTrailer = signed;
         return null;
@@ -136,7 +136,7 @@ public final class AdvertisementReader {
         };
     }
 
-    private static boolean checksumHolds(
+    private static boolean isChecksumValid(
             ByteBuffer message,
             int at,
             int length,
@@ -147,15 +147,15 @@ public final class AdvertisementReader {
             long dstHigh,
             long dstLow) {
         long sum = InternetChecksum.sum(message, at, length);
-        boolean alone = InternetChecksum.fold(sum) == 0xFFFF;
+        boolean validWithoutPseudoHeader = InternetChecksum.fold(sum) == 0xFFFF;
         return switch (version) {
-            case V2 -> alone;
+            case V2 -> validWithoutPseudoHeader;
             case V3 ->
-                (family == IpFamily.IPV4 && alone)
-                        || holds(sum, family, srcHigh, srcLow, dstHigh, dstLow, length)
+                (family == IpFamily.IPV4 && validWithoutPseudoHeader)
+                        || isValidWithPseudoHeader(sum, family, srcHigh, srcLow, dstHigh, dstLow, length)
                         || (family == IpFamily.IPV4
                                 && dstLow >>> 28 != 0xE
-                                && holds(
+                                && isValidWithPseudoHeader(
                                         sum,
                                         family,
                                         srcHigh,
@@ -166,7 +166,7 @@ public final class AdvertisementReader {
         };
     }
 
-    private static boolean holds(
+    private static boolean isValidWithPseudoHeader(
             long sum, IpFamily family, long srcHigh, long srcLow, long dstHigh, long dstLow, int length) {
         return InternetChecksum.fold(sum
                         + InternetChecksum.pseudoHeader(
@@ -261,10 +261,10 @@ public final class AdvertisementReader {
 
     /**
      * Whether it comes from a different virtual router with the same id. Obeying it would leave our addresses without a
-     * holder. One common address makes it ours, because lists are changed host by host and some routers truncate them.
-     * So does an empty list on either side.
+     * holder. False if the lists share one address, because they are changed host by host and some routers truncate
+     * them. Also false if either list is empty.
      */
-    public boolean namesNoneOf(List<IpAddress> addresses) {
+    public boolean isForeignRouter(List<IpAddress> addresses) {
         for (int i = 0; i < addresses.size(); i++) {
             if (hasAddress(addresses.get(i))) {
                 return false;

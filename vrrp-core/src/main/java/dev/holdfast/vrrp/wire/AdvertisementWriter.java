@@ -57,15 +57,15 @@ public final class AdvertisementWriter {
         int addressBytes = advertisement.addresses().stream()
                 .mapToInt(a -> a.family().addressBytes())
                 .sum();
-        return HEADER_LENGTH + addressBytes + trailerLength(advertisement.version());
+        return HEADER_LENGTH + addressBytes + authDataLength(advertisement.version());
     }
 
-    static int trailerLength(VrrpVersion version) {
+    static int authDataLength(VrrpVersion version) {
         return version == VrrpVersion.V2 ? Authentication.Pass.LENGTH : 0;
     }
 
     /**
-     * Writes the VRRP message, without an IP header, from the buffer's position on, and moves the position behind it.
+     * Writes the VRRP message, without an IP header, from the buffer's position on, and moves the position past it.
      *
      * @param advertisement what to encode
      * @param source the IP source address, for the checksum of version 3
@@ -143,7 +143,7 @@ public final class AdvertisementWriter {
      *
      * @param signed from position to limit: the VRRP message and its trailer
      */
-    public static void coverTrailer(ByteBuffer signed, IpAddress source, IpAddress destination) {
+    public static void updateChecksumForTrailer(ByteBuffer signed, IpAddress source, IpAddress destination) {
         if (source.family() == IpFamily.IPV4) {
             return;
         }

@@ -40,19 +40,19 @@ public final class ArpFrame {
      */
     public static byte[] gratuitousRequest(byte[] mac, IpAddress vip) {
         long sender = MacAddress.toLong(mac);
-        return frame(REQUEST, sender, low(vip), BROADCAST, low(vip));
+        return frame(REQUEST, sender, ipv4Bits(vip), BROADCAST, ipv4Bits(vip));
     }
 
     /**
      * The same as an unsolicited reply, for those stacks that ignore the request form. The target MAC is the sender's
-     * own (RFC 5944 section 4.6): Linux takes a reply for gratuitous only then.
+     * own (RFC 5944 section 4.6): only then does Linux treat a reply as gratuitous.
      *
      * @param mac 6 bytes
      * @param vip an IPv4 address
      */
     public static byte[] gratuitousReply(byte[] mac, IpAddress vip) {
         long sender = MacAddress.toLong(mac);
-        return frame(REPLY, sender, low(vip), sender, low(vip));
+        return frame(REPLY, sender, ipv4Bits(vip), sender, ipv4Bits(vip));
     }
 
     /**
@@ -63,7 +63,7 @@ public final class ArpFrame {
      * @param vip an IPv4 address
      */
     public static byte[] probe(byte[] mac, IpAddress vip) {
-        return frame(REQUEST, MacAddress.toLong(mac), 0, 0, low(vip));
+        return frame(REQUEST, MacAddress.toLong(mac), 0, 0, ipv4Bits(vip));
     }
 
     /**
@@ -74,11 +74,11 @@ public final class ArpFrame {
      * @param target the IPv4 address asked for
      */
     public static byte[] request(byte[] mac, IpAddress sender, IpAddress target) {
-        return frame(REQUEST, MacAddress.toLong(mac), low(sender), 0, low(target));
+        return frame(REQUEST, MacAddress.toLong(mac), ipv4Bits(sender), 0, ipv4Bits(target));
     }
 
     /**
-     * What an ARP frame says.
+     * The fields of an ARP frame.
      *
      * @param opcode {@link #REQUEST}, {@link #REPLY} or another 16-bit number
      * @param senderMac the sender's hardware address in the lower 48 bits
@@ -88,7 +88,7 @@ public final class ArpFrame {
     public record Message(int opcode, long senderMac, IpAddress senderIp, IpAddress targetIp) {}
 
     /**
-     * Reads a frame from the buffer's position on; padding behind it is ignored and the buffer is left as it was.
+     * Reads a frame from the buffer's position on; trailing padding is ignored and the buffer is left as it was.
      *
      * @return empty if it is not ARP for IPv4 over Ethernet
      */
@@ -121,7 +121,7 @@ public final class ArpFrame {
         return out.array();
     }
 
-    private static int low(IpAddress vip) {
+    private static int ipv4Bits(IpAddress vip) {
         if (vip.family() != IpFamily.IPV4) {
             throw new IllegalArgumentException("ARP is for IPv4, not for " + vip);
         }

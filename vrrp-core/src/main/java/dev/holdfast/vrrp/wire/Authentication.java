@@ -27,7 +27,7 @@ public sealed interface Authentication {
 
     /** Type 1: eight bytes of clear text, which guards against mistakes and not against an attacker. */
     final class Pass implements Authentication {
-        /** How many bytes of a password go on the wire; what is longer is cut, as keepalived does. */
+        /** How many bytes of a password go on the wire; a longer one is truncated, as in keepalived. */
         public static final int LENGTH = 8;
 
         static final int TYPE = 1;

@@ -16,7 +16,7 @@ import org.jspecify.annotations.Nullable;
  * own sequence and the last sequence of each sender. Not thread-safe.
  *
  * <p>An advert with a wrong time is either a replay or the result of a wrong clock. It is refused, and the caller sends
- * a question with a random number ({@link #ask}). Each MASTER repeats its advert with that number ({@link #answer}). A
+ * a question with a unique number ({@link #ask}). Each MASTER repeats its advert with that number ({@link #answer}). A
  * replay can't contain the number, so the answer is accepted regardless of the clocks.
  *
  * <p>The time is a parameter, in UTC. The own sequence does not go back when the clock does. It restarts only when it
@@ -40,7 +40,7 @@ public final class HmacAuthentication {
     private final Mac[] macs;
     private final ReplayGuard replays;
 
-    /** What goes into the HMAC, put together here because {@link Mac} copies what is not in an array. */
+    /** The HMAC's input. It is an array, because {@link Mac} would copy any other buffer. */
     private final byte[] input = new byte[HmacTrailer.PSEUDO_HEADER_LENGTH + LONGEST_MESSAGE + HmacTrailer.LENGTH];
 
     private final ByteBuffer inputBuffer = ByteBuffer.wrap(input);
@@ -48,31 +48,31 @@ public final class HmacAuthentication {
     private boolean hasSigned;
     private long lastSequence;
 
-    /** What the next message is signed as. */
+    /** The scheme of the next signed message: advert, question or answer. */
     private int nextScheme = HmacTrailer.SCHEME_HMAC_SHA256;
 
     private long nextNumber;
 
     /** The number of the question that nobody has answered yet. */
-    private long asked;
+    private long openQuestion;
 
     private boolean isAsking;
-    private boolean hasDoubts;
+    private boolean hasAskedSinceLastAdvert;
 
-    /** The highest question of each run of another host. */
+    /** The highest question number from each process of another host. */
     private ReplayGuard questions = new ReplayGuard();
 
     private boolean isNewQuestion;
 
-    private Word word = Word.ADVERT;
-    private long heardSequence;
+    private MessageKind messageKind = MessageKind.ADVERT;
+    private long receivedSequence;
     private int secondsAhead;
 
     /** The kind of a message that passed {@link #verify}. */
-    public enum Word {
+    public enum MessageKind {
         /** A normal advertisement. */
         ADVERT,
-        /** Another host asks whether a MASTER lives. */
+        /** Another host asks whether a MASTER is alive. */
         QUESTION,
         /** A MASTER's answer to another host. */
         ANSWER_TO_ANOTHER
@@ -109,9 +109,9 @@ public final class HmacAuthentication {
         next.hasSigned = hasSigned;
         next.lastSequence = lastSequence;
         next.questions = questions;
-        next.asked = asked;
+        next.openQuestion = openQuestion;
         next.isAsking = isAsking;
-        next.hasDoubts = hasDoubts;
+        next.hasAskedSinceLastAdvert = hasAskedSinceLastAdvert;
         return next;
     }
 
@@ -125,16 +125,16 @@ public final class HmacAuthentication {
         }
     }
 
-    /** How many bytes to leave behind a message for {@link #sign}: 28, or 0 when nothing is signed. */
+    /** How many bytes to reserve after a message for {@link #sign}: 28, or 0 when nothing is signed. */
     public int trailerLength() {
         return settings.signs() ? HmacTrailer.LENGTH : 0;
     }
 
     /**
      * Writes the trailer of one advertisement. The copies for several unicast peers are one advertisement: they get the same
-     * trailer. Nothing is written where nothing is signed.
+     * trailer. Does nothing if this router does not sign.
      *
-     * @param message from position to limit: the VRRP message and, behind it, {@link #trailerLength} bytes; position and limit
+     * @param message from position to limit: the VRRP message, followed by {@link #trailerLength} bytes; position and limit
      *     don't move, the byte order does not matter
      * @param sourceHigh the packet's source, as in {@link IpAddress#high()}
      * @param sourceLow as in {@link IpAddress#low()}
@@ -151,7 +151,7 @@ public final class HmacAuthentication {
         if (scheme == HmacTrailer.SCHEME_HMAC_SHA256) {
             sequence = nextSequence(utcSeconds, nanoOfSecond);
 
-            hasDoubts = false;
+            hasAskedSinceLastAdvert = false;
         }
         nextScheme = HmacTrailer.SCHEME_HMAC_SHA256;
         message.put(trailer + HmacTrailer.SCHEME_OFFSET, (byte) scheme);
@@ -173,16 +173,16 @@ public final class HmacAuthentication {
 
     private long nextSequence(long utcSeconds, int nanoOfSecond) {
         long byClock = HmacTrailer.sequence(utcSeconds, nanoOfSecond);
-        boolean stranded =
+        boolean tooFarAhead =
                 settings.checksTime() && HmacTrailer.ageSeconds(lastSequence, utcSeconds) < -settings.windowSeconds();
-        boolean fromClock = !hasSigned || stranded || HmacTrailer.isAfter(byClock, lastSequence);
+        boolean fromClock = !hasSigned || tooFarAhead || HmacTrailer.isAfter(byClock, lastSequence);
         hasSigned = true;
         lastSequence = fromClock ? byClock : lastSequence + 1;
         return lastSequence;
     }
 
     /**
-     * The next message signed asks whether a MASTER is alive; what else it says does not matter. To be called when an
+     * Makes the next signed message ask whether a MASTER is alive; its other fields do not matter. Call it after an
      * advert was refused with HMAC_STALE or HMAC_REPLAY.
      *
      * @param number counts up from a random start; it need not be secret, because only a key holder can ask
@@ -192,37 +192,37 @@ public final class HmacAuthentication {
         if (!settings.signs()) {
             return false;
         }
-        asked = number;
+        openQuestion = number;
         isAsking = true;
-        hasDoubts = true;
+        hasAskedSinceLastAdvert = true;
         nextScheme = HmacTrailer.SCHEME_QUESTION;
         nextNumber = number;
         return true;
     }
 
     /** Whether it has asked since its last advert: somebody else may be MASTER by now. */
-    public boolean hasDoubts() {
-        return hasDoubts;
+    public boolean hasAskedSinceLastAdvert() {
+        return hasAskedSinceLastAdvert;
     }
 
     /**
-     * The next message signed answers the question just heard ({@link #word}). Only a MASTER may call it.
+     * Makes the next signed message answer the question just received ({@link #messageKind}). Only a MASTER may call it.
      *
      * @return whether it may be answered: each question gets one answer, because it can be replayed in a flood
      */
     public boolean answer() {
-        if (!settings.signs() || word != Word.QUESTION || !isNewQuestion) {
+        if (!settings.signs() || messageKind != MessageKind.QUESTION || !isNewQuestion) {
             return false;
         }
 
         nextScheme = HmacTrailer.SCHEME_ANSWER;
-        nextNumber = heardSequence;
+        nextNumber = receivedSequence;
         return true;
     }
 
     /** The kind of the last message that passed {@link #verify}. */
-    public Word word() {
-        return word;
+    public MessageKind messageKind() {
+        return messageKind;
     }
 
     /**
@@ -240,12 +240,12 @@ public final class HmacAuthentication {
      * @param sourceHigh the packet's source, as in {@link IpAddress#high()}
      * @param sourceLow as in {@link IpAddress#low()}
      * @param utcSeconds seconds since 1970
-     * @return null if it is valid, and {@link #word} gives its kind; else HMAC_MISSING, HMAC_MALFORMED,
+     * @return null if it is valid, and {@link #messageKind} gives its kind; else HMAC_MISSING, HMAC_MALFORMED,
      *     HMAC_UNKNOWN_KEY, HMAC_BAD, HMAC_STALE or HMAC_REPLAY
      */
     public @Nullable RejectReason verify(
             AdvertisementReader advertisement, long sourceHigh, long sourceLow, long utcSeconds) {
-        word = Word.ADVERT;
+        messageKind = MessageKind.ADVERT;
         if (!advertisement.hasTrailer()) {
             return settings.mode() == HmacMode.ENFORCE ? RejectReason.HMAC_MISSING : null;
         }
@@ -277,26 +277,26 @@ public final class HmacAuthentication {
         for (int i = 0; i < Long.BYTES; i++) {
             sequence = sequence << 8 | (message.get(trailer + HmacTrailer.SEQUENCE_OFFSET + i) & 0xFF);
         }
-        heardSequence = sequence;
+        receivedSequence = sequence;
         return switch (scheme) {
             case HmacTrailer.SCHEME_QUESTION -> {
-                word = Word.QUESTION;
-                // The upper half of the number tells the runs of one sender apart.
+                messageKind = MessageKind.QUESTION;
+                // The upper half of the number identifies the sender's process.
                 isNewQuestion = questions.advances(
                         sequence >>> Integer.SIZE, sourceLow, sequence, HmacSettings.MONOTONIC, utcSeconds);
                 yield null;
             }
             case HmacTrailer.SCHEME_ANSWER -> {
-                boolean ours = isAsking && sequence == asked;
-                word = ours ? Word.ADVERT : Word.ANSWER_TO_ANOTHER;
-                isAsking &= !ours;
+                boolean answersOurQuestion = isAsking && sequence == openQuestion;
+                messageKind = answersOurQuestion ? MessageKind.ADVERT : MessageKind.ANSWER_TO_ANOTHER;
+                isAsking &= !answersOurQuestion;
                 yield null;
             }
-            default -> judge(sourceHigh, sourceLow, sequence, utcSeconds);
+            default -> checkFreshness(sourceHigh, sourceLow, sequence, utcSeconds);
         };
     }
 
-    private @Nullable RejectReason judge(long sourceHigh, long sourceLow, long sequence, long utcSeconds) {
+    private @Nullable RejectReason checkFreshness(long sourceHigh, long sourceLow, long sequence, long utcSeconds) {
         secondsAhead = -HmacTrailer.ageSeconds(sequence, utcSeconds);
         if (settings.checksTime() && Math.abs((long) secondsAhead) > settings.windowSeconds()) {
             return RejectReason.HMAC_STALE;
@@ -315,7 +315,7 @@ public final class HmacAuthentication {
         return -1;
     }
 
-    /** The HMAC over a message and the trailer behind it; its first 16 bytes count. */
+    /** The HMAC over a message and its trailer. Only the first 16 bytes are used. */
     private byte[] hmac(Mac mac, ByteBuffer message, int start, int length, long sourceHigh, long sourceLow) {
         inputBuffer.clear();
         inputBuffer

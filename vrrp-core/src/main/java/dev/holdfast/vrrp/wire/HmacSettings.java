@@ -7,7 +7,7 @@ import java.util.List;
  *
  * @param keys all keys that adverts may be signed with, each id once, at least one; several while keys are rotated
  * @param activeKeyId the id of the key to sign with
- * @param mode what is sent and what is demanded
+ * @param mode whether trailers are sent and required
  * @param windowSeconds 1..300: how far the time in a trailer may be from ours (keepalived's anti-replay mode {@code time});
  *     or {@link #MONOTONIC}: the clocks need not agree, a sender's sequence must grow (mode {@code monotonic})
  */

@@ -21,11 +21,11 @@ package dev.holdfast.vrrp.wire;
  * source address, zeros up to 16 bytes), the VRRP message with a checksum of 0, the trailer up to the HMAC, and 16 zeros. The
  * destination is not part of it, so one signature serves all unicast peers.
  *
- * <p>Scheme 1 is an advert. Two more are Holdfast's own, of the numbers that nobody will assign: a question, whose sequence is a
- * random number, and a MASTER's advert that answers it, with the same number ({@link HmacAuthentication}). Other programs
- * refuse both.
+ * <p>Scheme 1 is an advert. Holdfast adds two, with numbers that nobody will assign: 253 is a question, whose sequence
+ * counts up from a random start; 254 is a MASTER's advert that answers it with the same number
+ * ({@link HmacAuthentication}). Other programs refuse both.
  *
- * <p>Over IPv4 the message's checksum does not cover the trailer; over IPv6, where it is the kernel's, it does.
+ * <p>Over IPv4 the message's checksum does not cover the trailer; over IPv6 it does, because the kernel computes it.
  */
 final class HmacTrailer {
     static final int LENGTH = 28;
@@ -58,7 +58,7 @@ final class HmacTrailer {
         return sequence - other > 0;
     }
 
-    /** How many seconds the time in a sequence is behind this one; negative: ahead. */
+    /** How many seconds the sequence's time is behind {@code utcSeconds}; negative: ahead. */
     static int ageSeconds(long sequence, long utcSeconds) {
         return (int) utcSeconds - (int) (sequence >>> 32);
     }

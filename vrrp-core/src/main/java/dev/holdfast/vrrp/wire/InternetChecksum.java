@@ -18,12 +18,12 @@ final class InternetChecksum {
         return (length & 1) == 0 ? sum : sum + ((bytes.get(end) & 0xFF) << 8);
     }
 
-    /** The sum of the pseudo-header; the layouts of both families add up alike (RFC 9568 section 5.2.8). */
+    /** The sum of the pseudo-header; the same formula fits both families (RFC 9568 section 5.2.8). */
     static long pseudoHeader(
             IpFamily family, long srcHigh, long srcLow, long dstHigh, long dstLow, int protocol, int length) {
-        long addresses = words(srcLow) + words(dstLow);
+        long addresses = sumOfWords(srcLow) + sumOfWords(dstLow);
         if (family == IpFamily.IPV6) {
-            addresses += words(srcHigh) + words(dstHigh);
+            addresses += sumOfWords(srcHigh) + sumOfWords(dstHigh);
         }
         return addresses + protocol + length;
     }
@@ -37,7 +37,7 @@ final class InternetChecksum {
         return (int) folded;
     }
 
-    private static long words(long value) {
+    private static long sumOfWords(long value) {
         return (value >>> 48) + (value >>> 32 & 0xFFFF) + (value >>> 16 & 0xFFFF) + (value & 0xFFFF);
     }
 }

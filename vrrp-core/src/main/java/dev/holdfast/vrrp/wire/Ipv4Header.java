@@ -35,13 +35,13 @@ public final class Ipv4Header {
     private int ttl;
 
     /**
-     * Checks the header and, if it is valid, narrows the buffer to the VRRP message behind it: position after the
+     * Checks the header and, if it is valid, narrows the buffer to the VRRP message: position after the
      * header and its options, limit where the total length ends. A refused datagram leaves position and limit
-     * unchanged. The addresses and the TTL can be asked for after every refusal but TRUNCATED and IP_HEADER. The kernel
+     * unchanged. The getters are also valid after a refusal, except after TRUNCATED and IP_HEADER. The kernel
      * checks the header checksum.
      *
      * @param datagram position to limit: the IPv4 datagram
-     * @param minimumTtl the least TTL accepted; 255 keeps out what came through a router (RFC 9568 section 5.1.1.3)
+     * @param minimumTtl the least TTL accepted; 255 refuses packets that passed a router (RFC 9568 section 5.1.1.3)
      * @return null if it is valid, else TRUNCATED, IP_HEADER, FRAGMENT or TTL
      */
     public @Nullable RejectReason read(ByteBuffer datagram, int minimumTtl) {

@@ -61,7 +61,7 @@ public final class NeighborDiscovery {
      * Reads an advertisement without the headers around it, solicited or not, from the buffer's position on; the buffer is left as it
      * was.
      *
-     * @return empty if it is none, or one that names no Ethernet address
+     * @return empty if it is not an advertisement, or has no Ethernet address
      */
     public static Optional<AddressClaim> parseAdvertisement(ByteBuffer icmp) {
         ByteBuffer in = icmp.slice();
@@ -86,7 +86,7 @@ public final class NeighborDiscovery {
 
     /** Neighbor Solicitations (RFC 4861 section 4.3). */
     public static final class Solicitation {
-        /** The solicited-node group's address but for the last 24 bits, which are the target's (RFC 4291 section 2.7.1). */
+        /** The prefix of the solicited-node group; the last 24 bits come from the target (RFC 4291 section 2.7.1). */
         private static final IpAddress SOLICITED_NODE = IpAddress.parse("ff02::1:ff00:0");
 
         private static final long LAST_BITS = 0xFF_FFFF;

@@ -7,9 +7,9 @@ import java.util.Locale;
  * labels use the same name.
  */
 public enum RejectReason {
-    /** Shorter than its headers say, or than any advertisement is. */
+    /** Shorter than its headers say, or than the shortest advertisement. */
     TRUNCATED,
-    /** Not an IPv4 header with protocol 112 behind it. */
+    /** Not an IPv4 header, or the protocol is not 112. */
     IP_HEADER,
     /** An IP fragment: an advertisement always fits one datagram. */
     FRAGMENT,
@@ -47,7 +47,7 @@ public enum RejectReason {
     ZERO_INTERVAL,
     /** Unicast: the sender is not one of the configured peers. */
     UNKNOWN_PEER,
-    /** Sent to another multicast group than the instance's; in strict mode also: to no group at all. */
+    /** Sent to another multicast group than the instance's; in strict mode also if it is not multicast. */
     DESTINATION,
     /** Strict mode: other virtual addresses than the configured ones. */
     ADDRESS_LIST,

@@ -10,42 +10,42 @@ final class ReplayGuard {
 
     private final long[] high = new long[SENDERS];
     private final long[] low = new long[SENDERS];
-    private final long[] last = new long[SENDERS];
-    /** When a slot was used last, counted in uses; 0: it is empty. */
-    private final long[] used = new long[SENDERS];
+    private final long[] lastSequence = new long[SENDERS];
+    /** The use counter at each slot's last use; 0: the slot is empty. */
+    private final long[] lastUse = new long[SENDERS];
 
-    private long uses;
+    private long useCounter;
 
     /**
      * Whether the sequence is later than the sender's last one; if so, stores it.
      *
-     * @param windowSeconds a sequence remembered that is further away than this from now does not count, because the
-     *     window refuses it anyhow, and a sender whose clock was wrong must be heard again; {@link
-     *     HmacSettings#MONOTONIC}: each counts for ever
+     * @param windowSeconds a stored sequence further than this from now is ignored: the window refuses its replay
+     *     anyway, and a sender that has corrected its clock must be accepted. {@link HmacSettings#MONOTONIC}: it never
+     *     expires
      */
     boolean advances(long senderHigh, long senderLow, long sequence, int windowSeconds, long utcSeconds) {
         int slot = 0;
         for (int i = 0; i < SENDERS; i++) {
-            if (used[i] != 0 && high[i] == senderHigh && low[i] == senderLow) {
+            if (lastUse[i] != 0 && high[i] == senderHigh && low[i] == senderLow) {
                 slot = i;
                 break;
             }
-            if (used[i] < used[slot]) {
+            if (lastUse[i] < lastUse[slot]) {
                 slot = i;
             }
         }
-        boolean known = used[slot] != 0 && high[slot] == senderHigh && low[slot] == senderLow;
-        if (known && !HmacTrailer.isAfter(sequence, last[slot]) && counts(last[slot], windowSeconds, utcSeconds)) {
+        boolean known = lastUse[slot] != 0 && high[slot] == senderHigh && low[slot] == senderLow;
+        if (known && !HmacTrailer.isAfter(sequence, lastSequence[slot]) && isWithinWindow(lastSequence[slot], windowSeconds, utcSeconds)) {
             return false;
         }
         high[slot] = senderHigh;
         low[slot] = senderLow;
-        last[slot] = sequence;
-        used[slot] = ++uses;
+        lastSequence[slot] = sequence;
+        lastUse[slot] = ++useCounter;
         return true;
     }
 
-    private static boolean counts(long remembered, int windowSeconds, long utcSeconds) {
+    private static boolean isWithinWindow(long remembered, int windowSeconds, long utcSeconds) {
         return windowSeconds == HmacSettings.MONOTONIC
                 || Math.abs((long) HmacTrailer.ageSeconds(remembered, utcSeconds)) <= windowSeconds;
     }

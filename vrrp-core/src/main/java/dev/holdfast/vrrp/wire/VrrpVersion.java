@@ -30,14 +30,14 @@ public enum VrrpVersion {
         return maxIntervalUnits * intervalUnitNanos;
     }
 
-    /** Whether an advertisement of this version can carry this interval: 1 up to the maximum of whole units. */
-    public boolean canSayInterval(long nanos) {
+    /** Whether an advertisement of this version can carry this interval: whole units, from 1 to the maximum. */
+    public boolean supportsInterval(long nanos) {
         return nanos >= intervalUnitNanos && nanos <= maxIntervalNanos() && nanos % intervalUnitNanos == 0;
     }
 
-    /** @throws IllegalArgumentException unless {@link #canSayInterval} */
+    /** @throws IllegalArgumentException unless {@link #supportsInterval} */
     void requireInterval(long nanos) {
-        if (!canSayInterval(nanos)) {
+        if (!supportsInterval(nanos)) {
             throw new IllegalArgumentException(
                     switch (this) {
                         case V2 -> "version 2 advertises every 1..255 whole seconds, not every " + nanos + " ns";

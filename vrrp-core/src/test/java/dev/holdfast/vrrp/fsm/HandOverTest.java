@@ -1,6 +1,6 @@
 package dev.holdfast.vrrp.fsm;
 
-import static dev.holdfast.vrrp.fsm.VirtualRouter.ANNOUNCEMENT_NANOS;
+import static dev.holdfast.vrrp.fsm.VirtualRouter.ANNOUNCEMENT_TIMEOUT_NANOS;
 import static dev.holdfast.vrrp.fsm.VirtualRouter.LINGER_NANOS;
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -130,7 +130,7 @@ class HandOverTest {
         begin(false);
         hear(T0 + 600 * MILLI, 100);
 
-        assertThat(router.deadlineNanos()).isEqualTo(T0 + 600 * MILLI + ANNOUNCEMENT_NANOS);
+        assertThat(router.deadlineNanos()).isEqualTo(T0 + 600 * MILLI + ANNOUNCEMENT_TIMEOUT_NANOS);
         hear(T0 + 2 * SECOND, 100);
         assertThat(take())
                 .as("whatever happens after its time releases first")
@@ -339,7 +339,7 @@ class HandOverTest {
 
         assertThat(router.state()).isEqualTo(VrrpState.MASTER);
         assertThat(take()).doesNotContain(RELEASE);
-        router.timerExpired(T0 + 600 * MILLI + ANNOUNCEMENT_NANOS);
+        router.timerExpired(T0 + 600 * MILLI + ANNOUNCEMENT_TIMEOUT_NANOS);
         assertThat(take()).isEmpty();
     }
 

@@ -41,7 +41,7 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>In a planned hand-over: who has resigned neither advertises nor announces until it is MASTER anew. Who holds the
  * addresses and is not MASTER has handed over, and heard its successor no longer ago than
- * {@link VirtualRouter#ANNOUNCEMENT_NANOS} when it was last told anything. Once all is quiet, at no time between the order
+ * {@link VirtualRouter#ANNOUNCEMENT_TIMEOUT_NANOS} when it was last told anything. Once all is quiet, at no time between the order
  * and the successor's reign are the addresses with nobody, and who has handed over leaves the role with its successor.
  */
 final class Simulation {
@@ -185,7 +185,7 @@ final class Simulation {
                         .mapToLong(h -> 2 * HandOver.waitNanos(h.settings))
                         .max()
                         .orElseThrow()
-                + VirtualRouter.ANNOUNCEMENT_NANOS
+                + VirtualRouter.ANNOUNCEMENT_TIMEOUT_NANOS
                 + 4 * maxDelay;
     }
 
@@ -736,14 +736,14 @@ final class Simulation {
             RejectReason refusal = reader.read(
                     message, IpFamily.IPV4, 0, source.low(), 0, Advertisement.GROUP_IPV4.low(), hmac != null);
             check(refusal == null, "refused: ", refusal);
-            if (reader.namesNoneOf(VIPS) || !isBelieved(source)) {
+            if (reader.isForeignRouter(VIPS) || !isBelieved(source)) {
                 return;
             }
             if (reader.priority() == 0) {
                 occasions++;
             }
             // Half of the hosts are mute by a packet filter of their own, which they know of.
-            router.heardByOthers(!mute || index % 2 == 0);
+            router.setCanSend(!mute || index % 2 == 0);
             obey(new VrrpEvent.AdvertReceived(reader.priority(), source, reader.intervalNanos()));
         }
 
@@ -763,8 +763,8 @@ final class Simulation {
                 }
                 return false;
             }
-            if (hmac.word() != HmacAuthentication.Word.ADVERT) {
-                if (isMaster() && !(resigned && hmac.hasDoubts()) && hmac.answer()) {
+            if (hmac.messageKind() != HmacAuthentication.MessageKind.ADVERT) {
+                if (isMaster() && !(resigned && hmac.hasAskedSinceLastAdvert()) && hmac.answer()) {
                     broadcast(this, resigned ? 0 : router.effectivePriority());
                 }
                 return false;
@@ -812,7 +812,7 @@ final class Simulation {
             check(state == router.state(), "a change of state was not told");
             check(holdsAddresses == router.holdsAddresses(), this, " holds addresses: ", holdsAddresses);
             check(
-                    isMaster() || !holdsAddresses || localTime() - leftMasterAt < VirtualRouter.ANNOUNCEMENT_NANOS,
+                    isMaster() || !holdsAddresses || localTime() - leftMasterAt < VirtualRouter.ANNOUNCEMENT_TIMEOUT_NANOS,
                     this,
                     " holds addresses for too long");
             boolean waits = state == VrrpState.MASTER || state == VrrpState.BACKUP || holdsAddresses;

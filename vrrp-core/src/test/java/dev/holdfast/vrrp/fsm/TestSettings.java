@@ -30,7 +30,7 @@ public final class TestSettings {
                 lowerPriorityNoAdvert,
                 higherPrioritySendAdvert,
                 phaseNanos,
-                RouterSettings.USUAL_DOWN_TIMER_ADVERTS);
+                RouterSettings.DEFAULT_DOWN_TIMER_ADVERTS);
     }
 
     /** Uses the defaults: answers every other MASTER, also one that wins, and has phase 0. */

@@ -59,7 +59,7 @@ class VirtualRouterTest {
         VirtualRouter router = started(v3(150));
         router.timerExpired(router.deadlineNanos());
         long now = router.deadlineNanos();
-        router.heardByOthers(false);
+        router.setCanSend(false);
         advert(router, now, 100, SECOND);
         assertThat(lastChange().reason()).isEqualTo(TransitionReason.NOT_HEARD);
         for (int i = 1; i <= 20; i++) {

@@ -237,7 +237,7 @@ class AdvertisementFuzzTest {
         int expected = AdvertisementWriter.HEADER_LENGTH
                 + (message[AdvertisementWriter.COUNT_OFFSET] & 0xFF)
                         * source.family().addressBytes()
-                + AdvertisementWriter.trailerLength(version);
+                + AdvertisementWriter.authDataLength(version);
         boolean trailer = trailerAllowed && message.length == expected + HmacTrailer.LENGTH;
         int length = trailer && source.family() == IpFamily.IPV4 ? expected : message.length;
         ByteBuffer buffer = ByteBuffer.wrap(message);

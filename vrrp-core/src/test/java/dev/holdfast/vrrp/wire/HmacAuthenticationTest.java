@@ -257,16 +257,16 @@ class HmacAuthenticationTest {
         assertThat(backup.ask(42)).isTrue();
         ByteBuffer question = signed(backup, OTHER, NOW);
         assertThat(verify(master, question, OTHER, NOW + senderIsAhead)).isNull();
-        assertThat(master.word()).isEqualTo(HmacAuthentication.Word.QUESTION);
+        assertThat(master.messageKind()).isEqualTo(HmacAuthentication.MessageKind.QUESTION);
         assertThat(master.answer()).isTrue();
         ByteBuffer answer = signed(master, NOW + senderIsAhead);
 
         assertThat(verify(third, answer, SENDER, NOW)).isNull();
-        assertThat(third.word()).isEqualTo(HmacAuthentication.Word.ANSWER_TO_ANOTHER);
+        assertThat(third.messageKind()).isEqualTo(HmacAuthentication.MessageKind.ANSWER_TO_ANOTHER);
         assertThat(verify(backup, answer, SENDER, NOW)).isNull();
-        assertThat(backup.word()).isEqualTo(HmacAuthentication.Word.ADVERT);
+        assertThat(backup.messageKind()).isEqualTo(HmacAuthentication.MessageKind.ADVERT);
         assertThat(verify(backup, answer, SENDER, NOW)).isNull();
-        assertThat(backup.word()).as("the same answer again").isEqualTo(HmacAuthentication.Word.ANSWER_TO_ANOTHER);
+        assertThat(backup.messageKind()).as("the same answer again").isEqualTo(HmacAuthentication.MessageKind.ANSWER_TO_ANOTHER);
         assertThat(sequence(signed(master, NOW + senderIsAhead)) >>> 32)
                 .as("what it says next is an advert again")
                 .isEqualTo((NOW + senderIsAhead) & 0xFFFF_FFFFL);
@@ -298,7 +298,7 @@ class HmacAuthenticationTest {
                 int which = random.nextInt(recorded.size());
                 RejectReason refused =
                         verify(started, recorded.get(which), which % 3 == 1 ? OTHER : SENDER, NOW + clock);
-                assertThat(refused == null && started.word() == HmacAuthentication.Word.ADVERT)
+                assertThat(refused == null && started.messageKind() == HmacAuthentication.MessageKind.ADVERT)
                         .isFalse();
                 started.ask(random.nextLong());
                 signed(started, PEER, NOW + clock);

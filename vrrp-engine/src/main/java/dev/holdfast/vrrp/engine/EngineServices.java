@@ -25,13 +25,13 @@ import java.util.function.BiPredicate;
  * @param watches watches descriptors for input
  * @param sockets opens listening sockets
  * @param outbox queued adverts; flushed at the end of each turn of the loop
- * @param network links and addresses as they are
+ * @param network the current links and addresses
  * @param vips changes addresses
  * @param promotion sets promote_secondaries
  * @param arp announces addresses and asks for other holders
  * @param pacer limits the rate of announcements
  * @param requests reads and changes links, routes and rules
- * @param arpSettings keeps interfaces below virtual MACs quiet
+ * @param arpSettings changes the ARP settings of the parent interfaces of virtual MACs
  * @param listener the rest of the agent
  * @param isVirtual whether an address on the named interface is virtual, and so not usable as a source address
  */

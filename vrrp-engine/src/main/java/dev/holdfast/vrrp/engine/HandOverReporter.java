@@ -25,7 +25,7 @@ final class HandOverReporter {
     private final Set<IpAddress> unannounced = new HashSet<>();
     private final List<CompletableFuture<HandOverResult>> waiting = new ArrayList<>();
     private boolean running;
-    private long heardBefore;
+    private long advertCountAtStart;
     private long sinceNanos;
     private @Nullable IpAddress successor;
     private long tookNanos;
@@ -35,13 +35,13 @@ final class HandOverReporter {
     }
 
     /**
-     * The router was told to hand over or to leave.
+     * Starts tracking; call it before the router hands over or leaves.
      *
-     * @return completes in the turn in which it is over
+     * @return completes when the hand-over ends
      */
-    CompletableFuture<HandOverResult> begin(long now, List<VipAddress> addresses, LastAdvert heard) {
+    CompletableFuture<HandOverResult> begin(long now, List<VipAddress> addresses, LastAdvert lastAdvert) {
         if (!running) {
-            heardBefore = heard.count();
+            advertCountAtStart = lastAdvert.count();
             running = true;
             sinceNanos = now;
             successor = null;
@@ -55,36 +55,36 @@ final class HandOverReporter {
         return result;
     }
 
-    /** Whether claims by others are those of a successor, and no conflict. */
+    /** Whether a hand-over is running. Claims by other hosts are then no conflict. */
     boolean isRunning() {
         return running;
     }
 
-    /** Another host says that it has an address. */
+    /** Records that another host announced an address. */
     void claimed(long now, IpAddress address) {
         if (unannounced.remove(address) && unannounced.isEmpty()) {
             router.successorAnnounced(now);
         }
     }
 
-    /** Whether nobody was heard to take over. */
+    /** Whether a hand-over is running and no successor has advertised yet. */
     boolean isWithoutSuccessor() {
         return running && successor == null;
     }
 
-    /** To be called after each event of the router. */
-    void settle(long now, String instance, LastAdvert heard) {
+    /** Completes the hand-over if it has ended; call it after each event of the router. */
+    void settle(long now, String instance, LastAdvert lastAdvert) {
         if (!running || router.isHandingOver()) {
             return;
         }
         boolean master = router.state() == VrrpState.MASTER;
         // A stalled host leaves MASTER before it can hand over. The next advert shows who took over.
-        boolean gaveWay = !master && !router.holdsAddresses() && router.obeysAnyMaster() && !router.isReady();
-        if (successor == null && gaveWay && heard.count() == heardBefore) {
+        boolean steppedDown = !master && !router.holdsAddresses() && router.obeysAnyMaster() && !router.isReady();
+        if (successor == null && steppedDown && lastAdvert.count() == advertCountAtStart) {
             return;
         }
-        if (successor == null && !master && (router.holdsAddresses() || gaveWay)) {
-            successor = heard.from();
+        if (successor == null && !master && (router.holdsAddresses() || steppedDown)) {
+            successor = lastAdvert.from();
             tookNanos = now - sinceNanos;
             if (unannounced.isEmpty()) {
                 router.successorAnnounced(now);
@@ -104,8 +104,8 @@ final class HandOverReporter {
                 router.state(),
                 Optional.ofNullable(followed ? successor : null),
                 Duration.ofNanos(followed ? tookNanos : now - sinceNanos));
-        List<CompletableFuture<HandOverResult>> told = List.copyOf(waiting);
+        List<CompletableFuture<HandOverResult>> futures = List.copyOf(waiting);
         waiting.clear();
-        told.forEach(future -> future.complete(result));
+        futures.forEach(future -> future.complete(result));
     }
 }

@@ -65,8 +65,8 @@ final class Instance implements AdvertReceiver, Announcer.Owner {
 
     private static final VrrpState[] STATES = VrrpState.values();
 
-    private final EngineServices host;
-    private final AdvertDispatcher port;
+    private final EngineServices services;
+    private final AdvertDispatcher dispatcher;
     private final VirtualRouter router;
     private final SendingInterface link;
     private final VipKeeper addresses;
@@ -75,9 +75,9 @@ final class Instance implements AdvertReceiver, Announcer.Owner {
     private final OtherInterfaceClaims claims;
     private final AdvertPublisher publisher;
     private final AdvertAdapter adapter;
-    private final LastAdvert heard;
+    private final LastAdvert lastAdvert;
     private final HandOverReporter handOvers;
-    private final InstanceErrorLog troubles;
+    private final InstanceErrorLog errorLog;
 
     private final long[] transitions = new long[STATES.length];
     private final List<Timer> timers;
@@ -100,25 +100,25 @@ final class Instance implements AdvertReceiver, Announcer.Owner {
     /** Whether the current advert is a periodic one, which is sent in a batch. */
     private boolean batched;
 
-    private VrrpAction.@Nullable StateChanged unreported;
+    private VrrpAction.@Nullable StateChanged unreportedTransition;
     private EventTime since = EventTime.now();
     private TransitionReason reason = TransitionReason.STARTED;
 
-    Instance(EngineServices host, AdvertDispatcher port, InstanceSpec spec) {
-        this.host = host;
-        this.port = port;
+    Instance(EngineServices services, AdvertDispatcher dispatcher, InstanceSpec spec) {
+        this.services = services;
+        this.dispatcher = dispatcher;
         this.spec = spec;
 
-        this.troubles = new InstanceErrorLog(host.listener(), () -> this.spec.name());
-        this.link = new SendingInterface(host, port, spec);
-        this.addresses = new VipKeeper(host, link::ifindex, troubles, spec);
-        this.announcer = new Announcer(host, this);
-        this.conflicts = new AddressConflictProbe(host);
-        this.claims = new OtherInterfaceClaims(host, this);
+        this.errorLog = new InstanceErrorLog(services.listener(), () -> this.spec.name());
+        this.link = new SendingInterface(services, dispatcher, spec);
+        this.addresses = new VipKeeper(services, link::ifindex, errorLog, spec);
+        this.announcer = new Announcer(services, this);
+        this.conflicts = new AddressConflictProbe(services);
+        this.claims = new OtherInterfaceClaims(services, this);
         this.router = new VirtualRouter(settings(spec, null), this::execute);
-        this.publisher = new AdvertPublisher(host.outbox(), port, link, router, spec, this::trouble);
-        this.adapter = new AdvertAdapter(host, router, publisher, spec, this::trouble);
-        this.heard = adapter.last();
+        this.publisher = new AdvertPublisher(services.outbox(), dispatcher, link, router, spec, this::trouble);
+        this.adapter = new AdvertAdapter(services, router, publisher, spec, this::trouble);
+        this.lastAdvert = adapter.last();
         this.handOvers = new HandOverReporter(router);
         this.timers = List.of(
                 new RoleTimer(),
@@ -162,17 +162,17 @@ final class Instance implements AdvertReceiver, Announcer.Owner {
         return spec;
     }
 
-    /** The state machine; only the sync group may use it. */
+    /** The state machine; only for the sync group and the warm-up. */
     VirtualRouter router() {
         return router;
     }
 
     @Override
     public boolean isMaster() {
-        return hasRole() && !router.isHandingOver();
+        return isInMasterState() && !router.isHandingOver();
     }
 
-    private boolean hasRole() {
+    private boolean isInMasterState() {
         return router.state() == VrrpState.MASTER;
     }
 
@@ -183,7 +183,7 @@ final class Instance implements AdvertReceiver, Announcer.Owner {
         turn(() -> {
             followLink();
             router.start(now);
-            keepAddresses();
+            repairAddresses();
         });
     }
 
@@ -194,19 +194,16 @@ final class Instance implements AdvertReceiver, Announcer.Owner {
 
     private void reconcile() {
         followLink();
-        keepAddresses();
+        repairAddresses();
         publisher.prepare();
     }
 
-    /**
-     * Before {@link #reconfigure} of any instance: releases what its next spec does not have. Later would be
-     * too late, for another instance may hold it by then.
-     */
-    void giveUp(InstanceSpec next) {
-        turn(() -> addresses.giveUp(now, next));
+    /** Releases what the next spec does not have. Call it before {@link #reconfigure} of any instance, which may take these addresses. */
+    void releaseRemoved(InstanceSpec next) {
+        turn(() -> addresses.releaseRemoved(now, next));
     }
 
-    /** Applies a new spec for the same virtual router, after {@link #giveUp}. Unchanged parts are not touched. */
+    /** Applies a new spec for the same virtual router, after {@link #releaseRemoved}. Unchanged parts are not touched. */
     void reconfigure(InstanceSpec changed) {
         turn(() -> {
             if (changed.priority() != spec.priority() && trackers != null) {
@@ -219,17 +216,17 @@ final class Instance implements AdvertReceiver, Announcer.Owner {
             adapter.configure(changed);
             publisher.configure(changed);
             addresses.configure(changed);
-            port.specChanged();
+            dispatcher.specChanged();
             followLink();
             router.reconfigure(now, settings(changed, link.source()));
             router.standForElection(now);
             if (trackers != null && !trackers.settled()) {
                 router.obeyAnyMaster();
             }
-            if (hasRole()) {
+            if (isInMasterState()) {
                 addresses.hold(now);
             }
-            keepAddresses();
+            repairAddresses();
             if (isMaster() && !before.containsAll(addresses.all())) {
                 announcer.start(now);
             }
@@ -266,30 +263,30 @@ final class Instance implements AdvertReceiver, Announcer.Owner {
     }
 
     /** The instances that hand over with this one: its sync group, or it alone. */
-    List<Instance> together() {
+    List<Instance> groupMembers() {
         return group == null ? List.of(this) : group.members();
     }
 
     /** Starts a turn in which the group drives the state machine. */
-    void groupActs(long at) {
+    void beginGroupTurn(long at) {
         now = at;
     }
 
     /** Ends the group's turn. */
-    void groupActed() {
+    void endGroupTurn() {
         reportAndUpdate();
     }
 
-    void drainPort() {
-        port.drain();
+    void drainSocket() {
+        dispatcher.drain();
     }
 
     /**
      * Prepares its removal. The group must not treat this as a lost MASTER, so the remaining members form a new group.
      */
-    void takeGroupApart() {
+    void disbandGroup() {
         if (group != null) {
-            group.takeApart();
+            group.disband();
         }
     }
 
@@ -301,16 +298,16 @@ final class Instance implements AdvertReceiver, Announcer.Owner {
     }
 
     /**
-     * Hands over if it is MASTER. Call it for all instances of {@link #together} in the same turn.
+     * Hands over if it is MASTER. Call it for all instances of {@link #groupMembers} in the same turn.
      *
      * @return completes on the loop when it is over
      */
     CompletableFuture<HandOverResult> handOver() {
-        if (!hasRole()) {
+        if (!isInMasterState()) {
             return CompletableFuture.completedFuture(
                     HandOverResult.refused(spec.name(), HandOverResult.Outcome.NOT_MASTER, router.state()));
         }
-        if (addresses.areOwn()) {
+        if (addresses.includesOwnAddress()) {
             return CompletableFuture.completedFuture(
                     HandOverResult.refused(spec.name(), HandOverResult.Outcome.OWN_ADDRESSES, router.state()));
         }
@@ -322,9 +319,9 @@ final class Instance implements AdvertReceiver, Announcer.Owner {
         return handOver(() -> router.leave(now));
     }
 
-    private CompletableFuture<HandOverResult> handOver(Runnable order) {
-        CompletableFuture<HandOverResult> result = handOvers.begin(EngineLoop.now(), addresses.all(), heard);
-        turn(order);
+    private CompletableFuture<HandOverResult> handOver(Runnable command) {
+        CompletableFuture<HandOverResult> result = handOvers.begin(EngineLoop.now(), addresses.all(), lastAdvert);
+        turn(command);
         return result;
     }
 
@@ -333,7 +330,7 @@ final class Instance implements AdvertReceiver, Announcer.Owner {
         turn(() -> router.stop(now));
         claims.close();
         addresses.close();
-        timers.forEach(host.deadlines()::remove);
+        timers.forEach(services.deadlines()::remove);
         publisher.forget();
         link.close();
     }
@@ -360,16 +357,16 @@ final class Instance implements AdvertReceiver, Announcer.Owner {
 
     @Override
     public void claimed(AddressClaim claim) {
-        // Another interface of this host may answer for its addresses too; that is no other host.
+        // Ignore claims from another interface of this host.
         if (!router.holdsAddresses()
-                || host.network().hasMac(claim.mac())
+                || services.network().hasMac(claim.mac())
                 || addresses.all().stream().noneMatch(vip -> vip.address().equals(claim.address()))) {
             return;
         }
         turn(() -> {
-            if (hasRole()) {
-                // Also in a hand-over: the owner may come just then.
-                port.hearClaimant();
+            if (isInMasterState()) {
+                // Also during a hand-over, because the address owner may return at that moment.
+                dispatcher.openOwnerSocket();
             }
             if (handOvers.isRunning()) {
                 handOvers.claimed(now, claim.address());
@@ -382,16 +379,16 @@ final class Instance implements AdvertReceiver, Announcer.Owner {
     }
 
     @Override
-    public boolean isMeant(RawSocket by) {
-        return adapter.isMeant(by);
+    public boolean isAddressee(RawSocket by) {
+        return adapter.isAddressee(by);
     }
 
     @Override
-    public boolean mustHear(long sourceHigh, long sourceLow) {
-        return adapter.mustHear(sourceHigh, sourceLow);
+    public boolean mustNotBlock(long sourceHigh, long sourceLow) {
+        return adapter.mustNotBlock(sourceHigh, sourceLow);
     }
 
-    /** Runs work in a turn of this instance. The state machine runs first, and changes are reported afterwards. */
+    /** Runs work as one turn (one event) of this instance: first the due timer of the state machine, then the work, then the reports. */
     @Override
     public void turn(Runnable work) {
         now = EngineLoop.now();
@@ -413,10 +410,10 @@ final class Instance implements AdvertReceiver, Announcer.Owner {
     /** Ends a turn: updates the deadlines, reports what happened and notifies the group. */
     private void settle() {
         reportAndUpdate();
-        RunningGroup members = group;
-        if (members != null) {
+        RunningGroup syncGroup = group;
+        if (syncGroup != null) {
             try {
-                members.settle(now);
+                syncGroup.settle(now);
             } catch (RuntimeException e) {
                 failed(e);
             }
@@ -425,8 +422,8 @@ final class Instance implements AdvertReceiver, Announcer.Owner {
 
     private void reportAndUpdate() {
         reportTransition();
-        handOvers.settle(now, spec.name(), heard);
-        DeadlineQueue deadlines = host.deadlines();
+        handOvers.settle(now, spec.name(), lastAdvert);
+        DeadlineQueue deadlines = services.deadlines();
         // An iterator would allocate for each packet.
         for (int i = 0; i < timers.size(); i++) {
             deadlines.update(timers.get(i));
@@ -437,7 +434,7 @@ final class Instance implements AdvertReceiver, Announcer.Owner {
 
     private void followLink() {
         claims.follow(spec);
-        if (link.look(now, spec)) {
+        if (link.refresh(now, spec)) {
             publisher.forget();
             router.reconfigure(now, settings(spec, link.source()));
         }
@@ -449,9 +446,9 @@ final class Instance implements AdvertReceiver, Announcer.Owner {
 
     private List<String> faults() {
         List<String> faults = new ArrayList<>();
-        String ofLink = link.fault();
-        if (ofLink != null) {
-            faults.add(ofLink);
+        String linkFault = link.fault();
+        if (linkFault != null) {
+            faults.add(linkFault);
         }
         if (trackers != null) {
             faults.addAll(trackers.faults());
@@ -463,7 +460,7 @@ final class Instance implements AdvertReceiver, Announcer.Owner {
     private List<String> faultsToReport() {
         return faulty || router.state() != VrrpState.FAULT
                 ? faults()
-                : together().stream()
+                : groupMembers().stream()
                         .filter(member -> member.faulty)
                         .map(member ->
                                 "its sync group: (" + member.spec.name() + ") " + String.join("; ", member.faults()))
@@ -495,7 +492,7 @@ final class Instance implements AdvertReceiver, Announcer.Owner {
         } else {
             changed = true;
             // Send queued adverts first, to keep the order.
-            host.outbox().flush();
+            services.outbox().flush();
             change(action);
         }
     }
@@ -511,7 +508,7 @@ final class Instance implements AdvertReceiver, Announcer.Owner {
             case VrrpAction.ReleaseAddresses _ -> {
                 announcer.cancel();
                 addresses.release(now);
-                port.ignoreClaimant();
+                dispatcher.closeOwnerSocket();
                 link.lower();
                 conflicts.stop(spec);
             }
@@ -528,7 +525,7 @@ final class Instance implements AdvertReceiver, Announcer.Owner {
                         ? now + RETRY_SENDING_NANOS
                         : Long.MAX_VALUE;
                 reportTransition();
-                unreported = changed;
+                unreportedTransition = changed;
                 reason = changed.reason();
                 since = EventTime.now();
                 transitions[changed.to().code()]++;
@@ -549,17 +546,17 @@ final class Instance implements AdvertReceiver, Announcer.Owner {
         }
     }
 
-    private void keepAddresses() {
-        if (router.holdsAddresses() && !hasRole()) {
+    private void repairAddresses() {
+        if (router.holdsAddresses() && !isInMasterState()) {
             // During a hand-over, existing addresses stay for a moment, but none is put back.
-            addresses.leaveAsTheyAre();
+            addresses.suspendRepairs();
             return;
         }
         if (!router.holdsAddresses()) {
             // Somebody else may have set it up: it must not send while another host has the role.
             link.lower();
         }
-        if (addresses.mend(now, hasRole())) {
+        if (addresses.repair(now, isInMasterState())) {
             announcer.start(now);
         }
     }
@@ -573,7 +570,7 @@ final class Instance implements AdvertReceiver, Announcer.Owner {
 
     private void probe() {
         if (router.holdsAddresses() && !isMaster()) {
-            // In a hand-over it is no conflict that another one has them too.
+            // During a hand-over, a second holder is no conflict.
             conflicts.start(now);
         } else if (isMaster() && conflicts.probe(now, spec, addresses.all())) {
             // Some neighbours still have the other host's MAC in their cache.
@@ -594,10 +591,10 @@ final class Instance implements AdvertReceiver, Announcer.Owner {
     // ---- Reporting
 
     private void reportTransition() {
-        VrrpAction.StateChanged changed = unreported;
+        VrrpAction.StateChanged changed = unreportedTransition;
         if (changed != null) {
-            unreported = null;
-            host.listener().stateChanged(spec, changed.from(), changed.to(), changed.reason(), detail(changed));
+            unreportedTransition = null;
+            services.listener().stateChanged(spec, changed.from(), changed.to(), changed.reason(), detail(changed));
         }
     }
 
@@ -607,16 +604,16 @@ final class Instance implements AdvertReceiver, Announcer.Owner {
             case SYNC_GROUP -> changed.to() == VrrpState.FAULT ? String.join("; ", faultsToReport()) : "";
             case STOPPED ->
                 router.holdsAddresses()
-                        ? heard.detail(TransitionReason.HANDED_OVER, now)
+                        ? lastAdvert.detail(TransitionReason.HANDED_OVER, now)
                         : changed.from() == VrrpState.MASTER && handOvers.isWithoutSuccessor()
                                 ? "nobody took over"
                                 : "";
-            default -> heard.detail(changed.reason(), now);
+            default -> lastAdvert.detail(changed.reason(), now);
         };
     }
 
     private void trouble(String message) {
-        troubles.tell(now, message);
+        errorLog.report(now, message);
     }
 
     InstanceStatus status() {
@@ -624,21 +621,21 @@ final class Instance implements AdvertReceiver, Announcer.Owner {
         for (VrrpState state : STATES) {
             entered.put(state, transitions[state.code()]);
         }
-        boolean master = hasRole();
+        boolean master = isInMasterState();
         return new InstanceStatus(
                 spec,
                 router.state(),
                 since.onWallClock(),
                 reason,
                 router.effectivePriority(),
-                master ? Optional.ofNullable(link.source()) : heard.sender(),
-                master ? router.effectivePriority() : heard.priority(),
+                master ? Optional.ofNullable(link.source()) : lastAdvert.sender(),
+                master ? router.effectivePriority() : lastAdvert.priority(),
                 addresses.held(),
                 faultsToReport(),
                 publisher.sent(),
-                heard.count(),
+                lastAdvert.count(),
                 publisher.resignations(),
-                heard.resignations(),
+                lastAdvert.resignations(),
                 adapter.rejections(),
                 adapter.refusedSenders(EngineLoop.now()),
                 conflicts.current(),
@@ -659,7 +656,7 @@ final class Instance implements AdvertReceiver, Announcer.Owner {
         if (lateNanos < 0) {
             return;
         }
-        // A MASTER that is in time need not listen first: that would cost a system call for each advert.
+        // A MASTER that is on time does not read first: that would cost a system call for each advert.
         if (!isMaster() || lateNanos > LATE_NANOS) {
             drain();
         }
@@ -673,11 +670,11 @@ final class Instance implements AdvertReceiver, Announcer.Owner {
     }
 
     private void drain() {
-        RunningGroup members = group;
-        if (members != null) {
-            members.drain();
+        RunningGroup syncGroup = group;
+        if (syncGroup != null) {
+            syncGroup.drain();
         } else {
-            port.drain();
+            dispatcher.drain();
         }
     }
 
@@ -689,13 +686,13 @@ final class Instance implements AdvertReceiver, Announcer.Owner {
         }
 
         @Override
-        protected boolean isPressing() {
+        protected boolean isPrecise() {
             return router.state() == VrrpState.BACKUP;
         }
 
         @Override
         protected boolean canWait() {
-            return !hasRole();
+            return !isInMasterState();
         }
 
         /**
@@ -746,7 +743,7 @@ final class Instance implements AdvertReceiver, Announcer.Owner {
 
     /** One of its deadlines. */
     private abstract class Timer extends DeadlineQueue.Entry {
-        /** What to do when it comes, after the state machine. */
+        /** Runs at the deadline, after the state machine. */
         abstract void work();
 
         final void run(long at) {

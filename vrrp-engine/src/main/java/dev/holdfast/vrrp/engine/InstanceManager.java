@@ -60,56 +60,56 @@ import org.slf4j.LoggerFactory;
 final class InstanceManager {
     private static final Logger LOG = LoggerFactory.getLogger(InstanceManager.class);
 
-    private record PortKey(String interfaceName, IpFamily family) {}
+    private record DispatcherKey(String interfaceName, IpFamily family) {}
 
-    private static final long LOOK_AGAIN_NANOS = 1_000_000_000;
+    private static final long RESYNC_RETRY_NANOS = 1_000_000_000;
 
     private final EngineLoop loop;
     private final Arena arena;
-    private final NetlinkClient requests;
+    private final NetlinkClient netlink;
     private final Arena renewalsArena = Arena.ofShared();
-    private final NetlinkClient renewalRequests;
+    private final NetlinkClient renewalNetlink;
     private final RenewalThread renewals;
     private final NetlinkEvents events;
     private final DescriptorWatcher.Watch eventsWatch;
     private final ArpSocket arp;
     private final HostNetwork network = new HostNetwork();
     private final LinkChangeReporter linkChanges = new LinkChangeReporter();
-    private final EngineServices host;
+    private final EngineServices services;
     private final Map<String, Instance> instances = new LinkedHashMap<>();
-    private final Map<PortKey, AdvertDispatcher> ports = new HashMap<>();
-    private final Set<LinkAddress> virtual = new HashSet<>();
-    private final LookAgain lookAgain = new LookAgain();
+    private final Map<DispatcherKey, AdvertDispatcher> dispatchers = new HashMap<>();
+    private final Set<LinkAddress> virtualAddresses = new HashSet<>();
+    private final Resync resync = new Resync();
     private final SyncGroupManager groups;
     private final StartUpDelay startUpDelay;
 
     private boolean stopped;
 
-    /** Whether what an earlier run may have left behind is gone: routes have no lifetime, unlike addresses. */
-    private boolean cleared;
+    /** Whether the leftovers of an earlier run were removed. Unlike addresses, routes do not expire. */
+    private boolean leftoversRemoved;
 
     private InstanceManager(EngineLoop loop, SafeListener listener, Arena arena) {
         this.loop = loop;
         this.arena = arena;
         Libc libc = new Libc(arena);
-        // First, because it needs what is most often missing: CAP_NET_RAW.
+        // First, because it needs CAP_NET_RAW, which is missing most often.
         this.arp = new ArpSocket(libc, arena);
-        this.requests = new NetlinkClient(libc, arena);
-        this.renewalRequests = new NetlinkClient(new Libc(renewalsArena), renewalsArena);
-        this.renewals = new RenewalThread(renewalRequests::renewAddress);
+        this.netlink = new NetlinkClient(libc, arena);
+        this.renewalNetlink = new NetlinkClient(new Libc(renewalsArena), renewalsArena);
+        this.renewals = new RenewalThread(renewalNetlink::renewAddress);
         this.events = new NetlinkEvents(libc, arena);
-        events.ignoreRenewalsBy(renewalRequests);
+        events.ignoreRenewalsBy(renewalNetlink);
         SendBatch outbox = new SendBatch(libc, arena);
         loop.atEndOfTurn(outbox::flush);
         loop.openTimer(libc, arena);
-        this.eventsWatch = loop.watch(events.fd(), this::takeEvents);
+        this.eventsWatch = loop.watch(events.fd(), this::handleEvents);
         AddressInstaller vips = new AddressInstaller(network, new AddressInstaller.AddressTable() {
             @Override
             public int add(AddressRequest address) {
-                int result = requests.addAddress(address);
+                int result = netlink.addAddress(address);
                 if (Errno.EEXIST.is(result)) {
                     // A renewal may have put it back without an event. Only a new dump shows who owns it.
-                    requests.addresses(entry -> network.accept(new NetlinkMessage.AddressIs(entry)));
+                    netlink.addresses(entry -> network.accept(new NetlinkMessage.NewAddress(entry)));
                 }
                 return result;
             }
@@ -129,10 +129,10 @@ final class InstanceManager {
             @Override
             public int remove(int ifindex, IpAddress address, int prefixLength) {
                 renewals.await();
-                return requests.removeAddress(ifindex, address, prefixLength);
+                return netlink.removeAddress(ifindex, address, prefixLength);
             }
         });
-        this.host = new EngineServices(
+        this.services = new EngineServices(
                 libc,
                 loop.deadlines(),
                 loop,
@@ -140,11 +140,11 @@ final class InstanceManager {
                 outbox,
                 network,
                 vips,
-                new SecondaryPromotion(requests),
+                new SecondaryPromotion(netlink),
                 arp,
                 new AnnounceRateLimiter(loop.deadlines()),
-                requests,
-                new ArpSettings(requests),
+                netlink,
+                new ArpSettings(netlink),
                 listener,
                 this::isVirtual);
         this.groups = new SyncGroupManager(listener);
@@ -153,7 +153,7 @@ final class InstanceManager {
     }
 
     /**
-     * Opens what all instances share, and checks the rights.
+     * Opens the shared sockets and checks the capabilities.
      *
      * @throws EngineException with the reason, if this process can't do the work
      */
@@ -161,10 +161,10 @@ final class InstanceManager {
     static InstanceManager open(EngineLoop loop, EngineListener listener) {
         Arena arena = Arena.ofConfined();
         try {
-            InstanceManager routers = new InstanceManager(loop, new SafeListener(listener), arena);
-            routers.requireRights();
-            routers.lookAtEverything();
-            return routers;
+            InstanceManager manager = new InstanceManager(loop, new SafeListener(listener), arena);
+            manager.requireNetAdmin();
+            manager.readLinksAndAddresses();
+            return manager;
         } catch (SystemCallException e) {
             throw new EngineException("VRRP can't run here: " + e.getMessage(), e);
         }
@@ -174,9 +174,9 @@ final class InstanceManager {
      * Tests the permission with an impossible change: the kernel returns a different error if the permission is
      * missing.
      */
-    private void requireRights() {
+    private void requireNetAdmin() {
         IpAddress documentation = IpAddress.parse("192.0.2.1");
-        int result = requests.removeAddress(Integer.MAX_VALUE, documentation, 32);
+        int result = netlink.removeAddress(Integer.MAX_VALUE, documentation, 32);
         if (Errno.EPERM.is(result)) {
             throw new SystemCallException("addresses of this host cannot be changed", result);
         }
@@ -184,33 +184,33 @@ final class InstanceManager {
 
     // ---- Host state
 
-    private void takeEvents() {
+    private void handleEvents() {
         boolean[] changed = {false};
         boolean complete = events.drain(message -> changed[0] |= network.accept(message));
         if (!complete) {
-            lookAgain.expire(EngineLoop.now());
+            resync.expire(EngineLoop.now());
         } else if (changed[0]) {
-            linkChanges.look(network, host.listener());
+            linkChanges.reportChanges(network, services.listener());
             instances.values().forEach(Instance::hostChanged);
         }
     }
 
-    /** What was known stays until everything new has been read. */
-    private void lookAtEverything() {
+    /** Reads all links and addresses. Keeps the old data if that fails. */
+    private void readLinksAndAddresses() {
         List<NetlinkMessage> seen = new ArrayList<>();
-        int links = requests.links(link -> seen.add(new NetlinkMessage.LinkIs(link)));
-        int addresses = requests.addresses(address -> seen.add(new NetlinkMessage.AddressIs(address)));
+        int links = netlink.links(link -> seen.add(new NetlinkMessage.NewLink(link)));
+        int addresses = netlink.addresses(address -> seen.add(new NetlinkMessage.NewAddress(address)));
         int failure = Math.min(links, addresses);
         if (failure < 0) {
             throw new SystemCallException("links and addresses of this host cannot be read", failure);
         }
         network.clear();
         seen.forEach(network::accept);
-        linkChanges.look(network, host.listener());
+        linkChanges.reportChanges(network, services.listener());
     }
 
     /** Reads everything again after messages were lost, and retries while the kernel refuses. */
-    private final class LookAgain extends DeadlineQueue.Entry {
+    private final class Resync extends DeadlineQueue.Entry {
         private long at = Long.MAX_VALUE;
 
         @Override
@@ -222,25 +222,25 @@ final class InstanceManager {
         protected void expire(long now) {
             at = Long.MAX_VALUE;
             try {
-                lookAtEverything();
+                readLinksAndAddresses();
                 instances.values().forEach(Instance::hostChanged);
             } catch (SystemCallException e) {
-                at = now + LOOK_AGAIN_NANOS;
-                host.deadlines().update(this);
-                instances.keySet().forEach(name -> host.listener().trouble(name, String.valueOf(e.getMessage())));
+                at = now + RESYNC_RETRY_NANOS;
+                services.deadlines().update(this);
+                instances.keySet().forEach(name -> services.listener().trouble(name, String.valueOf(e.getMessage())));
             }
         }
     }
 
     private boolean isVirtual(String interfaceName, IpAddress address) {
-        return virtual.contains(new LinkAddress(interfaceName, address));
+        return virtualAddresses.contains(new LinkAddress(interfaceName, address));
     }
 
     /**
      * Removes addresses left by a killed run with a different configuration. Nothing else would remove them, and
      * another host may hold them.
      */
-    private void removeLeftAddresses() {
+    private void removeLeftoverAddresses() {
         for (int i = network.size() - 1; i >= 0; i--) {
             HostAddress entry = network.entry(i);
             Link link = network.link(entry.ifindex());
@@ -250,7 +250,7 @@ final class InstanceManager {
                     && link != null
                     && !network.isVirtualMac(link.index())
                     && !isVirtual(link.name(), entry.address())) {
-                requests.removeAddress(entry.ifindex(), entry.address(), entry.prefixLength());
+                netlink.removeAddress(entry.ifindex(), entry.address(), entry.prefixLength());
                 network.accept(new NetlinkMessage.AddressGone(entry, 0));
                 LOG.warn("removed {} from {}, which an earlier run had left behind", entry, link.name());
             }
@@ -268,19 +268,19 @@ final class InstanceManager {
         List<InstanceSpec> specs = all.instances();
         Map<RouterId, InstanceSpec> wanted = new LinkedHashMap<>();
         specs.forEach(spec -> wanted.put(spec.id(), spec));
-        virtual.clear();
+        virtualAddresses.clear();
         for (InstanceSpec spec : specs) {
             Stream.concat(spec.addresses().stream(), spec.excludedAddresses().stream())
-                    .forEach(vip -> virtual.add(new LinkAddress(spec.claimsDeviceOf(vip), vip.address())));
+                    .forEach(vip -> virtualAddresses.add(new LinkAddress(spec.claimsDeviceOf(vip), vip.address())));
         }
 
-        if (!cleared) {
-            cleared = true;
-            int left = requests.removeRoutesAndRules();
+        if (!leftoversRemoved) {
+            leftoversRemoved = true;
+            int left = netlink.removeRoutesAndRules();
             if (left > 0) {
                 LOG.warn("removed {} routes and rules that an earlier run had left behind", left);
             }
-            removeLeftAddresses();
+            removeLeftoverAddresses();
         }
 
         // Stop removed instances first, so that the others can use what they held.
@@ -290,11 +290,11 @@ final class InstanceManager {
                 end(instance);
             }
         }
-        VirtualMacLink.removeLeftovers(host, specs);
+        VirtualMacLink.removeLeftovers(services, specs);
         for (Instance instance : List.copyOf(instances.values())) {
             InstanceSpec changed = wanted.get(instance.spec().id());
             if (changed != null && !instance.spec().equals(changed)) {
-                instance.giveUp(changed);
+                instance.releaseRemoved(changed);
             }
         }
         Map<RouterId, Instance> running = new HashMap<>();
@@ -304,7 +304,7 @@ final class InstanceManager {
         wanted.forEach((id, spec) -> {
             Instance instance = running.get(id);
             if (instance == null) {
-                instance = make(spec);
+                instance = createInstance(spec);
                 fresh.add(instance);
             } else if (!instance.spec().equals(spec)) {
                 instance.reconfigure(spec);
@@ -323,14 +323,14 @@ final class InstanceManager {
     private static boolean isSameRouter(InstanceSpec one, InstanceSpec other) {
         return one.id().equals(other.id())
                 && one.virtualMac().equals(other.virtualMac())
-                && haveSomethingInCommon(one, other);
+                && shareAddressOrPeer(one, other);
     }
 
     /**
      * With completely different addresses or peers, neighbours see a different virtual router; see {@link
      * RejectReason#FOREIGN_ROUTER}. One of them may already hold the new addresses, so the instance listens first.
      */
-    private static boolean haveSomethingInCommon(InstanceSpec one, InstanceSpec other) {
+    private static boolean shareAddressOrPeer(InstanceSpec one, InstanceSpec other) {
         if (one.transport() instanceof Transport.Unicast before && other.transport() instanceof Transport.Unicast) {
             return before.peers().isEmpty() || before.meets(other.transport());
         }
@@ -343,28 +343,28 @@ final class InstanceManager {
                                 .anyMatch(vip -> vip.address().equals(address)));
     }
 
-    private Instance make(InstanceSpec spec) {
-        AdvertDispatcher port = ports.computeIfAbsent(
-                keyOf(spec), key -> new AdvertDispatcher(host, key.interfaceName(), key.family()));
-        Instance instance = new Instance(host, port, spec);
-        port.attach(instance);
+    private Instance createInstance(InstanceSpec spec) {
+        AdvertDispatcher dispatcher = dispatchers.computeIfAbsent(
+                keyOf(spec), key -> new AdvertDispatcher(services, key.interfaceName(), key.family()));
+        Instance instance = new Instance(services, dispatcher, spec);
+        dispatcher.attach(instance);
         return instance;
     }
 
     private void end(Instance instance) {
-        instance.takeGroupApart();
+        instance.disbandGroup();
         instance.stop();
         instances.remove(instance.spec().name());
-        PortKey key = keyOf(instance.spec());
-        AdvertDispatcher port = ports.get(key);
-        if (port != null && port.detach(instance)) {
-            port.close();
-            ports.remove(key);
+        DispatcherKey key = keyOf(instance.spec());
+        AdvertDispatcher dispatcher = dispatchers.get(key);
+        if (dispatcher != null && dispatcher.detach(instance)) {
+            dispatcher.close();
+            dispatchers.remove(key);
         }
     }
 
-    private static PortKey keyOf(InstanceSpec spec) {
-        return new PortKey(spec.interfaceName(), spec.family());
+    private static DispatcherKey keyOf(InstanceSpec spec) {
+        return new DispatcherKey(spec.interfaceName(), spec.family());
     }
 
     /** See {@link VrrpEngine#realTime}. */
@@ -375,7 +375,7 @@ final class InstanceManager {
 
     /** See {@link VrrpEngine#limitAnnouncements}. */
     void limitAnnouncements(int framesPerSecond) {
-        host.pacer().limit(framesPerSecond);
+        services.pacer().limit(framesPerSecond);
     }
 
     void track(String name, EffectivePriority outcome) {
@@ -395,7 +395,7 @@ final class InstanceManager {
             throw new IllegalArgumentException(
                     "there is no instance " + name.get() + "; there are: " + String.join(", ", instances.keySet()));
         }
-        return all(instance.together().stream().map(Instance::handOver));
+        return all(instance.groupMembers().stream().map(Instance::handOver));
     }
 
     /** Stops every instance, each MASTER with a hand-over. Completes when the last one has stopped. */
@@ -421,7 +421,7 @@ final class InstanceManager {
 
     Map<String, Map<RejectReason, Long>> rejectedByInterface() {
         Map<String, Map<RejectReason, Long>> byInterface = new HashMap<>();
-        ports.forEach((key, port) -> byInterface.merge(key.interfaceName(), port.rejected(), InstanceManager::sum));
+        dispatchers.forEach((key, dispatcher) -> byInterface.merge(key.interfaceName(), dispatcher.rejected(), InstanceManager::sum));
         return byInterface;
     }
 
@@ -437,15 +437,15 @@ final class InstanceManager {
             return;
         }
         stopped = true;
-        groups.takeApart();
+        groups.disband();
         List.copyOf(instances.values()).forEach(this::end);
         groups.ended();
 
         eventsWatch.end();
         events.close();
-        requests.close();
+        netlink.close();
         renewals.close();
-        renewalRequests.close();
+        renewalNetlink.close();
         renewalsArena.close();
         arp.close();
         loop.closeTimer();

@@ -13,87 +13,87 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
 
-/** Finds all that is wrong with a list of specs before any of it is carried out. */
+/** Finds all errors in a configuration before any of it is applied. */
 final class SpecCheck {
     private SpecCheck() {}
 
-    /** @throws IllegalArgumentException with everything that is wrong, one fault a line */
+    /** @throws IllegalArgumentException with all errors, one per line */
     static void check(EngineSpec all) {
         List<InstanceSpec> specs = all.instances();
-        List<String> wrong = new ArrayList<>();
+        List<String> errors = new ArrayList<>();
         Set<String> names = new HashSet<>();
         Set<RouterId> ids = new HashSet<>();
         Set<String> links = new HashSet<>();
         specs.forEach(spec -> links.add(spec.interfaceName()));
         for (InstanceSpec spec : specs) {
             if (!names.add(spec.name())) {
-                wrong.add(spec.name() + ": the name is used twice");
+                errors.add(spec.name() + ": the name is used twice");
             }
             if (!ids.add(spec.id())) {
-                wrong.add(spec.name() + ": virtual router id " + spec.virtualRouterId() + " is used twice on "
+                errors.add(spec.name() + ": virtual router id " + spec.virtualRouterId() + " is used twice on "
                         + spec.interfaceName());
             }
-            spec.virtualMac().ifPresent(mac -> checkVirtualMac(spec, mac, links, wrong));
-            checkOne(spec, wrong);
+            spec.virtualMac().ifPresent(mac -> checkVirtualMac(spec, mac, links, errors));
+            checkOne(spec, errors);
         }
-        checkGroups(all.groups(), names, wrong);
+        checkGroups(all.groups(), names, errors);
         if (all.startupDelay().isNegative()) {
-            wrong.add("the start-up delay must not be negative");
+            errors.add("the start-up delay must not be negative");
         }
-        if (!wrong.isEmpty()) {
-            throw new IllegalArgumentException(String.join("\n", wrong));
+        if (!errors.isEmpty()) {
+            throw new IllegalArgumentException(String.join("\n", errors));
         }
     }
 
-    private static void checkGroups(List<GroupSpec> groups, Set<String> instances, List<String> wrong) {
+    private static void checkGroups(List<GroupSpec> groups, Set<String> instances, List<String> errors) {
         Set<String> names = new HashSet<>();
         Set<String> grouped = new HashSet<>();
         for (GroupSpec group : groups) {
             String label = "group " + group.name() + ": ";
             if (!names.add(group.name())) {
-                wrong.add(label + "the name is used twice");
+                errors.add(label + "the name is used twice");
             }
             if (group.members().isEmpty()) {
-                wrong.add(label + "it needs at least one member");
+                errors.add(label + "it needs at least one member");
             }
             for (String member : group.members()) {
                 if (!instances.contains(member)) {
-                    wrong.add(label + "there is no instance " + member);
+                    errors.add(label + "there is no instance " + member);
                 } else if (!grouped.add(member)) {
-                    wrong.add(label + member + " is a member twice, or of two groups");
+                    errors.add(label + member + " is a member twice, or of two groups");
                 }
             }
         }
     }
 
-    private static void checkVirtualMac(InstanceSpec spec, VirtualMac mac, Set<String> links, List<String> wrong) {
+    private static void checkVirtualMac(InstanceSpec spec, VirtualMac mac, Set<String> links, List<String> errors) {
         String name = mac.interfaceName();
         if (name.isEmpty() || name.length() > VirtualMac.MAX_NAME) {
-            wrong.add(spec.name() + ": the name of a virtual MAC's interface must have 1..15 characters, not " + name);
+            errors.add(spec.name() + ": the name of a virtual MAC's interface must have 1..15 characters, not " + name);
         }
         if (!links.add(name)) {
-            wrong.add(spec.name() + ": " + name + " is already the name of another interface");
+            errors.add(spec.name() + ": " + name + " is already the name of another interface");
         }
-        if (!VirtualMac.isStation(mac.address())) {
-            wrong.add(spec.name() + ": " + mac.addressText() + " is not a unicast MAC address");
+        if (!VirtualMac.isUnicast(mac.address())) {
+            errors.add(spec.name() + ": " + mac.addressText() + " is not a unicast MAC address");
         }
         if (spec.transport() instanceof Transport.Unicast && mac.transmit() == VirtualMac.Transmit.VIRTUAL) {
-            wrong.add(spec.name() + ": unicast adverts can't be sent with the virtual MAC");
+            errors.add(spec.name() + ": unicast adverts can't be sent with the virtual MAC");
         }
     }
 
-    private static void checkOne(InstanceSpec spec, List<String> wrong) {
+    private static void checkOne(InstanceSpec spec, List<String> errors) {
         try {
             Instance.settings(spec, null);
             spec.advertisement(spec.priority());
         } catch (IllegalArgumentException e) {
-            wrong.add(spec.name() + ": " + e.getMessage());
+            errors.add(spec.name() + ": " + e.getMessage());
         }
         if (spec.vipLifetime().isNegative() || spec.vipLifetime().toNanosPart() != 0) {
-            wrong.add(spec.name() + ": the lifetime of its addresses must be whole seconds, not " + spec.vipLifetime());
+            errors.add(spec.name() + ": the lifetime of its addresses must be whole seconds, not " + spec.vipLifetime());
         }
         if (spec.hmac().isPresent() && !(spec.authentication() instanceof Authentication.None)) {
-            wrong.add(spec.name() + ": either an HMAC or a password of version 2, not both");
+            errors.add(spec.name() + ": either an HMAC or a password of version 2, not both");
         }
         boolean mixed = spec.addresses().stream().anyMatch(vip -> vip.address().family() != spec.family())
                 || spec.transport()
@@ -106,15 +106,15 @@ final class SpecCheck {
         if (spec.transport() instanceof Transport.Multicast multicast) {
             IpAddress group = multicast.group(spec.family());
             if (group.family() != spec.family() || !group.isMulticast()) {
-                wrong.add(spec.name() + ": " + group + " is not a multicast group of the instance's family");
+                errors.add(spec.name() + ": " + group + " is not a multicast group of the instance's family");
             }
         }
         if (spec.transport() instanceof Transport.Unicast unicast
                 && (unicast.hopLimit() < 1 || unicast.hopLimit() > 255)) {
-            wrong.add(spec.name() + ": the TTL must be 1..255, not " + unicast.hopLimit());
+            errors.add(spec.name() + ": the TTL must be 1..255, not " + unicast.hopLimit());
         }
         if (mixed) {
-            wrong.add(spec.name() + ": addresses, source and peers must be of the instance's family; only excluded "
+            errors.add(spec.name() + ": addresses, source and peers must be of the instance's family; only excluded "
                     + "addresses may be of the other");
         }
     }

@@ -8,27 +8,27 @@ import java.util.Optional;
 /** The time after the start in which all instances only listen. Use it only on the event loop. */
 final class StartUpDelay extends DeadlineQueue.Entry {
     private final DeadlineQueue deadlines;
-    private final Runnable begin;
+    private final Runnable onEnd;
     private long firstNanos;
     private long beginAtNanos;
-    private boolean known;
+    private boolean started;
     private boolean over;
 
-    /** @param begin run when it is over, if anybody had to wait */
-    StartUpDelay(DeadlineQueue deadlines, Runnable begin) {
+    /** @param onEnd runs when the delay ends, unless it was zero from the start */
+    StartUpDelay(DeadlineQueue deadlines, Runnable onEnd) {
         this.deadlines = deadlines;
-        this.begin = begin;
+        this.onEnd = onEnd;
     }
 
     /**
-     * The configuration says how long it is, counted from the first call; a reload may change it while it lasts.
+     * Sets the delay, counted from the first call. A reload can change it until it ends.
      *
      * @return whether it is over
      */
     boolean set(Duration delay, long now) {
-        boolean waiting = known && !over;
-        if (!known) {
-            known = true;
+        boolean waiting = started && !over;
+        if (!started) {
+            started = true;
             firstNanos = now;
         }
         if (!over) {
@@ -37,24 +37,24 @@ final class StartUpDelay extends DeadlineQueue.Entry {
             over = beginAtNanos <= now;
         }
         if (waiting && over) {
-            begin.run();
+            onEnd.run();
         }
         return over;
     }
 
-    /** When it ends, while it lasts. */
+    /** The end of the delay; empty if it is not running. */
     Optional<Instant> endsAt(long now) {
-        return known && !over ? Optional.of(Instant.now().plusNanos(beginAtNanos - now)) : Optional.empty();
+        return started && !over ? Optional.of(Instant.now().plusNanos(beginAtNanos - now)) : Optional.empty();
     }
 
     @Override
     protected long deadlineNanos() {
-        return known && !over ? beginAtNanos : Long.MAX_VALUE;
+        return started && !over ? beginAtNanos : Long.MAX_VALUE;
     }
 
     @Override
     protected void expire(long now) {
         over = true;
-        begin.run();
+        onEnd.run();
     }
 }

@@ -19,7 +19,7 @@ import java.util.Objects;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
-/** The sync groups of this host, through reloads. Use it only on the event loop. */
+/** The sync groups of this host, kept across reloads. Use it only on the event loop. */
 final class SyncGroupManager {
     private final SafeListener listener;
     private final Map<String, RunningGroup> running = new LinkedHashMap<>();
@@ -57,12 +57,12 @@ final class SyncGroupManager {
         running.values().forEach(group -> group.settle(now));
     }
 
-    /** All instances are about to stop, each by itself. */
-    void takeApart() {
-        running.values().forEach(RunningGroup::takeApart);
+    /** Disbands all groups, so that each instance stops independently. */
+    void disband() {
+        running.values().forEach(RunningGroup::disband);
     }
 
-    /** All instances have stopped. */
+    /** Reports the end of all groups, after their instances have stopped. */
     void ended() {
         running.values().forEach(RunningGroup::ended);
         running.clear();
@@ -86,28 +86,27 @@ final class SyncGroupManager {
         private final SafeListener listener;
         private final List<Instance> members;
         private final SyncGroup sync;
-        private VrrpState told;
+        private VrrpState reportedState;
         private EventTime since;
-        private boolean apart;
+        private boolean disbanded;
 
         /**
-         * Joins instances; what they do from now on is done together.
+         * Groups the instances, which then change state together.
          *
-         * @param before what the group of this name was like until now, so that a reload is no transition; null if there was
-         *     none
+         * @param before the previous group of this name, or null; its state is kept, so that a reload is no transition
          */
         RunningGroup(SafeListener listener, String name, List<Instance> members, @Nullable RunningGroup before) {
             this.listener = listener;
             this.members = List.copyOf(members);
-            boolean torn = members.stream()
+            boolean hasNewBackup = members.stream()
                     .anyMatch(member -> member.router().state() == VrrpState.BACKUP
                             && (before == null || !before.members.contains(member)));
             List<VirtualRouter> routers = members.stream()
                     .sorted(SAME_ON_ALL_HOSTS)
                     .map(Instance::router)
                     .toList();
-            this.sync = new SyncGroup(name, routers, torn);
-            this.told = before == null ? VrrpState.INIT : before.told;
+            this.sync = new SyncGroup(name, routers, hasNewBackup);
+            this.reportedState = before == null ? VrrpState.INIT : before.reportedState;
             this.since = before == null ? EventTime.now() : before.since;
             this.members.forEach(member -> member.joined(this));
         }
@@ -117,50 +116,50 @@ final class SyncGroupManager {
         }
 
         boolean consistsOf(List<Instance> others) {
-            return !apart && members.equals(others);
+            return !disbanded && members.equals(others);
         }
 
-        /** One of the members leaves this host; its stop must not move the others. Final: those who stay form another group. */
-        void takeApart() {
-            apart = true;
+        /** Disbands the group for good, so that a member can stop without affecting the others. They then form a new group. */
+        void disband() {
+            disbanded = true;
         }
 
-        /** Something happened to a member. Allocates nothing unless the group's state changes. */
+        /** Synchronises the members after an event of one. Allocates nothing unless the group's state changes. */
         void settle(long now) {
-            if (apart) {
+            if (disbanded) {
                 return;
             }
             // An iterator would allocate for each packet.
             for (int i = 0; i < members.size(); i++) {
-                members.get(i).groupActs(now);
+                members.get(i).beginGroupTurn(now);
             }
             try {
                 sync.settle(now);
             } finally {
                 for (int i = 0; i < members.size(); i++) {
-                    members.get(i).groupActed();
+                    members.get(i).endGroupTurn();
                 }
             }
-            tell(sync.state());
+            reportState(sync.state());
         }
 
         /** Reads the waiting adverts of all members before any router counts as silent. */
         void drain() {
             for (int i = 0; i < members.size(); i++) {
-                members.get(i).drainPort();
+                members.get(i).drainSocket();
             }
         }
 
         /** Ends the group. */
         void ended() {
-            takeApart();
-            tell(VrrpState.INIT);
+            disband();
+            reportState(VrrpState.INIT);
         }
 
-        private void tell(VrrpState state) {
-            if (state != told) {
-                VrrpState from = told;
-                told = state;
+        private void reportState(VrrpState state) {
+            if (state != reportedState) {
+                VrrpState from = reportedState;
+                reportedState = state;
                 since = EventTime.now();
                 listener.groupChanged(sync.name(), from, state);
             }
@@ -170,7 +169,7 @@ final class SyncGroupManager {
             return new GroupStatus(
                     sync.name(),
                     members.stream().map(member -> member.spec().name()).toList(),
-                    told,
+                    reportedState,
                     since.onWallClock());
         }
     }

@@ -53,9 +53,9 @@ import java.util.function.IntConsumer;
  */
 final class TakeOverWarmUp implements AutoCloseable {
     /** No real interface has such a high index. */
-    private static final int NOWHERE = Integer.MAX_VALUE;
+    private static final int MISSING_IFINDEX = Integer.MAX_VALUE;
 
-    /** Where sockets that are to hear nothing are bound to; the first interface of each network namespace. */
+    /** The loopback, which has index 1 in every network namespace. The dummy sockets bind to it. */
     private static final int LOOPBACK = 1;
 
     private static final int NO_TIMER = -1;
@@ -67,14 +67,14 @@ final class TakeOverWarmUp implements AutoCloseable {
     private static final Duration INTERVAL = Duration.ofSeconds(1);
 
     /** The routers of one family, with addresses reserved for documentation. */
-    private record Scene(VrrpVersion version, IpAddress self, IpAddress other, VipAddress vip) {
-        private static final List<Scene> ALL = List.of(
-                new Scene(
+    private record Scenario(VrrpVersion version, IpAddress self, IpAddress other, VipAddress vip) {
+        private static final List<Scenario> ALL = List.of(
+                new Scenario(
                         VrrpVersion.V2,
                         IpAddress.parse("192.0.2.1"),
                         IpAddress.parse("192.0.2.2"),
                         VipAddress.parse("192.0.2.3/32")),
-                new Scene(
+                new Scenario(
                         VrrpVersion.V3,
                         IpAddress.parse("fe80::1"),
                         IpAddress.parse("fe80::2"),
@@ -97,57 +97,57 @@ final class TakeOverWarmUp implements AutoCloseable {
         }
     }
 
-    private final Scene scene;
+    private final Scenario scenario;
     private final Arena arena = Arena.ofConfined();
     private final DeadlineQueue deadlines = new DeadlineQueue(0, () -> 0);
     private final MemorySegment timerSetting = arena.allocate(Layouts.ITIMERSPEC);
-    private final ByteBuffer higher;
-    private final NetlinkClient requests;
+    private final ByteBuffer higherPriorityAdvert;
+    private final NetlinkClient netlink;
     private final SendBatch outbox;
     private final ArpSocket arp;
-    private final AdvertDispatcher port;
+    private final AdvertDispatcher dispatcher;
     private final Instance instance;
 
     /**
-     * With sockets that hear nothing; those are the caller's.
+     * Uses the caller's sockets, which must receive nothing.
      *
      * @throws SystemCallException if the kernel refuses another socket
      */
-    private TakeOverWarmUp(Scene scene, Function<Libc, Sockets> sockets) {
-        this.scene = scene;
-        this.higher = advertOfTheOther(scene);
+    private TakeOverWarmUp(Scenario scenario, Function<Libc, Sockets> sockets) {
+        this.scenario = scenario;
+        this.higherPriorityAdvert = peerAdvert(scenario);
         Libc libc = new Libc(arena);
-        this.requests = new NetlinkClient(libc, arena);
+        this.netlink = new NetlinkClient(libc, arena);
         try {
             this.arp = new ArpSocket(libc, arena);
         } catch (RuntimeException e) {
-            requests.close();
+            netlink.close();
             arena.close();
             throw e;
         }
         this.outbox = new SendBatch(libc, arena);
         HostNetwork network = new HostNetwork();
-        EngineServices host = new EngineServices(
+        EngineServices services = new EngineServices(
                 libc,
                 deadlines,
                 (_, _) -> () -> {},
                 sockets.apply(libc),
                 outbox,
                 network,
-                new AddressInstaller(network, new NoAddressStays()),
-                new SecondaryPromotion(requests),
+                new AddressInstaller(network, new DummyAddressTable()),
+                new SecondaryPromotion(netlink),
                 arp,
                 new AnnounceRateLimiter(deadlines),
-                requests,
-                new ArpSettings(requests),
-                new SafeListener(new NobodyToTell()),
+                netlink,
+                new ArpSettings(netlink),
+                new SafeListener(new NoOpListener()),
                 (_, _) -> false);
-        network.accept(new NetlinkMessage.LinkIs(
-                new Link(NOWHERE, LINK, Link.IFF_UP | Link.IFF_RUNNING | Link.IFF_LOWER_UP, MAC)));
-        network.accept(new NetlinkMessage.AddressIs(new HostAddress(NOWHERE, scene.self, 128, 0, 0, 0)));
-        this.port = new AdvertDispatcher(host, LINK, scene.family());
-        this.instance = new Instance(host, port, scene.spec());
-        port.attach(instance);
+        network.accept(new NetlinkMessage.NewLink(
+                new Link(MISSING_IFINDEX, LINK, Link.IFF_UP | Link.IFF_RUNNING | Link.IFF_LOWER_UP, MAC)));
+        network.accept(new NetlinkMessage.NewAddress(new HostAddress(MISSING_IFINDEX, scenario.self, 128, 0, 0, 0)));
+        this.dispatcher = new AdvertDispatcher(services, LINK, scenario.family());
+        this.instance = new Instance(services, dispatcher, scenario.spec());
+        dispatcher.attach(instance);
         instance.start();
     }
 
@@ -158,32 +158,32 @@ final class TakeOverWarmUp implements AutoCloseable {
      * @throws SystemCallException if the kernel refuses a socket
      */
     static int run(int takeOvers) {
-        return run(takeOvers, NobodyToHear::new);
+        return run(takeOvers, LoopbackSockets::new);
     }
 
-    /** Skip a family without sockets: no real take-over can use it either. */
+    /** Skips a family without sockets: no real take-over can use it either. */
     static int run(int takeOvers, Function<Libc, Sockets> sockets) {
-        int came = 0;
-        for (Scene scene : Scene.ALL) {
-            try (TakeOverWarmUp rehearsal = new TakeOverWarmUp(scene, sockets)) {
-                came += rehearsal.play(takeOvers);
+        int succeeded = 0;
+        for (Scenario scenario : Scenario.ALL) {
+            try (TakeOverWarmUp warmUp = new TakeOverWarmUp(scenario, sockets)) {
+                succeeded += warmUp.runTakeOvers(takeOvers);
             }
         }
-        return came;
+        return succeeded;
     }
 
-    private int play(int takeOvers) {
-        int came = 0;
-        while (came < takeOvers && takeOver()) {
-            came++;
-            giveBack();
-            keepTime();
+    private int runTakeOvers(int takeOvers) {
+        int succeeded = 0;
+        while (succeeded < takeOvers && takeOver()) {
+            succeeded++;
+            returnToBackup();
+            warmUpTimerCalls();
         }
-        return came;
+        return succeeded;
     }
 
     /** Also warms up the event loop's calls: a method handle is recompiled after many calls, which takes 1 ms. */
-    private void keepTime() {
+    private void warmUpTimerCalls() {
         EngineLoop.now();
         Libc.timerfdSettime(NO_TIMER, 0, timerSetting);
     }
@@ -201,8 +201,8 @@ final class TakeOverWarmUp implements AutoCloseable {
         return instance.isMaster();
     }
 
-    /** Advertises as MASTER, and then hears of a better one. */
-    private void giveBack() {
+    /** Advertises as MASTER, then receives an advert of a higher priority. */
+    private void returnToBackup() {
         long now = instance.router().deadlineNanos();
         deadlines.expireDue(now);
         outbox.flush();
@@ -211,12 +211,12 @@ final class TakeOverWarmUp implements AutoCloseable {
                 now,
                 new Datagram(
                         LOOPBACK,
-                        scene.other.high(),
-                        scene.other.low(),
-                        scene.self.high(),
-                        scene.self.low(),
+                        scenario.other.high(),
+                        scenario.other.low(),
+                        scenario.self.high(),
+                        scenario.self.low(),
                         Advertisement.HOP_LIMIT,
-                        higher.rewind()));
+                        higherPriorityAdvert.rewind()));
     }
 
     private record Datagram(
@@ -232,29 +232,29 @@ final class TakeOverWarmUp implements AutoCloseable {
     @Override
     public void close() {
         instance.stop();
-        port.close();
-        requests.close();
+        dispatcher.close();
+        netlink.close();
         arp.close();
         arena.close();
     }
 
-    private static ByteBuffer advertOfTheOther(Scene scene) {
-        Advertisement advert = scene.spec().advertisement(PRIORITY + 1);
+    private static ByteBuffer peerAdvert(Scenario scenario) {
+        Advertisement advert = scenario.spec().advertisement(PRIORITY + 1);
         ByteBuffer bytes = ByteBuffer.allocateDirect(AdvertisementWriter.length(advert));
-        AdvertisementWriter.encode(advert, scene.other, scene.self, bytes);
+        AdvertisementWriter.encode(advert, scenario.other, scenario.self, bytes);
         return bytes;
     }
 
-    /** Real sockets, on the loopback: they let nothing in, or are never asked. */
-    private record NobodyToHear(Libc libc) implements Sockets {
+    /** Real sockets on the loopback; they drop everything or are never read. */
+    private record LoopbackSockets(Libc libc) implements Sockets {
         @Override
         public RawSocket raw(IpFamily family, int ifindex) {
             return RawSocket.openToSend(libc, family, LOOPBACK);
         }
 
         @Override
-        public RawSocket held(int ifindex, Collection<IpAddress> sources) {
-            return Sockets.of(libc).held(LOOPBACK, sources);
+        public RawSocket ownerAdverts(int ifindex, Collection<IpAddress> sources) {
+            return Sockets.of(libc).ownerAdverts(LOOPBACK, sources);
         }
 
         @Override
@@ -263,27 +263,27 @@ final class TakeOverWarmUp implements AutoCloseable {
         }
     }
 
-    /** The kernel refuses all of it; to the instance it looks as if it had not. */
-    private final class NoAddressStays implements AddressInstaller.AddressTable {
+    /** The kernel refuses every change, but the instance sees success. */
+    private final class DummyAddressTable implements AddressInstaller.AddressTable {
         @Override
         public int add(AddressRequest address) {
-            requests.addAddress(address);
+            netlink.addAddress(address);
             return 0;
         }
 
         @Override
         public void renew(AddressRequest address, IntConsumer result) {
-            requests.renewAddress(address);
+            netlink.renewAddress(address);
         }
 
         @Override
         public int remove(int ifindex, IpAddress address, int prefixLength) {
-            requests.removeAddress(ifindex, address, prefixLength);
+            netlink.removeAddress(ifindex, address, prefixLength);
             return 0;
         }
     }
 
-    private static final class NobodyToTell implements EngineListener {
+    private static final class NoOpListener implements EngineListener {
         @Override
         public void stateChanged(
                 InstanceSpec instance, VrrpState from, VrrpState to, TransitionReason reason, String detail) {}

@@ -29,9 +29,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Runs the virtual routers of this host on one event loop. All methods may be called from any thread and return at once;
- * what they ask for happens on the loop, and the future completes there. A future fails with an {@link EngineException}
- * or an {@link IllegalArgumentException} whose message is fit for the operator.
+ * Runs the virtual routers of this host on one event loop. Thread-safe. Methods that return a future do not block; their work runs on the loop. A
+ * future fails with an {@link EngineException} or an {@link IllegalArgumentException} with a message for the operator.
  */
 public final class VrrpEngine implements AutoCloseable {
     /** More than the 200 calls after which the virtual machine compiles (its Tier3InvocationThreshold). */
@@ -41,24 +40,24 @@ public final class VrrpEngine implements AutoCloseable {
     private static final long CLOSE_LIMIT_SECONDS = 10;
 
     private final EngineLoop loop;
-    private final InstanceManager routers;
+    private final InstanceManager manager;
     private @Nullable CompletableFuture<Void> stopping;
 
     /**
      * Opens the sockets that every instance shares.
      *
-     * @param listener hears of transitions, refusals and trouble, on the event loop
+     * @param listener receives transitions, rejected packets and errors, on the event loop
      * @throws EngineException if this is not Linux, or the process lacks CAP_NET_ADMIN or CAP_NET_RAW
      */
     public VrrpEngine(EngineListener listener) {
         this(listener, work -> new Thread(work, "vrrp"));
     }
 
-    /** As the public one, on a thread that is made here: sockets belong to the network namespace of the loop's thread. */
+    /** Lets the caller create the loop's thread, because sockets belong to that thread's network namespace. */
     VrrpEngine(EngineListener listener, ThreadFactory threads) {
         this.loop = new EngineLoop(threads);
         try {
-            this.routers = loop.call(() -> InstanceManager.open(loop, listener)).join();
+            this.manager = loop.call(() -> InstanceManager.open(loop, listener)).join();
         } catch (CompletionException e) {
             loop.shutdown().join();
             throw e.getCause() instanceof EngineException known
@@ -78,7 +77,7 @@ public final class VrrpEngine implements AutoCloseable {
      *     spec
      */
     public CompletableFuture<Void> apply(EngineSpec spec) {
-        return run(() -> routers.apply(spec));
+        return run(() -> manager.apply(spec));
     }
 
     /** As {@link #apply(EngineSpec)}, for instances without groups that start at once. */
@@ -91,10 +90,10 @@ public final class VrrpEngine implements AutoCloseable {
      * until the next call. An unknown instance is ignored, because a reload may have removed it meanwhile.
      *
      * @param instance the instance's name
-     * @param now the outcome
+     * @param outcome the trackers' result
      */
-    public CompletableFuture<Void> track(String instance, EffectivePriority now) {
-        return run(() -> routers.track(instance, now));
+    public CompletableFuture<Void> track(String instance, EffectivePriority outcome) {
+        return run(() -> manager.track(instance, outcome));
     }
 
     /**
@@ -105,26 +104,26 @@ public final class VrrpEngine implements AutoCloseable {
      *     either case
      */
     public CompletableFuture<Optional<String>> realTime(boolean wanted) {
-        return loop.call(() -> routers.realTime(wanted))
+        return loop.call(() -> manager.realTime(wanted))
                 .thenApplyAsync(
-                        refused -> refused.isPresent() ? refused : RealTimeScheduling.setVirtualMachine(wanted));
+                        refused -> refused.isPresent() ? refused : RealTimeScheduling.setVmThread(wanted));
     }
 
     /**
-     * Bounds what all instances together announce, so that many take-overs at once don't flood the segment: what is more
-     * than that goes a little later. At first {@link AnnounceRateLimiter#DEFAULT_PER_SECOND}.
+     * Limits the announcements of all instances, so that many take-overs don't flood the segment. Excess frames are delayed. The default is
+     * {@link AnnounceRateLimiter#DEFAULT_PER_SECOND}.
      *
      * @param framesPerSecond {@link AnnounceRateLimiter#MIN_PER_SECOND}..{@link AnnounceRateLimiter#MAX_PER_SECOND}; a gratuitous ARP is two
      */
     public CompletableFuture<Void> limitAnnouncements(int framesPerSecond) {
-        return run(() -> routers.limitAnnouncements(framesPerSecond));
+        return run(() -> manager.limitAnnouncements(framesPerSecond));
     }
 
     /**
      * Runs dummy take-overs on a link that does not exist, so that the code is loaded, compiled and in memory. It runs on
      * the calling thread. A refused system call ends it without harm.
      *
-     * @param takeOvers how many; {@link #REHEARSALS_TO_COMPILE}, or a few to have it all in memory again
+     * @param takeOvers how many: {@link #REHEARSALS_TO_COMPILE}, or a few to page the code in again
      */
     public void rehearse(int takeOvers) {
         try {
@@ -137,17 +136,17 @@ public final class VrrpEngine implements AutoCloseable {
 
     /** Every instance as it is now, in the order of the configuration. */
     public CompletableFuture<List<InstanceStatus>> status() {
-        return loop.call(routers::status);
+        return loop.call(manager::status);
     }
 
     /** The status of the engine as a whole. */
     public CompletableFuture<EngineStatus> engineStatus() {
-        return loop.call(routers::engineStatus);
+        return loop.call(manager::engineStatus);
     }
 
     /** Refused datagrams that belong to no instance (unknown virtual router id, broken header), by interface. */
     public CompletableFuture<Map<String, Map<RejectReason, Long>>> rejectedByInterface() {
-        return loop.call(routers::rejectedByInterface);
+        return loop.call(manager::rejectedByInterface);
     }
 
     /**
@@ -155,36 +154,36 @@ public final class VrrpEngine implements AutoCloseable {
      * holds them until its successor has announced them. Afterwards it obeys any MASTER until that one is gone or
      * resigns, or until the next {@link #apply}. If nobody follows, it stays MASTER.
      *
-     * @param instance which one, with its sync group; empty: each that is MASTER
+     * @param instance the name of an instance, which hands over with its sync group; empty: every MASTER
      * @return completes when it is over, which takes two to three times the longest Skew_Time at most; fails with
      *     {@link IllegalArgumentException} for an unknown instance
      */
     public CompletableFuture<List<HandOverResult>> handOver(Optional<String> instance) {
-        return handOvers(() -> routers.handOver(instance));
+        return handOvers(() -> manager.handOver(instance));
     }
 
     /**
      * Lets each MASTER hand over, then calls {@link #stop}.
      *
-     * @param limit how long the hand-overs may take altogether; the stop comes then in any case
+     * @param limit the timeout for all hand-overs; the engine then stops anyway
      */
     public CompletableFuture<Void> leave(Duration limit) {
-        return handOvers(routers::leave)
+        return handOvers(manager::leave)
                 .completeOnTimeout(List.of(), limit.toNanos(), TimeUnit.NANOSECONDS)
                 .handle((_, _) -> null)
                 .thenCompose(_ -> stop());
     }
 
     @SuppressWarnings("FutureReturnValueIgnored") // Both futures are waited for: the outer one gives the inner one.
-    private CompletableFuture<List<HandOverResult>> handOvers(Callable<CompletableFuture<List<HandOverResult>>> order) {
-        return loop.call(order).thenCompose(results -> results);
+    private CompletableFuture<List<HandOverResult>> handOvers(Callable<CompletableFuture<List<HandOverResult>>> command) {
+        return loop.call(command).thenCompose(results -> results);
     }
 
     /** At once: every MASTER resigns with priority 0, all addresses are released, all sockets closed. Later calls do nothing. */
     public synchronized CompletableFuture<Void> stop() {
         if (stopping == null) {
-            CompletableFuture<Void> released = run(routers::stop);
-            // The thread ends in either case, and only then is it all over.
+            CompletableFuture<Void> released = run(manager::stop);
+            // Also end the thread after a failure, and complete only when it has ended.
             stopping = released.exceptionally(_ -> null)
                     .thenCompose(_ -> loop.shutdown())
                     .thenCompose(_ -> released);
@@ -192,7 +191,7 @@ public final class VrrpEngine implements AutoCloseable {
         return stopping;
     }
 
-    /** {@link #stop()}, waiting for it. */
+    /** Calls {@link #stop()} and waits for it. */
     @Override
     public void close() {
         try {

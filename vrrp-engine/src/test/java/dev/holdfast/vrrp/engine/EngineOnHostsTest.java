@@ -40,7 +40,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 @Timeout(120)
 class EngineOnHostsTest extends TwoEngines {
     private static final String VIP = "10.77.0.100";
-    private static final int FLOOD = 10 * FloodLimiter.MOST_PER_SECOND;
+    private static final int FLOOD = 10 * FloodLimiter.MAX_PER_SECOND;
 
     private void electFirst() {
         one.apply(List.of(spec().priority(200).v3(TENTH).build())).join();
@@ -408,7 +408,7 @@ class EngineOnHostsTest extends TwoEngines {
             long before = status(victim).rejected().getOrDefault(RejectReason.VERSION, 0L);
             floodFrom(source);
             assertThat(status(victim).rejected().getOrDefault(RejectReason.VERSION, 0L) - before)
-                    .isBetween((long) FloodLimiter.MOST_PER_SECOND, FLOOD / 2L);
+                    .isBetween((long) FloodLimiter.MAX_PER_SECOND, FLOOD / 2L);
         });
     }
 

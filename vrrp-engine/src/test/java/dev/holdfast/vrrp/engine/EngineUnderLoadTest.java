@@ -150,7 +150,7 @@ class EngineUnderLoadTest {
         TwoEngines.awaitState(one, VrrpState.MASTER);
         two.apply(List.of(spec.priority(50).build())).join();
 
-        sendGarbage(3 * FloodLimiter.MOST_PER_SECOND, 1, ttl);
+        sendGarbage(3 * FloodLimiter.MAX_PER_SECOND, 1, ttl);
         two.apply(List.of(spec.priority(200).build())).join();
 
         TwoEngines.awaitState(one, VrrpState.BACKUP);

@@ -245,7 +245,7 @@ class HandOverOnHostsTest {
         assertThat(handOver(one).outcome()).isEqualTo(Outcome.HANDED_OVER);
         // The successor's neighbour advertisement was heard: not after the time that is waited for it in vain.
         assertThat(first.enteredAt.get(VrrpState.BACKUP) - second.enteredAt.get(VrrpState.MASTER))
-                .isLessThan(VirtualRouter.ANNOUNCEMENT_NANOS);
+                .isLessThan(VirtualRouter.ANNOUNCEMENT_TIMEOUT_NANOS);
         assertThat(net.hasIpv6Address(11, "fd00:77::100")).isFalse();
         assertThat(net.hasIpv6Address(12, "fd00:77::100")).isTrue();
         await().during(Duration.ofSeconds(1)).atMost(SOON).until(() -> state(one) == VrrpState.BACKUP);

@@ -84,7 +84,7 @@ class OutboxTest {
                     .advertInterval(Duration.ofSeconds(1))
                     .addresses(List.of(VipAddress.parse(family == IpFamily.IPV4 ? "192.0.2.1/32" : "2001:db8::1/128")))
                     .build();
-            AdvertFrames.Way way = new AdvertFrames.Way(home, List.of(home), ifindex, 255, true, false);
+            AdvertFrames.Addressing way = new AdvertFrames.Addressing(home, List.of(home), ifindex, 255, true, false);
             return new AdvertFrames(
                     spec.advertisement(100),
                     way,

@@ -95,7 +95,7 @@ class RouteEventsTest {
     private static List<NetlinkMessage> heardOfAddresses(NetlinkEvents events) {
         return heard(events).stream()
                 .filter(message ->
-                        message instanceof NetlinkMessage.AddressIs || message instanceof NetlinkMessage.AddressGone)
+                        message instanceof NetlinkMessage.NewAddress || message instanceof NetlinkMessage.AddressGone)
                 .toList();
     }
 

@@ -108,7 +108,7 @@ class TakeOverWarmUpTest {
         }
 
         @Override
-        public RawSocket held(int ifindex, Collection<IpAddress> sources) {
+        public RawSocket ownerAdverts(int ifindex, Collection<IpAddress> sources) {
             throw new SystemCallException("a packet socket cannot be opened", -Errno.EMFILE.number());
         }
 

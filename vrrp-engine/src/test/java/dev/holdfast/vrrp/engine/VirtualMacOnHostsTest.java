@@ -283,7 +283,7 @@ class VirtualMacOnHostsTest extends TwoEngines {
         HandOverResult result = one.handOver(Optional.of("VI_1")).join().getFirst();
         assertThat(result.outcome()).isEqualTo(HandOverResult.Outcome.HANDED_OVER);
         assertThat(first.enteredAt.get(VrrpState.BACKUP) - second.enteredAt.get(VrrpState.MASTER))
-                .isLessThan(VirtualRouter.ANNOUNCEMENT_NANOS);
+                .isLessThan(VirtualRouter.ANNOUNCEMENT_TIMEOUT_NANOS);
         ping(13, VIP);
         assertThat(isUp(11, "vrrp.51")).isFalse();
         assertThat(first.conflicts).isEmpty();

@@ -20,7 +20,7 @@ import org.jspecify.annotations.Nullable;
 
 /** Passes the adverts that one instance accepts to its state machine, and reports the others. Use it only on the event loop. */
 public final class AdvertAdapter {
-    private final AdvertServices host;
+    private final AdvertServices services;
     private final VirtualRouter router;
     private final AdvertPublisher publisher;
     private final Consumer<String> errors;
@@ -36,12 +36,12 @@ public final class AdvertAdapter {
 
     /** @param errors receives a sentence when another router lists other addresses */
     public AdvertAdapter(
-            AdvertServices host,
+            AdvertServices services,
             VirtualRouter router,
             AdvertPublisher publisher,
             InstanceSpec spec,
             Consumer<String> errors) {
-        this.host = host;
+        this.services = services;
         this.router = router;
         this.publisher = publisher;
         this.spec = spec;
@@ -60,24 +60,24 @@ public final class AdvertAdapter {
     /**
      * Handles a datagram with this instance's virtual router id. Allocates nothing.
      *
-     * @param arrived when it came to this host, a little before {@code now}; Master_Down_Interval counts from then
+     * @param arrived the arrival time, slightly before {@code now}; Master_Down_Interval counts from then
      * @return why it was refused, or null
      */
     public @Nullable RejectReason receive(long now, long arrived, ReceivedDatagram from) {
         long high = from.sourceHigh();
         long low = from.sourceLow();
         boolean known = last.isFrom(high, low);
-        RejectReason refused = filter.read(from, known, host.network(), publisher.signer());
+        RejectReason refused = filter.read(from, known, services.network(), publisher.signer());
         if (refused != null) {
             reject(now, refused, high, low, from.hopLimit());
         } else if (publisher.signer().isAdvert()) {
             AdvertisementReader advert = filter.advert();
             last.remember(now, high, low, advert.priority());
-            publisher.pauseQuestions(now);
+            publisher.pauseChallenges(now);
             if (filter.comparesAddresses(known)) {
                 compareAddresses(now, advert);
             }
-            router.heardByOthers(!publisher.isUnheard());
+            router.setCanSend(!publisher.isSendingBroken());
             router.advertReceived(arrived, advert.priority(), spec.family(), high, low, advert.intervalNanos());
         } else {
             publisher.answer();
@@ -85,17 +85,17 @@ public final class AdvertAdapter {
         return refused;
     }
 
-    /** See {@link AdvertReceiver#isMeant}. */
-    public boolean isMeant(RawSocket by) {
-        boolean group = IpAddress.isMulticast(spec.family(), by.destinationHigh(), by.destinationLow());
+    /** See {@link AdvertReceiver#isAddressee}. */
+    public boolean isAddressee(RawSocket datagram) {
+        boolean group = IpAddress.isMulticast(spec.family(), datagram.destinationHigh(), datagram.destinationLow());
         return switch (spec.transport()) {
             case Transport.Multicast _ -> group;
-            case Transport.Unicast _ -> !group && filter.isPeer(spec.family(), by.sourceHigh(), by.sourceLow());
+            case Transport.Unicast _ -> !group && filter.isPeer(spec.family(), datagram.sourceHigh(), datagram.sourceLow());
         };
     }
 
     /** Whether the flood filter must let this sender pass: the last sender, a peer, or anybody if adverts are signed. */
-    public boolean mustHear(long high, long low) {
+    public boolean mustNotBlock(long high, long low) {
         return spec.hmac().isPresent() || last.isFrom(high, low) || filter.isPeer(spec.family(), high, low);
     }
 
@@ -122,7 +122,7 @@ public final class AdvertAdapter {
     /** Counts a refused datagram and reports it, with a rate limit. */
     private void reject(long now, RejectReason refused, long high, long low, int ttl) {
         if (refused == RejectReason.HMAC_STALE) {
-            clockDiffers(now, high, low);
+            recordClockDifference(now, high, low);
         }
         if (refused == RejectReason.HMAC_STALE || refused == RejectReason.HMAC_REPLAY) {
             publisher.ask(now);
@@ -137,11 +137,11 @@ public final class AdvertAdapter {
                 case HMAC_STALE -> String.valueOf(clock);
                 default -> from;
             };
-            host.listener().rejected(spec.name(), refused, detail);
+            services.listener().rejected(spec.name(), refused, detail);
         }
     }
 
-    private void clockDiffers(long now, long high, long low) {
+    private void recordClockDifference(long now, long high, long low) {
         ClockDifference known = clock;
         int seconds = publisher.signer().secondsAhead();
         if (known == null
@@ -156,7 +156,7 @@ public final class AdvertAdapter {
     private void compareAddresses(long now, AdvertisementReader advert) {
         boolean agreed = addressesAgree;
         addressesAgree = filter.addressesAgree(advert);
-        // Two lists that take turns, as after a forged advert, must not fill the log.
+        // Two alternating lists, as after a forged advert, must not fill the log.
         if (agreed && !addressesAgree && now - addressesQuietUntil >= 0) {
             addressesQuietUntil = now + RejectCounter.QUIET_NANOS;
             errors.accept(

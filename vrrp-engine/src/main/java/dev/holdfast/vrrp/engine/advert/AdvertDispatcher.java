@@ -37,48 +37,48 @@ import org.jspecify.annotations.Nullable;
  * that address, and the kernel drops packets with a local source before the first socket sees them.
  */
 public final class AdvertDispatcher {
-    /** A turn ends after so many datagrams, so that a flood can't keep the timers waiting. */
+    /** The most datagrams read per turn, so that a flood can't delay the timers. */
     private static final int BATCH = 256;
 
     private static final int VRIDS = 256;
 
     /** The maximum number of blocked senders. Further forged senders cost CPU time. */
-    private static final int MOST_SHUT_OUT = 16;
+    private static final int MAX_BLOCKED_SENDERS = 16;
 
-    private final AdvertServices host;
+    private final AdvertServices services;
     private final String interfaceName;
     private final IpFamily family;
     private final @Nullable AdvertReceiver[] byVrid = new @Nullable AdvertReceiver[VRIDS];
     /** Further instances with the same id and different peers. This is rare. */
-    private final List<AdvertReceiver> sharing = new ArrayList<>();
+    private final List<AdvertReceiver> sharingVrid = new ArrayList<>();
 
     private final RejectCounter rejections = new RejectCounter();
     private final AddressClaimDispatcher claims;
-    private final FloodLimiter strays;
-    private boolean hearsOwnAlone;
+    private final FloodLimiter strayLimiter;
+    private boolean ownVridsOnly;
 
-    /** For adverts of the virtual routers here that are refused. */
-    private final FloodLimiter refusals;
+    /** Limits rejected adverts that have the id of a local instance. */
+    private final FloodLimiter refusalLimiter;
 
-    private final Set<IpAddress> shutOut = new HashSet<>();
+    private final Set<IpAddress> blockedSenders = new HashSet<>();
     private long refusedHigh;
     private long refusedLow;
     private int instances;
     private boolean groupsChanged;
     private @Nullable RawSocket socket;
     private DescriptorWatcher.@Nullable Watch watch;
-    private @Nullable RawSocket claimant;
-    private DescriptorWatcher.@Nullable Watch claimantWatch;
+    private @Nullable RawSocket ownerSocket;
+    private DescriptorWatcher.@Nullable Watch ownerWatch;
     private @Nullable String fault;
 
-    /** Creates a port without a socket; {@link #follow} opens it. */
-    public AdvertDispatcher(AdvertServices host, String interfaceName, IpFamily family) {
-        this.host = host;
+    /** Opens no socket; {@link #follow} does. */
+    public AdvertDispatcher(AdvertServices services, String interfaceName, IpFamily family) {
+        this.services = services;
         this.interfaceName = interfaceName;
         this.family = family;
-        this.claims = new AddressClaimDispatcher(host, interfaceName);
-        this.strays = new FloodLimiter(host.deadlines(), () -> hearOwnAlone(true), () -> hearOwnAlone(false));
-        this.refusals = new FloodLimiter(host.deadlines(), this::shutOut, this::hearAll);
+        this.claims = new AddressClaimDispatcher(services, interfaceName);
+        this.strayLimiter = new FloodLimiter(services.deadlines(), () -> setOwnVridsOnly(true), () -> setOwnVridsOnly(false));
+        this.refusalLimiter = new FloodLimiter(services.deadlines(), this::blockLastRefusedSender, this::unblockSenders);
     }
 
     /** Adds an instance, which then receives the datagrams with its virtual router id. */
@@ -87,7 +87,7 @@ public final class AdvertDispatcher {
         if (byVrid[vrid] == null) {
             byVrid[vrid] = instance;
         } else {
-            sharing.add(instance);
+            sharingVrid.add(instance);
         }
         instances++;
         claims.attach(instance);
@@ -95,15 +95,15 @@ public final class AdvertDispatcher {
         filter();
     }
 
-    /** Takes an instance off; true if nobody uses the port any more. */
+    /** Removes an instance; returns true if it was the last one. */
     public boolean detach(AdvertReceiver instance) {
         int vrid = instance.spec().virtualRouterId();
-        if (!sharing.remove(instance)) {
-            byVrid[vrid] = sharing.stream()
+        if (!sharingVrid.remove(instance)) {
+            byVrid[vrid] = sharingVrid.stream()
                     .filter(other -> other.spec().virtualRouterId() == vrid)
                     .findFirst()
                     .orElse(null);
-            sharing.remove(byVrid[vrid]);
+            sharingVrid.remove(byVrid[vrid]);
         }
         claims.detach(instance);
         groupsChanged = true;
@@ -124,9 +124,9 @@ public final class AdvertDispatcher {
         }
         try {
             if (current == null) {
-                current = host.sockets().raw(family, link.index());
+                current = services.sockets().raw(family, link.index());
                 socket = current;
-                watch = host.watches().watch(current.fd(), this::drain);
+                watch = services.watches().watch(current.fd(), this::drain);
                 groupsChanged = true;
             }
             if (groupsChanged) {
@@ -138,7 +138,7 @@ public final class AdvertDispatcher {
         }
     }
 
-    /** The groups of the instances that speak multicast. */
+    /** The groups of the multicast instances. */
     private Set<IpAddress> groups() {
         Set<IpAddress> groups = new LinkedHashSet<>();
         all().forEach(instance -> {
@@ -150,13 +150,13 @@ public final class AdvertDispatcher {
     }
 
     private Stream<AdvertReceiver> all() {
-        return Stream.concat(Stream.of(byVrid).filter(Objects::nonNull), sharing.stream());
+        return Stream.concat(Stream.of(byVrid).filter(Objects::nonNull), sharingVrid.stream());
     }
 
     /** Notes that an instance's addresses or group changed; the next {@link #follow} applies it. */
     public void specChanged() {
         // The next claim reopens the socket with the current addresses.
-        ignoreClaimant();
+        closeOwnerSocket();
         claims.addressesChanged();
         groupsChanged = true;
     }
@@ -178,35 +178,35 @@ public final class AdvertDispatcher {
     }
 
     /** Starts listening for adverts from addresses held here, because another host claims one of them. */
-    public void hearClaimant() {
+    public void openOwnerSocket() {
         RawSocket open = socket;
-        // Over IPv6 the kernel drops nothing of the kind.
-        if (open == null || claimant != null || family != IpFamily.IPV4) {
+        // Over IPv6 the kernel does not drop packets with a local source.
+        if (open == null || ownerSocket != null || family != IpFamily.IPV4) {
             return;
         }
         List<IpAddress> held = all().flatMap(instance -> instance.addresses().stream())
                 .map(VipAddress::address)
-                .filter(address -> address.family() == family && !shutOut.contains(address))
+                .filter(address -> address.family() == family && !blockedSenders.contains(address))
                 .toList();
         try {
-            RawSocket opened = host.sockets().held(open.ifindex(), held);
-            claimant = opened;
-            claimantWatch = host.watches().watch(opened.fd(), () -> drain(true));
+            RawSocket opened = services.sockets().ownerAdverts(open.ifindex(), held);
+            ownerSocket = opened;
+            ownerWatch = services.watches().watch(opened.fd(), () -> drain(true));
         } catch (SystemCallException e) {
             // The next claim tries again.
-            ignoreClaimant();
+            closeOwnerSocket();
         }
     }
 
-    /** An instance has released its addresses: whoever has them now is heard by the other socket. */
-    public void ignoreClaimant() {
-        if (claimantWatch != null) {
-            claimantWatch.end();
-            claimantWatch = null;
+    /** Closes the second socket. After a release, the first socket receives the adverts from those addresses. */
+    public void closeOwnerSocket() {
+        if (ownerWatch != null) {
+            ownerWatch.end();
+            ownerWatch = null;
         }
-        if (claimant != null) {
-            claimant.close();
-            claimant = null;
+        if (ownerSocket != null) {
+            ownerSocket.close();
+            ownerSocket = null;
         }
     }
 
@@ -215,24 +215,24 @@ public final class AdvertDispatcher {
         drain(false);
     }
 
-    private void drain(boolean ofClaimant) {
+    private void drain(boolean fromOwnerSocket) {
         for (int i = 0; i < BATCH; i++) {
             // Handling a datagram may have closed the socket.
-            RawSocket open = ofClaimant ? claimant : socket;
+            RawSocket open = fromOwnerSocket ? ownerSocket : socket;
             if (open == null) {
                 return;
             }
-            // After an error that the socket reports once (the link went down) it is readable again if there is more.
+            // After an error (the link went down), epoll reports the socket again if it has more data.
             if (open.receive() < 0) {
                 return;
             }
-            take(EngineLoop.now(), open);
+            dispatch(EngineLoop.now(), open);
         }
     }
 
-    private void take(long now, RawSocket from) {
+    private void dispatch(long now, RawSocket from) {
         ByteBuffer datagram = from.datagram();
-        // The TTL is checked below, when it is known whose counter it belongs to.
+        // The instance checks the TTL, so that it also counts the rejection.
         RejectReason refused = from.readHeader();
         if (refused != null) {
             reject(now, refused, "a datagram of " + datagram.remaining() + " bytes");
@@ -246,15 +246,15 @@ public final class AdvertDispatcher {
         AdvertReceiver instance = byVrid[vrid];
         if (instance == null) {
             if (ProbePacket.isProbe(datagram)) {
-                strays.passed(now);
+                strayLimiter.countPacket(now);
             } else {
                 reject(now, RejectReason.UNKNOWN_VRID, vrid + " from " + source(from));
             }
             return;
         }
-        for (int i = 0; i < sharing.size(); i++) {
-            AdvertReceiver other = sharing.get(i);
-            if (other.spec().virtualRouterId() == vrid && other.isMeant(from)) {
+        for (int i = 0; i < sharingVrid.size(); i++) {
+            AdvertReceiver other = sharingVrid.get(i);
+            if (other.spec().virtualRouterId() == vrid && other.isAddressee(from)) {
                 instance = other;
             }
         }
@@ -264,32 +264,32 @@ public final class AdvertDispatcher {
         if (instance.received(now, from.arrivedNanos(now), from) != null && onLink) {
             refusedHigh = sourceHigh;
             refusedLow = sourceLow;
-            refusals.passed(now);
+            refusalLimiter.countPacket(now);
         }
     }
 
     /**
-     * Shuts out the last refused sender, which most likely causes the flood. Its address may be forged. So this is done only where a forger
-     * could take the role anyway: from this link, and without signed adverts.
+     * Blocks the last refused sender, which most likely causes the flood. Its address may be forged. So this is done only where a forger could become
+     * MASTER anyway: on this link, and without signed adverts.
      */
-    private void shutOut() {
-        boolean known = all().anyMatch(instance -> instance.mustHear(refusedHigh, refusedLow));
-        if (!known && shutOut.size() < MOST_SHUT_OUT) {
-            shutOut.add(new IpAddress(family, refusedHigh, refusedLow));
+    private void blockLastRefusedSender() {
+        boolean known = all().anyMatch(instance -> instance.mustNotBlock(refusedHigh, refusedLow));
+        if (!known && blockedSenders.size() < MAX_BLOCKED_SENDERS) {
+            blockedSenders.add(new IpAddress(family, refusedHigh, refusedLow));
             // The next claim reopens the socket for the other claimants.
-            ignoreClaimant();
+            closeOwnerSocket();
             filter();
         }
     }
 
-    private void hearAll() {
-        shutOut.clear();
-        ignoreClaimant();
+    private void unblockSenders() {
+        blockedSenders.clear();
+        closeOwnerSocket();
         filter();
     }
 
-    private void hearOwnAlone(boolean alone) {
-        hearsOwnAlone = alone;
+    private void setOwnVridsOnly(boolean enabled) {
+        ownVridsOnly = enabled;
         filter();
     }
 
@@ -299,14 +299,14 @@ public final class AdvertDispatcher {
             int[] own = IntStream.range(0, VRIDS)
                     .filter(vrid -> byVrid[vrid] != null)
                     .toArray();
-            open.hear(hearsOwnAlone ? own : null, shutOut);
+            open.hear(ownVridsOnly ? own : null, blockedSenders);
         }
     }
 
     private void reject(long now, RejectReason reason, String detail) {
-        strays.passed(now);
+        strayLimiter.countPacket(now);
         if (rejections.count(reason, now)) {
-            host.listener().rejected(interfaceName, reason, detail);
+            services.listener().rejected(interfaceName, reason, detail);
         }
     }
 
@@ -326,13 +326,13 @@ public final class AdvertDispatcher {
     }
 
     private void closeSocket() {
-        ignoreClaimant();
+        closeOwnerSocket();
         if (watch != null) {
             watch.end();
             watch = null;
         }
         if (socket != null) {
-            host.outbox().flush();
+            services.outbox().flush();
             socket.close();
             socket = null;
         }
@@ -345,9 +345,9 @@ public final class AdvertDispatcher {
         RejectReason received(long at, long arrived, ReceivedDatagram from);
 
         /** Whether the datagram is for this instance, when several share a virtual router id. */
-        boolean isMeant(RawSocket by);
+        boolean isAddressee(RawSocket datagram);
 
         /** Whether the flood filter must let this sender pass. */
-        boolean mustHear(long sourceHigh, long sourceLow);
+        boolean mustNotBlock(long sourceHigh, long sourceLow);
     }
 }

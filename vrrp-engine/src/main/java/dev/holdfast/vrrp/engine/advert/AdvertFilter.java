@@ -84,8 +84,8 @@ public final class AdvertFilter {
     RejectReason checkPath(
             IpFamily family, long sourceHigh, long sourceLow, long destinationHigh, long destinationLow, int hopLimit) {
         Transport.Peer peer = peer(family, sourceHigh, sourceLow);
-        int strangersMin = peers == null || peersOnly ? Advertisement.HOP_LIMIT : 0;
-        int min = peer == null ? strangersMin : peer.minHopLimit();
+        int nonPeerMin = peers == null || peersOnly ? Advertisement.HOP_LIMIT : 0;
+        int min = peer == null ? nonPeerMin : peer.minHopLimit();
         int max = peer == null ? Advertisement.HOP_LIMIT : peer.maxHopLimit();
         if (hopLimit < min || hopLimit > max) {
             return RejectReason.TTL;
@@ -133,11 +133,11 @@ public final class AdvertFilter {
     }
 
     /**
-     * Whether it comes from another virtual router. Excluded addresses are in common and not in the list: with those, a known
-     * sender stays known.
+     * Whether it comes from another virtual router. Adverts omit excluded addresses, which may be the only shared ones. So an instance that has some
+     * keeps trusting a known sender.
      */
     private boolean isForeign(AdvertisementReader advert, boolean known) {
-        return !(known && hasExcluded) && advert.namesNoneOf(addresses);
+        return !(known && hasExcluded) && advert.isForeignRouter(addresses);
     }
 
     /** Whether that address is one of the configured peers. */

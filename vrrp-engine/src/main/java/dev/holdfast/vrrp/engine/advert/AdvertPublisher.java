@@ -16,23 +16,23 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Sends what one instance has to say: adverts, challenges and their answers. Each advert is encoded once, before it is
- * needed, and sent many times. Use it only on the event loop.
+ * Sends one instance's adverts, challenges and their answers. Each advert is encoded once, in advance, and sent many times. Use it only on the event
+ * loop.
  */
 public final class AdvertPublisher implements SendBatch.Sender {
-    /** Limits how often old packets trigger the question whether a MASTER is alive. */
-    private static final int QUESTIONS_PER_INTERVAL = 8;
+    /** Limits the challenges that stale or replayed packets trigger. */
+    private static final int CHALLENGES_PER_INTERVAL = 8;
 
     private static final int LOWEST_PRIORITY = 1;
 
     private final SendBatch outbox;
-    private final AdvertDispatcher port;
+    private final AdvertDispatcher dispatcher;
     private final SendingInterface link;
     private final VirtualRouter router;
     private final AdvertSigner signer;
     private final Consumer<String> errors;
     private InstanceSpec spec;
-    private long askAgainAtNanos = Long.MIN_VALUE;
+    private long nextChallengeAtNanos = Long.MIN_VALUE;
 
     private @Nullable AdvertFrames frames;
     private int framesPriority;
@@ -46,25 +46,25 @@ public final class AdvertPublisher implements SendBatch.Sender {
 
     private boolean counted;
 
-    /** The group, or the peers, that the last advert was for. */
+    /** The number of destinations of the last advert. */
     private int destinations;
 
     /** The number of destinations for which sending failed. */
     private int failures;
 
     /** The number of earlier adverts in a row that failed for all destinations. */
-    private int unsent;
+    private int consecutiveFailures;
 
     /** @param errors receives a sentence for each failure */
     public AdvertPublisher(
             SendBatch outbox,
-            AdvertDispatcher port,
+            AdvertDispatcher dispatcher,
             SendingInterface link,
             VirtualRouter router,
             InstanceSpec spec,
             Consumer<String> errors) {
         this.outbox = outbox;
-        this.port = port;
+        this.dispatcher = dispatcher;
         this.link = link;
         this.router = router;
         this.spec = spec;
@@ -86,7 +86,7 @@ public final class AdvertPublisher implements SendBatch.Sender {
     /** Encodes the advert and the resignation in advance, so that a take-over does not wait for that. */
     public void prepare() {
         IpAddress from = link.source();
-        if (from != null && link.canSpeak() && router.state() != VrrpState.INIT) {
+        if (from != null && link.canSend() && router.state() != VrrpState.INIT) {
             frames(from, link.sendIfindex(), router.effectivePriority());
             frames(from, link.sendIfindex(), 0);
         }
@@ -100,7 +100,7 @@ public final class AdvertPublisher implements SendBatch.Sender {
     public void send(int priority, boolean batched) {
         RawSocket socket = link.socket();
         IpAddress from = link.source();
-        if (socket == null || from == null || !link.canSpeak()) {
+        if (socket == null || from == null || !link.canSend()) {
             return;
         }
         raiseVirtualMac();
@@ -126,7 +126,7 @@ public final class AdvertPublisher implements SendBatch.Sender {
     public boolean sendTest() {
         RawSocket socket = link.socket();
         IpAddress from = link.source();
-        if (socket == null || from == null || !link.canSpeak()) {
+        if (socket == null || from == null || !link.canSend()) {
             return false;
         }
         post(socket, from, link.sendIfindex(), LOWEST_PRIORITY);
@@ -134,15 +134,15 @@ public final class AdvertPublisher implements SendBatch.Sender {
         return !reachedNobody();
     }
 
-    /** Asks whether a MASTER is alive. Only a fresh answer distinguishes a wrong clock from a replay. */
+    /** Sends a challenge to the MASTER. Only a fresh answer distinguishes a wrong clock from a replay. */
     void ask(long now) {
-        RawSocket socket = port.socket();
+        RawSocket socket = dispatcher.socket();
         IpAddress from = link.source();
         boolean takesPart = router.state() == VrrpState.BACKUP || router.state() == VrrpState.MASTER;
-        if (now < askAgainAtNanos || !takesPart || socket == null || from == null || !link.canSpeak()) {
+        if (now < nextChallengeAtNanos || !takesPart || socket == null || from == null || !link.canSend()) {
             return;
         }
-        pauseQuestions(now);
+        pauseChallenges(now);
         outbox.flush();
         if (signer.ask()) {
             // Never from a virtual MAC: the switch would take this host for the MASTER.
@@ -151,7 +151,7 @@ public final class AdvertPublisher implements SendBatch.Sender {
         }
     }
 
-    /** Answers that question. A MASTER that has resigned repeats the resignation, unless it has seen its successor. */
+    /** Answers a challenge. A MASTER that has resigned repeats the resignation, unless another router may be MASTER by now. */
     void answer() {
         boolean resigned = router.isHandingOver();
         if (router.state() == VrrpState.MASTER && !(resigned && signer.hasDoubts()) && signer.answer()) {
@@ -159,9 +159,9 @@ public final class AdvertPublisher implements SendBatch.Sender {
         }
     }
 
-    /** Called after a question or an accepted advert, because some networks deliver each advert twice. */
-    void pauseQuestions(long now) {
-        askAgainAtNanos = now + router.activeIntervalNanos() / QUESTIONS_PER_INTERVAL;
+    /** Called after a challenge or an accepted advert, because some networks deliver each advert twice. */
+    void pauseChallenges(long now) {
+        nextChallengeAtNanos = now + router.activeIntervalNanos() / CHALLENGES_PER_INTERVAL;
     }
 
     /** How many adverts were sent. */
@@ -178,7 +178,7 @@ public final class AdvertPublisher implements SendBatch.Sender {
     private void post(RawSocket socket, IpAddress source, int ifindex, int priority) {
         AdvertFrames ready = frames(source, ifindex, priority);
         lastPriority = priority;
-        unsent = reachedNobody() ? unsent + 1 : 0;
+        consecutiveFailures = reachedNobody() ? consecutiveFailures + 1 : 0;
         failures = 0;
         destinations = ready.destinations();
         counted = destinations > 0;
@@ -191,7 +191,7 @@ public final class AdvertPublisher implements SendBatch.Sender {
         count(-1);
         counted = false;
         failures++;
-        // The right to send was there when the socket was opened.
+        // Not a missing capability: that was checked when the socket was opened.
         String cause = Errno.EPERM.is(failure)
                 ? "EPERM, a packet filter of this host (nftables, iptables) drops IP protocol 112"
                 : Errno.describe(failure);
@@ -199,11 +199,11 @@ public final class AdvertPublisher implements SendBatch.Sender {
     }
 
     /** Whether the other routers must consider this MASTER down, because none of its latest adverts left this host. */
-    boolean isUnheard() {
-        return unsent >= RouterSettings.USUAL_DOWN_TIMER_ADVERTS && reachedNobody();
+    boolean isSendingBroken() {
+        return consecutiveFailures >= RouterSettings.DEFAULT_DOWN_TIMER_ADVERTS && reachedNobody();
     }
 
-    /** Whether the last advert, if it has left the outbox, could be sent to no destination. */
+    /** Whether the last advert failed for all destinations; known only after the flush. */
     private boolean reachedNobody() {
         return failures > 0 && failures == destinations;
     }
@@ -236,9 +236,9 @@ public final class AdvertPublisher implements SendBatch.Sender {
     }
 
     private AdvertFrames framesOf(IpAddress source, int ifindex, int priority) {
-        AdvertFrames.Way way = switch (spec.transport()) {
+        AdvertFrames.Addressing addressing = switch (spec.transport()) {
             case Transport.Multicast multicast ->
-                new AdvertFrames.Way(
+                new AdvertFrames.Addressing(
                         source,
                         List.of(multicast.group(spec.family())),
                         ifindex,
@@ -246,7 +246,7 @@ public final class AdvertPublisher implements SendBatch.Sender {
                         !spec.v3ChecksumAsV2(),
                         false);
             case Transport.Unicast unicast ->
-                new AdvertFrames.Way(
+                new AdvertFrames.Addressing(
                         source,
                         // All hosts may have the same list: this one's own address is no peer.
                         unicast.peers().stream()
@@ -258,7 +258,7 @@ public final class AdvertPublisher implements SendBatch.Sender {
                         !spec.v3ChecksumAsV2(),
                         unicast.oldChecksum());
         };
-        return new AdvertFrames(spec.advertisement(priority), way, signer.hmac(), this);
+        return new AdvertFrames(spec.advertisement(priority), addressing, signer.hmac(), this);
     }
 
     /** Drops the encoded adverts, because their content or source changed. */

@@ -11,7 +11,7 @@ import org.jspecify.annotations.Nullable;
 /** The optional HMAC of one instance's advertisements. It survives a reload, because sequences must grow. */
 public final class AdvertSigner {
     private @Nullable HmacAuthentication hmac;
-    private long question = ThreadLocalRandom.current().nextLong();
+    private long nextChallenge = ThreadLocalRandom.current().nextLong();
 
     /** Starts with the HMAC settings of a spec. */
     public AdvertSigner(InstanceSpec spec) {
@@ -30,13 +30,13 @@ public final class AdvertSigner {
         }
     }
 
-    /** What signs; null without an HMAC. */
+    /** The signer; null without an HMAC. */
     @Nullable
     HmacAuthentication hmac() {
         return hmac;
     }
 
-    /** Whether a trailer is understood; without an HMAC it is a message of a wrong length. */
+    /** Whether an HMAC trailer is allowed; without an HMAC it counts as a wrong length. */
     boolean understandsTrailers() {
         return hmac != null;
     }
@@ -49,22 +49,22 @@ public final class AdvertSigner {
                 : hmac.verify(advert, sourceHigh, sourceLow, Math.floorDiv(System.currentTimeMillis(), 1000L));
     }
 
-    /** Whether the message that has just passed is an advert, and no question nor an answer to another host. */
+    /** Whether the message just verified is an advert, not a challenge or an answer to another host. */
     public boolean isAdvert() {
-        return hmac == null || hmac.word() == HmacAuthentication.Word.ADVERT;
+        return hmac == null || hmac.messageKind() == HmacAuthentication.MessageKind.ADVERT;
     }
 
-    /** Whether the next message will ask if a MASTER lives. */
+    /** Makes the next message a challenge; returns false if it can't. */
     public boolean ask() {
-        return hmac != null && hmac.ask(question++);
+        return hmac != null && hmac.ask(nextChallenge++);
     }
 
-    /** Whether it has asked since its last advert. */
+    /** Whether it has sent a challenge since its last advert. */
     public boolean hasDoubts() {
-        return hmac != null && hmac.hasDoubts();
+        return hmac != null && hmac.hasAskedSinceLastAdvert();
     }
 
-    /** Whether the next message will answer the question that has just passed. */
+    /** Makes the next message the answer to the challenge just verified; returns false if it can't. */
     public boolean answer() {
         return hmac != null && hmac.answer();
     }

@@ -9,7 +9,7 @@ import java.util.Optional;
 /** The advertisement that an instance heard last. Remembering one allocates nothing. */
 public final class LastAdvert {
     private final IpFamily family;
-    private boolean anybody;
+    private boolean received;
     private long atNanos;
     private long high;
     private long low;
@@ -24,7 +24,7 @@ public final class LastAdvert {
 
     /** Records the time, sender and priority of an advertisement. */
     public void remember(long at, long sourceHigh, long sourceLow, int advertised) {
-        anybody = true;
+        received = true;
         atNanos = at;
         high = sourceHigh;
         low = sourceLow;
@@ -37,7 +37,7 @@ public final class LastAdvert {
 
     /** Whether that address sent the last one. */
     public boolean isFrom(long sourceHigh, long sourceLow) {
-        return anybody && high == sourceHigh && low == sourceLow;
+        return received && high == sourceHigh && low == sourceLow;
     }
 
     /** How many so far. */
@@ -62,7 +62,7 @@ public final class LastAdvert {
 
     /** Who sent it, if there was one. */
     public Optional<IpAddress> sender() {
-        return anybody ? Optional.of(from()) : Optional.empty();
+        return received ? Optional.of(from()) : Optional.empty();
     }
 
     /** Describes the advert's part in a transition; empty if it had none. */
@@ -73,7 +73,7 @@ public final class LastAdvert {
             case HANDED_OVER -> from() + " took over with priority " + priority;
             case MASTER_RESIGNED -> from() + " resigned";
             case MASTER_DOWN ->
-                anybody
+                received
                         ? String.format(Locale.ROOT, "%s was last heard %.2f s ago", from(), (now - atNanos) / 1e9)
                         : "nobody was heard";
             default -> "";

@@ -71,7 +71,7 @@ public final class NetworkScan {
      *
      * @param groups the multicast groups to hear
      * @param howLong at least this long
-     * @return one for each sender and virtual router; a firewall's drops are not among them
+     * @return one for each sender and virtual router, except those that a firewall drops
      * @throws EngineException if this process may not listen
      */
     public static Set<ObservedAdvert> overhear(int ifindex, IpFamily family, Set<IpAddress> groups, Duration howLong)
@@ -115,9 +115,9 @@ public final class NetworkScan {
         int fifth = message.get(start + 5) & 0xFF;
         Duration interval =
                 version == 2 ? Duration.ofSeconds(fifth) : Duration.ofMillis(10L * ((fourth & 0xF) << 8 | fifth));
-        byte[] behind = new byte[message.remaining() - HEADER - count * size];
-        message.get(start + HEADER + count * size, behind);
-        Optional<Authentication> authentication = authentication(version == 2 ? fourth : 0, version, behind);
+        byte[] trailer = new byte[message.remaining() - HEADER - count * size];
+        message.get(start + HEADER + count * size, trailer);
+        Optional<Authentication> authentication = authentication(version == 2 ? fourth : 0, version, trailer);
         heard.add(new ObservedAdvert(
                 source,
                 message.get(start + 1) & 0xFF,
@@ -126,17 +126,17 @@ public final class NetworkScan {
                 new ObservedAdvert.Settings(version, interval, authentication, unicast)));
     }
 
-    /** @param behind what follows the addresses: version 2 has a password or zeros there; a signature comes last */
-    private static Optional<Authentication> authentication(int type, int version, byte[] behind) {
-        if (behind.length != (version == 2 ? Authentication.Pass.LENGTH : 0)) {
+    /** @param trailer the bytes after the addresses: a password or zeros in version 2, then any signature */
+    private static Optional<Authentication> authentication(int type, int version, byte[] trailer) {
+        if (trailer.length != (version == 2 ? Authentication.Pass.LENGTH : 0)) {
             return Optional.empty();
         }
         if (type == 0) {
             return Optional.of(new Authentication.None());
         }
-        Authentication.Pass password = new Authentication.Pass(new String(behind, StandardCharsets.UTF_8));
-        // A longer one is cut after eight bytes, perhaps inside a character: no text gives these bytes then.
-        return type == 1 && behind[0] != 0 && Arrays.equals(password.data(), behind)
+        Authentication.Pass password = new Authentication.Pass(new String(trailer, StandardCharsets.UTF_8));
+        // A long password is cut after eight bytes, perhaps inside a character. No string encodes to such bytes.
+        return type == 1 && trailer[0] != 0 && Arrays.equals(password.data(), trailer)
                 ? Optional.of(password)
                 : Optional.empty();
     }

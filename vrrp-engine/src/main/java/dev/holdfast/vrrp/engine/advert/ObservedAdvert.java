@@ -22,7 +22,7 @@ public record ObservedAdvert(
      *
      * @param version 2 or 3; others are invalid
      * @param interval between two advertisements
-     * @param authentication empty if an advertisement doesn't tell enough to send the same: it is signed, for example
+     * @param authentication empty if it can't be derived from the advertisement, such as a signed one
      * @param unicast whether it was sent only to this host
      */
     public record Settings(int version, Duration interval, Optional<Authentication> authentication, boolean unicast) {

@@ -10,37 +10,37 @@ import java.util.List;
 /** Whose adverts were refused lately, and why. Remembering one allocates nothing. */
 public final class RefusedSenders {
     /** The maximum number of senders to remember; more are a flood. */
-    private static final int MOST = 8;
+    private static final int MAX_SENDERS = 8;
 
-    private final long[] high = new long[MOST];
-    private final long[] low = new long[MOST];
-    private final long[] atNanos = new long[MOST];
-    private final RejectReason[] reasons = new RejectReason[MOST];
-    private int known;
+    private final long[] high = new long[MAX_SENDERS];
+    private final long[] low = new long[MAX_SENDERS];
+    private final long[] atNanos = new long[MAX_SENDERS];
+    private final RejectReason[] reasons = new RejectReason[MAX_SENDERS];
+    private int size;
 
     /** Records the sender of a refused advert. */
     public void remember(long now, RejectReason reason, long sourceHigh, long sourceLow) {
-        int place = known;
-        for (int i = 0; i < known; i++) {
+        int index = size;
+        for (int i = 0; i < size; i++) {
             if (high[i] == sourceHigh && low[i] == sourceLow) {
-                place = i;
+                index = i;
                 break;
             }
         }
-        if (place == MOST) {
-            place = oldest();
-        } else if (place == known) {
-            known++;
+        if (index == MAX_SENDERS) {
+            index = oldest();
+        } else if (index == size) {
+            size++;
         }
-        high[place] = sourceHigh;
-        low[place] = sourceLow;
-        atNanos[place] = now;
-        reasons[place] = reason;
+        high[index] = sourceHigh;
+        low[index] = sourceLow;
+        atNanos[index] = now;
+        reasons[index] = reason;
     }
 
     private int oldest() {
         int oldest = 0;
-        for (int i = 1; i < MOST; i++) {
+        for (int i = 1; i < MAX_SENDERS; i++) {
             if (atNanos[i] - atNanos[oldest] < 0) {
                 oldest = i;
             }
@@ -51,7 +51,7 @@ public final class RefusedSenders {
     /** Those that were refused within that time. */
     public List<RefusedSender> within(long nanos, long now, IpFamily family) {
         List<RefusedSender> senders = new ArrayList<>();
-        for (int i = 0; i < known; i++) {
+        for (int i = 0; i < size; i++) {
             if (now - atNanos[i] <= nanos) {
                 senders.add(new RefusedSender(new IpAddress(family, high[i], low[i]), reasons[i]));
             }

@@ -6,7 +6,7 @@ import java.util.Map;
 
 /** Counts every refused datagram but limits the reports, so that a packet flood does not flood the log. */
 public final class RejectCounter {
-    /** Between two lines about the same reason. */
+    /** The minimum time between two reports of the same reason. */
     public static final long QUIET_NANOS = 30_000_000_000L;
 
     private static final class Counter {
@@ -42,7 +42,7 @@ public final class RejectCounter {
         return true;
     }
 
-    /** How often each reason was seen; without those that never were. */
+    /** The counts that are not zero. */
     public Map<RejectReason, Long> counts() {
         Map<RejectReason, Long> seen = new EnumMap<>(RejectReason.class);
         counters.forEach((reason, counter) -> {

@@ -20,35 +20,35 @@ import org.jspecify.annotations.Nullable;
 public final class SendingInterface {
     private static final long RETRY_NANOS = 1_000_000_000;
 
-    private final AdvertServices host;
-    private final AdvertDispatcher port;
+    private final AdvertServices services;
+    private final AdvertDispatcher dispatcher;
     private final @Nullable VirtualMacLink virtual;
     private int ifindex;
     private @Nullable IpAddress source;
     private @Nullable String fault;
-    private boolean speechless;
-    /** Virtual addresses that this host had as its own. */
+    private boolean sendingImpossible;
+    /** Virtual addresses that were seen as this host's own addresses. */
     private final Set<IpAddress> own = new HashSet<>();
 
     private long retryAtNanos = Long.MAX_VALUE;
 
-    /** Starts without an interface; {@link #look} finds it. */
-    public SendingInterface(AdvertServices host, AdvertDispatcher port, InstanceSpec spec) {
-        this.host = host;
-        this.port = port;
+    /** Starts without an interface; {@link #refresh} finds it. */
+    public SendingInterface(AdvertServices services, AdvertDispatcher dispatcher, InstanceSpec spec) {
+        this.services = services;
+        this.dispatcher = dispatcher;
         this.virtual =
-                spec.virtualMac().map(mac -> new VirtualMacLink(host, mac)).orElse(null);
+                spec.virtualMac().map(mac -> new VirtualMacLink(services, mac)).orElse(null);
     }
 
-    /** The link that holds the addresses, but for those on other devices; 0 while there is none. */
+    /** The link for addresses that name no other device; 0 while there is none. */
     public int ifindex() {
         return virtual == null ? ifindex : virtual.ifindex();
     }
 
-    /** What adverts are sent on; null while there is nothing. */
+    /** The socket for sending adverts; null while there is none. */
     public @Nullable RawSocket socket() {
         RawSocket ofVirtual = virtual == null ? null : virtual.socket();
-        return ofVirtual != null ? ofVirtual : port.socket();
+        return ofVirtual != null ? ofVirtual : dispatcher.socket();
     }
 
     /** The link that adverts are sent on. */
@@ -72,7 +72,7 @@ public final class SendingInterface {
         }
     }
 
-    /** The instance ends. */
+    /** Removes the virtual MAC, if there is one. */
     public void close() {
         if (virtual != null) {
             virtual.close();
@@ -89,12 +89,12 @@ public final class SendingInterface {
         return fault;
     }
 
-    /** Whether adverts can leave: a host that lost another interface than this one can still say that it resigns. */
-    public boolean canSpeak() {
-        return !speechless;
+    /** Whether adverts can be sent. After a fault of another interface, the instance can still send its resignation. */
+    public boolean canSend() {
+        return !sendingImpossible;
     }
 
-    /** When {@link #look} is to try again what the kernel refused; {@link Long#MAX_VALUE}: never. */
+    /** When {@link #refresh} must retry a failed system call; {@link Long#MAX_VALUE}: never. */
     public long retryAtNanos() {
         return retryAtNanos;
     }
@@ -104,14 +104,14 @@ public final class SendingInterface {
      *
      * @return whether the interface or the source changed
      */
-    public boolean look(long now, InstanceSpec spec) {
-        Link link = host.network().link(spec.interfaceName());
+    public boolean refresh(long now, InstanceSpec spec) {
+        Link link = services.network().link(spec.interfaceName());
         int index = link == null ? 0 : link.index();
         boolean changed = index != ifindex;
         ifindex = index;
-        port.follow(link);
+        dispatcher.follow(link);
         // No event reports that descriptors or memory are available again.
-        retryAtNanos = port.isComplete() ? Long.MAX_VALUE : now + RETRY_NANOS;
+        retryAtNanos = dispatcher.isComplete() ? Long.MAX_VALUE : now + RETRY_NANOS;
         if (virtual != null) {
             int before = virtual.ifindex();
             virtual.follow(link, spec);
@@ -121,13 +121,13 @@ public final class SendingInterface {
             }
         }
         IpAddress found = link == null ? null : chooseSource(spec, link);
-        fault = judge(spec, link, found);
-        speechless = linkFault(spec.interfaceName(), link) != null
-                || (fault != null && !hasLostItsAddressAlone(spec, found));
+        fault = interfaceFault(spec, link, found);
+        sendingImpossible = linkFault(spec.interfaceName(), link) != null
+                || (fault != null && !hasLostOnlySource(spec, found));
         if (fault == null) {
-            fault = judgeOthers(spec);
+            fault = otherLinkFault(spec);
         }
-        String gone = judgeOwn(spec);
+        String gone = ownAddressFault(spec);
         fault = fault == null ? gone : fault;
         if (found != null && !found.equals(source)) {
             source = found;
@@ -136,16 +136,16 @@ public final class SendingInterface {
         return changed;
     }
 
-    /** Then it can still say that it resigns, from the address that it had: nobody answers adverts to a group. */
-    private boolean hasLostItsAddressAlone(InstanceSpec spec, @Nullable IpAddress found) {
+    /** If only the source address is gone, the instance can still resign from it: multicast adverts need no reply. */
+    private boolean hasLostOnlySource(InstanceSpec spec, @Nullable IpAddress found) {
         return found == null
                 && source != null
                 && spec.family() == IpFamily.IPV4
                 && spec.transport() instanceof Transport.Multicast
-                && port.fault() == null;
+                && dispatcher.fault() == null;
     }
 
-    private @Nullable String judge(InstanceSpec spec, @Nullable Link link, @Nullable IpAddress found) {
+    private @Nullable String interfaceFault(InstanceSpec spec, @Nullable Link link, @Nullable IpAddress found) {
         String name = spec.interfaceName();
         String broken = linkFault(name, link);
         // A direct cable to the other host has no carrier when that host is down.
@@ -155,14 +155,14 @@ public final class SendingInterface {
         if (found == null) {
             String family = spec.family() == IpFamily.IPV4
                     ? "IPv4"
-                    : speaksLinkLocally(spec) ? "link-local IPv6" : "global IPv6";
+                    : usesLinkLocalSource(spec) ? "link-local IPv6" : "global IPv6";
             return spec.transport()
                     .source()
                     .map(configured -> "source address " + configured + " is not on this host")
                     .orElse("interface " + name + " has no " + family
                             + " address of its own to send advertisements from");
         }
-        return port.fault();
+        return dispatcher.fault();
     }
 
     /**
@@ -170,7 +170,7 @@ public final class SendingInterface {
      * address, and a DHCP server may have given it to another host. Null if nothing is gone. Also null if other own
      * addresses remain, because they would stay here in FAULT while another host took them too.
      */
-    private @Nullable String judgeOwn(InstanceSpec spec) {
+    private @Nullable String ownAddressFault(InstanceSpec spec) {
         if (spec.priority() != RouterSettings.OWNER_PRIORITY) {
             own.clear();
             return null;
@@ -178,7 +178,7 @@ public final class SendingInterface {
         boolean hasOwn = false;
         String gone = null;
         for (VipAddress vip : spec.addresses()) {
-            List<HostAddress> entries = host.network().find(ifindex, vip.address());
+            List<HostAddress> entries = services.network().find(ifindex, vip.address());
             if (entries.stream().anyMatch(entry -> !entry.isOurs())) {
                 own.add(vip.address());
                 hasOwn = true;
@@ -190,7 +190,7 @@ public final class SendingInterface {
     }
 
     /** Why the links besides the interface can't serve, or null. */
-    private @Nullable String judgeOthers(InstanceSpec spec) {
+    private @Nullable String otherLinkFault(InstanceSpec spec) {
         String ofVirtual = virtual == null ? null : virtual.fault();
         return ofVirtual == null ? deviceFault(spec) : ofVirtual;
     }
@@ -204,7 +204,7 @@ public final class SendingInterface {
     private @Nullable String deviceFault(InstanceSpec spec, List<VipAddress> addresses) {
         for (VipAddress vip : addresses) {
             if (vip.options().device().isPresent() && vip.options().track()) {
-                String fault = linkFault(spec.deviceOf(vip), host.network().link(spec.deviceOf(vip)));
+                String fault = linkFault(spec.deviceOf(vip), services.network().link(spec.deviceOf(vip)));
                 if (fault != null) {
                     return fault + ", which is to hold " + vip;
                 }
@@ -223,33 +223,33 @@ public final class SendingInterface {
         return link.hasCarrier() ? null : "interface " + name + " has no carrier";
     }
 
-    private static boolean speaksLinkLocally(InstanceSpec spec) {
+    private static boolean usesLinkLocalSource(InstanceSpec spec) {
         return !(spec.transport() instanceof Transport.Unicast unicast)
                 || unicast.peers().isEmpty()
                 || unicast.peers().getFirst().address().isLinkLocal();
     }
 
     /**
-     * The configured address, or the one that was used until now, or the interface's first that is not virtual; an owner's may be the virtual one
-     * itself. Over IPv6 a link-local one, unless the peers are listed by global addresses: then they expect such a one.
+     * Prefers the configured address, then the current source, then the interface's first address that is not virtual. An owner may use a virtual
+     * one. Over IPv6 it is link-local, unless the peers have global addresses.
      */
     private @Nullable IpAddress chooseSource(InstanceSpec spec, Link link) {
         Optional<IpAddress> configured = spec.transport().source();
         if (configured.isPresent()) {
             IpAddress address = configured.get();
-            return host.network().isOwn(link.index(), address.family(), address.high(), address.low()) ? address : null;
+            return services.network().isOwn(link.index(), address.family(), address.high(), address.low()) ? address : null;
         }
         IpAddress first = null;
         IpAddress virtual = null;
-        for (HostAddress entry : host.network().addresses(link.index(), spec.family())) {
+        for (HostAddress entry : services.network().addresses(link.index(), spec.family())) {
             IpAddress address = entry.address();
             boolean fits = spec.family() == IpFamily.IPV4
-                    || (address.isLinkLocal() == speaksLinkLocally(spec)
+                    || (address.isLinkLocal() == usesLinkLocalSource(spec)
                             && (entry.flags() & HostAddress.IFA_F_SECONDARY) == 0);
             if (!fits || !entry.isUsable() || entry.isOurs()) {
                 continue;
             }
-            if (host.isVirtual().test(link.name(), address)) {
+            if (services.isVirtual().test(link.name(), address)) {
                 virtual = virtual == null ? address : virtual;
             } else if (address.equals(source)) {
                 return address;

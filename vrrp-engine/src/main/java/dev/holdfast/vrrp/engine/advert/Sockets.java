@@ -14,18 +14,18 @@ import java.util.Collection;
 /** Opens the sockets that listen on a link. */
 public interface Sockets extends AddressClaimSocketFactory {
     /**
-     * For advertisements.
+     * Opens a socket for advertisements.
      *
      * @throws SystemCallException if the kernel refuses; nothing stays open then
      */
     RawSocket raw(IpFamily family, int ifindex);
 
     /**
-     * For advertisements over IPv4 from addresses that this host holds itself, which no other socket hears.
+     * Opens a socket for IPv4 advertisements whose source is an address of this host. No other socket receives them.
      *
      * @throws SystemCallException if the kernel refuses; nothing stays open then
      */
-    RawSocket held(int ifindex, Collection<IpAddress> sources);
+    RawSocket ownerAdverts(int ifindex, Collection<IpAddress> sources);
 
     /** Returns the implementation with real sockets. */
     static Sockets of(Libc libc) {
@@ -36,8 +36,8 @@ public interface Sockets extends AddressClaimSocketFactory {
             }
 
             @Override
-            public RawSocket held(int ifindex, Collection<IpAddress> sources) {
-                return RawSocket.openToHearFrom(libc, ifindex, sources);
+            public RawSocket ownerAdverts(int ifindex, Collection<IpAddress> sources) {
+                return RawSocket.openForLocalSources(libc, ifindex, sources);
             }
 
             @Override

@@ -7,11 +7,11 @@ import java.lang.foreign.MemoryLayout;
 import java.lang.foreign.MemorySegment;
 
 /**
- * CLOCK_BOOTTIME: the clock of {@link System#nanoTime}, but it goes on while the host is suspended, clock_gettime(2). A
- * MASTER that wakes up must know that it was away; by nanoTime it would take the advert that is long overdue for one in time.
+ * CLOCK_BOOTTIME, clock_gettime(2): like {@link System#nanoTime}, but it keeps running while the host is suspended. After a resume, a MASTER must see
+ * that its advert is overdue.
  */
 public final class BootClock {
-    /** For timerfd_create(2) too. */
+    /** The id of CLOCK_BOOTTIME, also for timerfd_create(2). */
     public static final int ID = 7;
 
     private static final int REALTIME = 0;
@@ -21,7 +21,7 @@ public final class BootClock {
 
     private BootClock() {}
 
-    /** Nanoseconds since the host was booted; never steps back. Allocates nothing but on a thread's first call. */
+    /** Nanoseconds since boot; monotonic. Allocates only on a thread's first call. */
     public static long nanos() {
         return read(ID);
     }

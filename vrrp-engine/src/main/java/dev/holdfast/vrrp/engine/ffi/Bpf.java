@@ -10,15 +10,15 @@ public final class Bpf {
     /** Into the index register: the length of the IPv4 header that starts at the offset. */
     public static final int LOAD_HEADER_LENGTH = 0xB1;
 
-    /** From the offset behind the index register. */
+    /** Loads the byte at the index register plus the offset. */
     public static final int LOAD_BYTE_INDEXED = 0x50;
 
     public static final int JUMP_IF_EQUAL = 0x15;
 
-    /** The kernel takes no longer program (BPF_MAXINSNS). */
+    /** The maximum length of a program (BPF_MAXINSNS). */
     public static final int MAX_INSTRUCTIONS = 4096;
 
-    /** Added to an offset it counts from the IP header on (SKF_NET_OFF). */
+    /** Add it to an offset to count from the IP header (SKF_NET_OFF). */
     public static final int NETWORK_HEADER = -0x100000;
 
     private static final int RETURN = 0x06;

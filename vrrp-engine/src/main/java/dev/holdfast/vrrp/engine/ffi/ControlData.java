@@ -8,7 +8,7 @@ import java.lang.foreign.MemorySegment;
 
 /** Iterates over the control messages of recvmsg(2); see cmsg(3). Allocates nothing once made. */
 final class ControlData {
-    /** How long a part with a time is. */
+    /** The size of a timestamp (struct timespec). */
     static final long TIME_BYTES = 16;
 
     private static final long CAPACITY = 128;
@@ -30,13 +30,13 @@ final class ControlData {
         return control;
     }
 
-    /** Before the first part of what was written. */
+    /** Moves before the first message. */
     void rewind(long written) {
         length = Math.min(CAPACITY, written);
         next = 0;
     }
 
-    /** Goes to the next part; false after the last one, and at a malformed one. */
+    /** Moves to the next message; false after the last one, and at a malformed one. */
     boolean next() {
         at = next;
         if (length - at < HEADER) {
@@ -50,19 +50,19 @@ final class ControlData {
         return true;
     }
 
-    /** Whether this part has the given level and type and is long enough. */
+    /** Whether this message has the given level and type and is long enough. */
     boolean is(int level, int type, long bytes) {
         return control.get(JAVA_INT, at + LEVEL) == level
                 && control.get(JAVA_INT, at + TYPE) == type
                 && size >= HEADER + bytes;
     }
 
-    /** Where the data of this part begins. */
+    /** The offset of this message's data. */
     long data() {
         return at + HEADER;
     }
 
-    /** The time in a part of type SO_TIMESTAMPNS, nanoseconds since 1970. */
+    /** The time in an SO_TIMESTAMPNS message, nanoseconds since 1970. */
     long time() {
         return control.get(JAVA_LONG, data()) * 1_000_000_000L + control.get(JAVA_LONG, data() + Long.BYTES);
     }

@@ -1,6 +1,6 @@
 package dev.holdfast.vrrp.engine.ffi;
 
-/** The error numbers that the engine meets or tells apart. The same on x86-64 and aarch64 (asm-generic/errno.h). */
+/** The error numbers that the engine knows. The same on x86-64 and aarch64 (asm-generic/errno.h). */
 public enum Errno {
     EPERM(1, "operation not permitted (root or CAP_NET_ADMIN and CAP_NET_RAW are needed)"),
     ENOENT(2, "no such file or entry"),

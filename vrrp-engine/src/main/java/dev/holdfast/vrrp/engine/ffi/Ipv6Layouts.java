@@ -83,13 +83,13 @@ public final class Ipv6Layouts {
     }
 
     /**
-     * A message ready for sendmsg(2): data, where to, and through IPV6_PKTINFO from which local address and interface, and
-     * the hop limit, if it is not the socket's. All of it lives in the arena.
+     * Builds a message for sendmsg(2) in the arena. IPV6_PKTINFO sets the source and the interface. The hop limit is set only if it differs from the
+     * socket's.
      *
-     * @param data what to send; stays the caller's, who may rewrite its bytes between two calls
+     * @param data what to send; not copied, so the caller may change it between calls
      * @param destination a socket address
      * @param ifindex the interface to leave by
-     * @param hopLimit 1..255; the socket's own is to be 255
+     * @param hopLimit 1..255; the socket's default must be 255
      */
     public static MemorySegment message(
             Arena arena,

@@ -182,7 +182,7 @@ public final class Layouts {
     }
 
     /**
-     * The address of a Unix socket, exactly as long as its name asks for: in the abstract namespace each byte counts.
+     * The address of a Unix socket, without padding: in the abstract namespace every byte is part of the name.
      *
      * @param name an absolute path, or {@code @} and a name in the abstract namespace
      * @throws IllegalArgumentException if it is neither, or longer than the kernel takes
@@ -244,16 +244,15 @@ public final class Layouts {
         itimerspec.set(JAVA_LONG, VALUE_NSEC, nanos % 1_000_000_000);
     }
 
-    /** A message ready for sendmsg(2): data, which stays the caller's to rewrite, and where to. */
+    /** Builds a message for sendmsg(2). The data is not copied, so the caller may change it. */
     public static MemorySegment message(Arena arena, MemorySegment data, MemorySegment destination) {
         return message(arena, data, destination, MemorySegment.NULL);
     }
 
     /**
-     * A message ready for sendmsg(2) that is routed as one from a local address by an interface (IP_PKTINFO). All of it
-     * lives in the arena.
+     * Builds a message for sendmsg(2) in the arena, with a fixed source address and interface (IP_PKTINFO).
      *
-     * @param data what to send; stays the caller's, who may rewrite its bytes between two calls
+     * @param data what to send; not copied, so the caller may change it between calls
      * @param destination a socket address
      * @param sourceIpv4 the source address as an unsigned 32-bit number; must be one of this host's
      * @param ifindex the interface to leave by

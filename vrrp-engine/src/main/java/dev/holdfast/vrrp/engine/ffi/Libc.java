@@ -23,9 +23,9 @@ public final class Libc {
     private static final long ERRNO_OFFSET = CALL_STATE.byteOffset(MemoryLayout.PathElement.groupElement("errno"));
 
     /**
-     * Calls of like parameters share one of three shapes. For each shape the virtual machine generates code, which takes
-     * milliseconds and memory that no cache saves. Both supported architectures pass six integers and pointers in registers,
-     * an int is the lower half of one, and a function does not look at those that it has no parameter for.
+     * All calls share three signatures, because the JVM generates code for each, which costs milliseconds and memory at every start. This is safe on
+     * both supported architectures: they pass six integers or pointers in registers, an int is the lower half of a register, and a function ignores
+     * extra arguments.
      */
     private static final FunctionDescriptor ON_BUFFERS =
             FunctionDescriptor.of(JAVA_LONG, JAVA_LONG, ADDRESS, JAVA_LONG, JAVA_LONG, ADDRESS, JAVA_LONG);
@@ -60,7 +60,7 @@ public final class Libc {
     private static final MethodHandle RECEIVE_PACKET = linkForPackets("recvmsg");
     private static final MethodHandle TIMERFD_SETTIME = linkForPackets("timerfd_settime");
 
-    // Nobody asks why these fail, so they share the shape without errno.
+    // No caller needs errno from these, so they use the signature without it.
     private static final MethodHandle MADVISE = linkForPackets("madvise");
     private static final MethodHandle SIGNAL = linkForPackets("signal");
     private static final MethodHandle CLOCK_GETTIME = linkForPackets("clock_gettime");
@@ -83,7 +83,7 @@ public final class Libc {
         return LINKER.downcallHandle(LINKER.defaultLookup().findOrThrow(name), ON_EACH_PACKET);
     }
 
-    /** Freed memory must not reach the kernel. This is the check of an address parameter, without the thread check. */
+    /** Freed memory must not reach the kernel. Checks the segment as the linker would, except for the owner thread. */
     private static long address(MemorySegment segment) {
         if (!segment.scope().isAlive()) {
             throw new IllegalStateException("the memory was already freed");
@@ -158,10 +158,7 @@ public final class Libc {
         }
     }
 
-    /**
-     * sendmsg(2) with a {@link Layouts#MSGHDR}: the number of bytes sent, or -errno. What fails is tried a second time, to
-     * learn why.
-     */
+    /** sendmsg(2) with a {@link Layouts#MSGHDR}: the number of bytes sent, or -errno. Repeats a failed call to get errno. */
     public long sendmsg(int fd, MemorySegment message, int flags) {
         try {
             long sent = (long) SEND_PACKET.invokeExact((long) fd, address(message), (long) flags, 0L);
@@ -175,7 +172,7 @@ public final class Libc {
     }
 
     /**
-     * sendmmsg(2) of messages that lie in a row: how many were sent, or -1 without the reason if the first one failed.
+     * sendmmsg(2) of consecutive messages: how many were sent, or -1 without errno if the first one failed.
      *
      * @param messages an array of {@link Layouts#MMSGHDR}
      * @param offset where the first one is, in bytes
@@ -189,8 +186,8 @@ public final class Libc {
     }
 
     /**
-     * recvmsg(2) with a {@link Layouts#MSGHDR}: the number of bytes received, or -1 without the reason. Mostly nothing
-     * is there; an error is reported once, and a descriptor that has more to read says so to epoll(7).
+     * recvmsg(2) with a {@link Layouts#MSGHDR}: the number of bytes received, or -1 without errno. That is usually EAGAIN. Other errors occur once,
+     * and epoll(7) reports any remaining data.
      */
     public static long recvmsg(int fd, MemorySegment message, int flags) {
         try {

@@ -10,9 +10,8 @@ import java.util.Set;
 import java.util.stream.Stream;
 
 /**
- * Pages of files that are mapped for reading or running and were touched only during start-up. Once released, they are
- * no longer resident; what is used again comes back from the page cache, with a minor fault. Nothing can be
- * lost: only mappings are touched that can't be written and have no page of their own (smaps(5): {@code Anonymous}).
+ * Releases the resident pages of read-only file mappings, most of which only the start-up needs. A page that is used again comes back from the page
+ * cache, with a minor fault. No data is lost: these mappings have no private pages (smaps(5): {@code Anonymous}).
  */
 public final class StartUpMemory {
     private static final Path SMAPS = Path.of("/proc/self/smaps");
@@ -35,10 +34,10 @@ public final class StartUpMemory {
      *
      * @throws IOException if the system does not tell what is mapped
      */
-    public StartUpMemory(String... endings) throws IOException {
-        mappings = untouched(Files.readAllLines(SMAPS, StandardCharsets.ISO_8859_1), endings);
+    public StartUpMemory(String... suffixes) throws IOException {
+        mappings = untouched(Files.readAllLines(SMAPS, StandardCharsets.ISO_8859_1), suffixes);
         for (Mapping mapping : mappings) {
-            // Or one use brings back two megabytes at once. Fails, without harm, where the kernel has no huge pages.
+            // Otherwise one access maps a 2 MB huge page. Fails without harm if the kernel has no huge pages.
             boolean _ = Libc.madvise(mapping.start(), mapping.end() - mapping.start(), MADV_NOHUGEPAGE);
             // A fault stays within its mapping, and neighbours with different flags are different mappings.
             // This flag changes nothing else: a core dump leaves such pages out anyway.
@@ -48,22 +47,22 @@ public final class StartUpMemory {
         }
     }
 
-    /** Gives their resident pages back. {@return how many bytes of mappings were advised; 0 where the system refuses} */
+    /** Releases the resident pages. {@return the size of the released mappings in bytes; 0 if the kernel refuses} */
     public long giveBack() {
-        long given = 0;
+        long released = 0;
         for (Mapping mapping : mappings) {
             long size = mapping.end() - mapping.start();
-            given += Libc.madvise(mapping.start(), size, MADV_DONTNEED) ? size : 0;
+            released += Libc.madvise(mapping.start(), size, MADV_DONTNEED) ? size : 0;
         }
-        return given;
+        return released;
     }
 
-    /** The mappings in these lines of smaps(5) that are of such a file, can't be written, and never were. */
-    static List<Mapping> untouched(List<String> smaps, String... endings) {
+    /** Parses smaps(5) for mappings of such files that are read-only and were never written. */
+    static List<Mapping> untouched(List<String> smaps, String... suffixes) {
         List<Mapping> found = new ArrayList<>();
         Mapping candidate = null;
         for (String line : smaps) {
-            if (line.contains("/") && Stream.of(endings).anyMatch(line::endsWith)) {
+            if (line.contains("/") && Stream.of(suffixes).anyMatch(line::endsWith)) {
                 String[] fields = line.split(" ", 3);
                 String[] range = fields[0].split("-", 2);
                 candidate = READ_ONLY.contains(fields[1])

@@ -113,14 +113,14 @@ public final class AddressInstaller {
             }
             AddressRequest request = refused == null || refused.isOurs()
                     ? request(entryFor(ifindex, vip), vip, lifetimeSeconds)
-                    : AddressRequest.of(asBefore(refused), 0);
+                    : AddressRequest.of(withoutDad(refused), 0);
             HostAddress entry = request.entry();
             int result = table.add(request);
             if (result == 0) {
-                network.accept(new NetlinkMessage.AddressIs(entry));
+                network.accept(new NetlinkMessage.NewAddress(entry));
             } else if (Errno.EEXIST.is(result) && !network.has(ifindex, vip.address())) {
                 // Another program added it first. A kernel event will show who owns it.
-                network.accept(new NetlinkMessage.AddressIs(new HostAddress(
+                network.accept(new NetlinkMessage.NewAddress(new HostAddress(
                         ifindex, entry.address(), entry.prefixLength(), entry.flags(), entry.scope(), 0)));
             }
             if (result == 0) {
@@ -162,8 +162,8 @@ public final class AddressInstaller {
     }
 
     /**
-     * Takes every address off the interface that is there. One that is the host's own is left: as the owner (priority 255)
-     * what somebody else configured, and always an address without which the instance's interface would have none.
+     * Removes the addresses from their interfaces. Keeps an address that Holdfast did not add if the instance is the owner (priority 255), or if it
+     * is the only such address of the instance's interface.
      *
      * @param owner whether the instance owns its addresses
      */
@@ -177,10 +177,10 @@ public final class AddressInstaller {
         Outcome outcome = empty();
         for (VipAddress vip : present) {
             int ifindex = devices.ifindexOf(vip);
-            // Another device may well have no address but the virtual ones.
+            // Another device may have only virtual addresses.
             boolean elsewhere = vip.options().device().isPresent() || network.isVirtualMac(ifindex);
             for (HostAddress entry : network.find(ifindex, vip.address())) {
-                if (!entry.isOurs() && (owner || (!elsewhere && isOnlyOne(entry)))) {
+                if (!entry.isOurs() && (owner || (!elsewhere && isOnlyHostAddress(entry)))) {
                     continue;
                 }
                 int result = table.remove(entry.ifindex(), entry.address(), entry.prefixLength());
@@ -213,15 +213,14 @@ public final class AddressInstaller {
     }
 
     /**
-     * What is to be added. Another address of the same IPv6 prefix has a route already, and the kernel would give that one
-     * the lifetime of ours: it would vanish with us. A second route over a macvlan beside that of the interface below would
-     * only draw traffic away from the latter.
+     * The entry to add, without a prefix route where one exists. For IPv6 the kernel would give the existing route our lifetime, so it would expire
+     * with our address. On a macvlan, a second route would draw traffic away from the parent interface.
      */
     private HostAddress entryFor(int ifindex, VipAddress vip) {
         boolean ipv6 = vip.address().family() == IpFamily.IPV6;
-        // A link-local prefix is another one on each link.
-        int below = vip.address().isLinkLocal() ? 0 : network.linkBelow(ifindex);
-        boolean shared = (ipv6 && hasPrefix(ifindex, vip)) || (below != 0 && hasPrefix(below, vip));
+        // Each link has its own link-local prefix.
+        int parent = vip.address().isLinkLocal() ? 0 : network.parentOf(ifindex);
+        boolean shared = (ipv6 && hasPrefix(ifindex, vip)) || (parent != 0 && hasPrefix(parent, vip));
         boolean noRoute = shared || !vip.options().prefixRoute();
         int flags = (ipv6 ? HostAddress.IFA_F_NODAD : 0) | (noRoute ? HostAddress.IFA_F_NOPREFIXROUTE : 0);
         return new HostAddress(
@@ -229,7 +228,7 @@ public final class AddressInstaller {
     }
 
     /** The host's own address, but without duplicate address detection. */
-    private static HostAddress asBefore(HostAddress refused) {
+    private static HostAddress withoutDad(HostAddress refused) {
         return new HostAddress(
                 refused.ifindex(),
                 refused.address(),
@@ -246,7 +245,7 @@ public final class AddressInstaller {
                         && vip.networkContains(other.address()));
     }
 
-    private boolean isOnlyOne(HostAddress entry) {
+    private boolean isOnlyHostAddress(HostAddress entry) {
         return network.addresses(entry.ifindex(), entry.address().family()).stream()
                         .filter(each -> !each.isOurs())
                         .count()

@@ -9,7 +9,7 @@ import java.util.stream.Collectors;
 
 /** Finds out who removed an address, if possible. */
 final class AddressRemovalCause {
-    /** What network services leave in /run while they run; they remove addresses that they don't know. */
+    /** Files in /run that show a running network service. Such services remove addresses that they don't know. */
     private static final Map<String, String> SUSPECTS = new LinkedHashMap<>(Map.of(
             "systemd/netif/state", "systemd-networkd (KeepConfiguration= in its .network file may help)",
             "NetworkManager/devices", "NetworkManager (an unmanaged device or a static address may help)",
@@ -23,9 +23,9 @@ final class AddressRemovalCause {
     }
 
     /**
-     * In words, after "vanished"; empty where nothing is known.
+     * The text to append after "vanished"; empty if nothing is known.
      *
-     * @param port the netlink port that asked for it: the id of the process, for most; 0 or less says nothing
+     * @param port the netlink port that removed it, usually a process id; 0 or less: unknown
      */
     String describe(int port) {
         if (port > 0) {

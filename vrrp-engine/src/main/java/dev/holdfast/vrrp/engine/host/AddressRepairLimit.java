@@ -2,16 +2,16 @@ package dev.holdfast.vrrp.engine.host;
 
 /** Limits the rate of repairs. Pure; times in nanoseconds. */
 public final class AddressRepairLimit {
-    /** So many repairs in one window are made at once. */
+    /** The number of repairs per window that are not delayed. */
     public static final int AT_ONCE = 5;
 
     private static final long WINDOW_NANOS = 10_000_000_000L;
 
-    /** Between two repairs after that. */
+    /** The pause between further repairs. */
     public static final long PAUSE_NANOS = 1_000_000_000;
 
     private long windowEnds = Long.MIN_VALUE;
-    private int inWindow;
+    private int repairsInWindow;
     private long nextAt = Long.MIN_VALUE;
 
     /** When the next repair may be made; a time in the past: at once. */
@@ -21,16 +21,16 @@ public final class AddressRepairLimit {
 
     /** Whether repairs come so often that they have to wait. */
     boolean isExceeded() {
-        return inWindow >= AT_ONCE;
+        return repairsInWindow >= AT_ONCE;
     }
 
     /** Records a repair. */
     void repaired(long now) {
         if (now >= windowEnds) {
             windowEnds = now + WINDOW_NANOS;
-            inWindow = 0;
+            repairsInWindow = 0;
         }
-        inWindow++;
+        repairsInWindow++;
         nextAt = isExceeded() ? now + PAUSE_NANOS : now;
     }
 }

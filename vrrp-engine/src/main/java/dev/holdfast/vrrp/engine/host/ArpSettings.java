@@ -34,42 +34,42 @@ public final class ArpSettings {
     }
 
     private static final class Entry {
-        private final Values own;
+        private final Values original;
         private int users;
 
-        Entry(Values own) {
-            this.own = own;
+        Entry(Values original) {
+            this.original = original;
         }
     }
 
-    private final NetlinkClient requests;
+    private final NetlinkClient netlink;
     private final Map<Integer, Entry> byInterface = new HashMap<>();
 
     /** Changes settings through the given client. */
-    public ArpSettings(NetlinkClient requests) {
-        this.requests = requests;
+    public ArpSettings(NetlinkClient netlink) {
+        this.netlink = netlink;
     }
 
     /** Records the settings that an interface had before an earlier agent changed them. */
-    void inherit(int ifindex, Values own) {
-        byInterface.putIfAbsent(ifindex, new Entry(own));
+    void inherit(int ifindex, Values original) {
+        byInterface.putIfAbsent(ifindex, new Entry(original));
     }
 
     /** The original settings of an interface. */
-    Values own(int ifindex, String interfaceName) {
+    Values original(int ifindex, String interfaceName) {
         Entry entry = byInterface.get(ifindex);
         return entry != null
-                ? entry.own
+                ? entry.original
                 : new Values(Ipv4Conf.ARP_IGNORE.read(interfaceName), Ipv4Conf.ARP_ANNOUNCE.read(interfaceName));
     }
 
     /** One more virtual MAC on an interface; ends with {@link #release}. */
     void hold(int ifindex, String interfaceName) {
-        Values own = own(ifindex, interfaceName);
-        Entry entry = byInterface.computeIfAbsent(ifindex, _ -> new Entry(own));
+        Values original = original(ifindex, interfaceName);
+        Entry entry = byInterface.computeIfAbsent(ifindex, _ -> new Entry(original));
         entry.users++;
-        if (entry.users == 1 && !own.equals(own.quiet())) {
-            set(ifindex, own.quiet());
+        if (entry.users == 1 && !original.equals(original.quiet())) {
+            set(ifindex, original.quiet());
         }
     }
 
@@ -89,17 +89,17 @@ public final class ArpSettings {
             if (entry.users > 0) {
                 return false;
             }
-            if (!entry.own.equals(entry.own.quiet())) {
-                set(inherited.getKey(), entry.own);
+            if (!entry.original.equals(entry.original.quiet())) {
+                set(inherited.getKey(), entry.original);
             }
             return true;
         });
     }
 
     private void set(int ifindex, Values values) {
-        int result = requests.setIpv4(ifindex, values.settings());
+        int result = netlink.setIpv4(ifindex, values.settings());
         if (result < 0 && !Errno.ENODEV.is(result)) {
-            LOG.warn("interface {}: can't set {}: {}", ifindex, values, requests.describe(result));
+            LOG.warn("interface {}: can't set {}: {}", ifindex, values, netlink.describe(result));
         }
     }
 }

@@ -14,11 +14,11 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What links and addresses this host has, kept up to date by the kernel's messages. Does no I/O. Looking an address up by
- * its numbers allocates nothing, because it happens for each datagram.
+ * A cache of this host's links and addresses, updated from netlink messages. Does no I/O. {@link #isOwn} allocates nothing, because it runs for each
+ * datagram.
  */
 public final class HostNetwork {
-    private static final int REMEMBERED = 1024;
+    private static final int MAX_REMOVERS = 1024;
 
     private final Map<Integer, Link> links = new HashMap<>();
 
@@ -41,20 +41,20 @@ public final class HostNetwork {
      */
     public boolean accept(NetlinkMessage message) {
         return switch (message) {
-            case NetlinkMessage.LinkIs(Link link) -> !link.equals(links.put(link.index(), link));
+            case NetlinkMessage.NewLink(Link link) -> !link.equals(links.put(link.index(), link));
             case NetlinkMessage.LinkGone(int ifindex) -> {
                 boolean hadAddresses = addresses.removeIf(a -> a.ifindex() == ifindex);
                 yield links.remove(ifindex) != null || hadAddresses;
             }
-            case NetlinkMessage.AddressIs(HostAddress address) -> put(address);
+            case NetlinkMessage.NewAddress(HostAddress address) -> put(address);
             case NetlinkMessage.AddressGone(HostAddress address, int port) -> {
-                if (removers.size() >= REMEMBERED) {
+                if (removers.size() >= MAX_REMOVERS) {
                     removers.clear();
                 }
                 removers.put(address.address(), port);
                 yield addresses.removeIf(address::sameEntry);
             }
-            case NetlinkMessage.OursIs _, NetlinkMessage.Answer _, NetlinkMessage.Done _ -> false;
+            case NetlinkMessage.OwnRouteOrRule _, NetlinkMessage.Answer _, NetlinkMessage.Done _ -> false;
         };
     }
 
@@ -95,13 +95,13 @@ public final class HostNetwork {
         return List.copyOf(links.values());
     }
 
-    /** The link below a macvlan; 0 if it is none. */
-    int linkBelow(int ifindex) {
+    /** The parent of a macvlan; 0 for other links. */
+    int parentOf(int ifindex) {
         Link link = links.get(ifindex);
         return link == null || link.macvlan() == null ? 0 : link.macvlan().base();
     }
 
-    /** Whether a link of this host has that Ethernet address as its own, and not as a virtual one that others have too. */
+    /** Whether a link of this host has that MAC. Virtual MACs don't count, because other hosts have them too. */
     public boolean hasMac(long mac) {
         for (Link link : links.values()) {
             if (link.mac() == mac && !isVirtualMac(link)) {
@@ -143,7 +143,7 @@ public final class HostNetwork {
         return addresses.size();
     }
 
-    /** One of the addresses, without a list around it. */
+    /** The address at an index; allocates nothing. */
     public HostAddress entry(int index) {
         return addresses.get(index);
     }
@@ -159,11 +159,11 @@ public final class HostNetwork {
         return found;
     }
 
-    /** Whether an interface has the address, and uses it: duplicate address detection has not refused it. */
+    /** Whether an interface has the address, and it has not failed duplicate address detection. */
     boolean uses(int ifindex, IpAddress address) {
         for (int i = 0; i < addresses.size(); i++) {
             HostAddress entry = addresses.get(i);
-            if (entry.ifindex() == ifindex && entry.address().equals(address) && !entry.isRefused()) {
+            if (entry.ifindex() == ifindex && entry.address().equals(address) && !entry.isDadFailed()) {
                 return true;
             }
         }
@@ -182,8 +182,7 @@ public final class HostNetwork {
     }
 
     /**
-     * Whether this host has an address as its own, and not as a virtual one, on whatever interface; the numbers as in
-     * {@link IpAddress}.
+     * Whether any interface has the address and Holdfast did not add it; {@code high} and {@code low} as in {@link IpAddress}.
      *
      * @param ifindex the link that is asked about: a link-local address is valid only on its link
      */

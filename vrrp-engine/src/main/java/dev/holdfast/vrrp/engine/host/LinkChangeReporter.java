@@ -7,16 +7,16 @@ import java.util.Map;
 
 /** Reports changed links to the listener. It compares states, so a lost message does no harm. */
 public final class LinkChangeReporter {
-    private Map<String, LinkState> told = Map.of();
+    private Map<String, LinkState> reported = Map.of();
 
     /** Reports the links that changed since the last call. */
-    public void look(HostNetwork network, EngineListener listener) {
+    public void reportChanges(HostNetwork network, EngineListener listener) {
         Map<String, LinkState> now = network.linkStates();
-        if (now.equals(told)) {
+        if (now.equals(reported)) {
             return;
         }
-        Map<String, LinkState> before = told;
-        told = now;
+        Map<String, LinkState> before = reported;
+        reported = now;
         Map<String, LinkState> changed = new HashMap<>(now);
         before.keySet().forEach(name -> changed.putIfAbsent(name, LinkState.ABSENT));
         changed.forEach((name, state) -> {

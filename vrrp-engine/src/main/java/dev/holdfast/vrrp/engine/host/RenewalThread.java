@@ -30,8 +30,8 @@ public final class RenewalThread implements AutoCloseable {
     }
 
     /**
-     * Waits until none is under way: the kernel adds an address that is gone, so no renewal may come after a removal. Whoever removes an
-     * address waits for the same lock anyhow.
+     * Waits for all queued renewals. Call it before a removal, because a later renewal would add the address again. The removal waits for the same
+     * kernel lock anyway.
      */
     public void await() {
         if (!last.isDone()) {

@@ -12,8 +12,8 @@ import java.util.Optional;
 import java.util.Set;
 
 /**
- * The routes and rules of one instance, in the kernel if and only if it is MASTER. The kernel itself is asked what is there:
- * adding what exists already changes nothing and says so, and so does removing what is gone.
+ * Keeps an instance's routes and rules in the kernel only while it is MASTER. It does not list them: adding an existing entry or removing a missing
+ * one changes nothing, and the error number shows that.
  */
 public final class RoutingKeeper {
     /**
@@ -25,15 +25,15 @@ public final class RoutingKeeper {
     record Outcome(List<String> vanished, List<String> failed) {}
 
     private final HostNetwork network;
-    private final NetlinkClient requests;
+    private final NetlinkClient netlink;
     private final Set<Object> held = new LinkedHashSet<>();
 
     /** Whether there may be something to remove. True at first, because of leftovers from an earlier run. */
-    private boolean unclear = true;
+    private boolean mayHaveEntries = true;
 
-    RoutingKeeper(HostNetwork network, NetlinkClient requests) {
+    RoutingKeeper(HostNetwork network, NetlinkClient netlink) {
         this.network = network;
-        this.requests = requests;
+        this.netlink = netlink;
     }
 
     /** Adds what is not there. */
@@ -42,15 +42,15 @@ public final class RoutingKeeper {
         if (wanted.isEmpty()) {
             return outcome;
         }
-        unclear = true;
+        mayHaveEntries = true;
         wanted.routes().forEach(route -> added(route, add(route), outcome));
-        wanted.rules().forEach(rule -> added(rule, requests.addRule(rule.entry()), outcome));
+        wanted.rules().forEach(rule -> added(rule, netlink.addRule(rule.entry()), outcome));
         return outcome;
     }
 
     private int add(VirtualRoute route) {
         boolean missing = route.devices().anyMatch(name -> network.link(name) == null);
-        return missing ? -Errno.ENODEV.number() : requests.addRoute(route.entry(this::ifindexOf));
+        return missing ? -Errno.ENODEV.number() : netlink.addRoute(route.entry(this::ifindexOf));
     }
 
     private void added(Object what, int result, Outcome outcome) {
@@ -61,23 +61,23 @@ public final class RoutingKeeper {
         } else if (Errno.EEXIST.is(result)) {
             held.add(what);
         } else {
-            outcome.failed().add(what + " could not be added: " + requests.describe(result));
+            outcome.failed().add(what + " could not be added: " + netlink.describe(result));
         }
     }
 
     /** Removes what is there, in the opposite order. */
     Outcome release(Routing unwanted) {
         Outcome outcome = new Outcome(new ArrayList<>(), new ArrayList<>());
-        if (unwanted.isEmpty() || !unclear) {
+        if (unwanted.isEmpty() || !mayHaveEntries) {
             return outcome;
         }
-        unwanted.rules().reversed().forEach(rule -> removed(rule, requests.removeRule(rule.entry()), outcome));
+        unwanted.rules().reversed().forEach(rule -> removed(rule, netlink.removeRule(rule.entry()), outcome));
         for (VirtualRoute route : unwanted.routes().reversed()) {
             // A route goes with its interface. An IPv6 multipath route keeps its other hops, so it is still removed.
             boolean gone = route.device().isPresent() && ifindexOf(route.device()) == 0;
-            removed(route, gone ? 0 : requests.removeRoute(route.entry(this::ifindexOf)), outcome);
+            removed(route, gone ? 0 : netlink.removeRoute(route.entry(this::ifindexOf)), outcome);
         }
-        unclear = !outcome.failed().isEmpty();
+        mayHaveEntries = !outcome.failed().isEmpty();
         return outcome;
     }
 
@@ -91,13 +91,13 @@ public final class RoutingKeeper {
                 || Errno.EAFNOSUPPORT.is(result)
                 || Errno.EOPNOTSUPP.is(result);
         if (!gone) {
-            outcome.failed().add(what + " could not be removed: " + requests.describe(result));
+            outcome.failed().add(what + " could not be removed: " + netlink.describe(result));
         }
     }
 
-    /** Another configuration: removes what it no longer has. */
+    /** Removes what the new configuration no longer has. */
     Outcome configure(Routing before, Routing after) {
-        unclear = true;
+        mayHaveEntries = true;
         Outcome outcome = release(new Routing(
                 before.routes().stream()
                         .filter(route -> !after.routes().contains(route))
@@ -105,7 +105,7 @@ public final class RoutingKeeper {
                 before.rules().stream()
                         .filter(rule -> !after.rules().contains(rule))
                         .toList()));
-        unclear = true;
+        mayHaveEntries = true;
         return outcome;
     }
 

@@ -11,23 +11,21 @@ import java.util.Optional;
 import java.util.Set;
 
 /**
- * Sets {@code promote_secondaries} on the interfaces of virtual IPv4 addresses. Without it the kernel removes all other
- * addresses of a subnet together with the first one, so a virtual address that came first would take the host's own with it:
- * when this process releases it, and when the kernel does so after this process was killed. What was set already is the host's
- * own and stays.
+ * Sets {@code promote_secondaries} on the interfaces of virtual IPv4 addresses. Without it, the kernel removes all addresses of a subnet with the
+ * primary one. So the release or expiry of a primary virtual address would remove the host's own address too. A setting that was already on stays on.
  */
 public final class SecondaryPromotion {
-    private final NetlinkClient requests;
+    private final NetlinkClient netlink;
     private final Map<Integer, Set<VipKeeper>> instancesByLink = new HashMap<>();
-    private final Set<Integer> setHere = new HashSet<>();
+    private final Set<Integer> changedLinks = new HashSet<>();
 
     /** Changes the setting through the given client. */
-    public SecondaryPromotion(NetlinkClient requests) {
-        this.requests = requests;
+    public SecondaryPromotion(NetlinkClient netlink) {
+        this.netlink = netlink;
     }
 
     /**
-     * An instance may have addresses on a link. Asked often, so the kernel is asked only once for each link.
+     * Turns the setting on for a link that an instance uses. Called often, so it checks each link only once.
      *
      * @return what went wrong, as text
      */
@@ -38,9 +36,9 @@ public final class SecondaryPromotion {
                 int result = set(link.index(), 1);
                 if (result < 0) {
                     return Optional.of("promote_secondaries of " + link.name() + " could not be set: "
-                            + requests.describe(result));
+                            + netlink.describe(result));
                 }
-                setHere.add(link.index());
+                changedLinks.add(link.index());
             }
             instances = new HashSet<>();
             instancesByLink.put(link.index(), instances);
@@ -49,12 +47,12 @@ public final class SecondaryPromotion {
         return Optional.empty();
     }
 
-    /** The instance is gone; the last one puts back what was there before. */
+    /** Removes an instance; the last one on a link restores the setting. */
     void leave(VipKeeper instance) {
         instancesByLink.entrySet().removeIf(entry -> {
             boolean last = entry.getValue().remove(instance) && entry.getValue().isEmpty();
-            if (last && setHere.remove(entry.getKey())) {
-                // Where it fails, the interface is gone, and its setting with it.
+            if (last && changedLinks.remove(entry.getKey())) {
+                // This fails only if the interface is gone.
                 set(entry.getKey(), 0);
             }
             return last;
@@ -62,7 +60,7 @@ public final class SecondaryPromotion {
     }
 
     private int set(int ifindex, int value) {
-        int result = requests.setIpv4(ifindex, Map.of(Ipv4Conf.PROMOTE_SECONDARIES, value));
+        int result = netlink.setIpv4(ifindex, Map.of(Ipv4Conf.PROMOTE_SECONDARIES, value));
         return Errno.ENODEV.is(result) ? 0 : result;
     }
 }

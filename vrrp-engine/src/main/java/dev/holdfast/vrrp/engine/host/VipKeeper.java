@@ -22,9 +22,9 @@ import java.util.stream.Stream;
 public final class VipKeeper implements AddressInstaller.Devices {
     private static final long RETRY_NANOS = 1_000_000_000;
 
-    private final HostServices host;
+    private final HostServices services;
     private final IntSupplier defaultIfindex;
-    private final InstanceErrorLog troubles;
+    private final InstanceErrorLog errorLog;
     private InstanceSpec spec;
     private List<VipAddress> all;
     private final RoutingKeeper routing;
@@ -37,16 +37,16 @@ public final class VipKeeper implements AddressInstaller.Devices {
     private List<Long> macs = List.of();
 
     /** The link that they were last added to. They are still there if it was renamed. */
-    private int placedOn;
+    private int lastIfindex;
 
     /** Uses {@code defaultIfindex} for addresses that name no other device. */
-    public VipKeeper(HostServices host, IntSupplier defaultIfindex, InstanceErrorLog troubles, InstanceSpec spec) {
-        this.host = host;
+    public VipKeeper(HostServices services, IntSupplier defaultIfindex, InstanceErrorLog errorLog, InstanceSpec spec) {
+        this.services = services;
         this.defaultIfindex = defaultIfindex;
-        this.troubles = troubles;
+        this.errorLog = errorLog;
         this.spec = spec;
         this.all = allOf(spec);
-        this.routing = new RoutingKeeper(host.network(), host.requests());
+        this.routing = new RoutingKeeper(services.network(), services.requests());
     }
 
     private static List<VipAddress> allOf(InstanceSpec spec) {
@@ -68,7 +68,7 @@ public final class VipKeeper implements AddressInstaller.Devices {
     /** Whether an address is on its interface. */
     private boolean has(VipAddress vip) {
         int ifindex = ifindexOf(vip);
-        return ifindex != 0 && host.network().has(ifindex, vip.address());
+        return ifindex != 0 && services.network().has(ifindex, vip.address());
     }
 
     @Override
@@ -76,11 +76,11 @@ public final class VipKeeper implements AddressInstaller.Devices {
         if (vip.options().device().isEmpty()) {
             return defaultIfindex.getAsInt();
         }
-        Link link = host.network().link(spec.deviceOf(vip));
+        Link link = services.network().link(spec.deviceOf(vip));
         return link == null ? 0 : link.index();
     }
 
-    /** When {@link #mend} is to try again; {@link Long#MAX_VALUE}: never. */
+    /** When {@link #repair} must run again; {@link Long#MAX_VALUE}: never. */
     public long retryAtNanos() {
         return retryAtNanos;
     }
@@ -91,8 +91,8 @@ public final class VipKeeper implements AddressInstaller.Devices {
     }
 
     /** Releases the addresses, routes and rules that the next spec does not have. */
-    public void giveUp(long now, InstanceSpec next) {
-        tellFailures(now, routing.configure(spec.routing(), next.routing()));
+    public void releaseRemoved(long now, InstanceSpec next) {
+        reportFailures(now, routing.configure(spec.routing(), next.routing()));
         List<VipAddress> kept = allOf(next);
         release(now, all.stream().filter(vip -> !kept.contains(vip)).toList());
     }
@@ -100,7 +100,7 @@ public final class VipKeeper implements AddressInstaller.Devices {
     /** Applies a new spec. Whatever it no longer contains is already released. */
     public void configure(InstanceSpec changed) {
         if (!changed.promoteSecondaries()) {
-            host.promotion().leave(this);
+            services.promotion().leave(this);
         }
         spec = changed;
         all = allOf(changed);
@@ -109,44 +109,41 @@ public final class VipKeeper implements AddressInstaller.Devices {
     /** Adds missing addresses and gives existing ones the configured lifetime. */
     public void hold(long now) {
         retryAtNanos = Long.MAX_VALUE;
-        placedOn = defaultIfindex.getAsInt();
+        lastIfindex = defaultIfindex.getAsInt();
         macs = macs();
-        AddressInstaller.Outcome outcome = host.vips().hold(this, all, lifetimeSeconds());
-        tellFailures(now, outcome);
+        AddressInstaller.Outcome outcome = services.vips().hold(this, all, lifetimeSeconds());
+        reportFailures(now, outcome);
         if (outcome.added().size() < all.size()) {
-            host.vips().renew(this, all, lifetimeSeconds(), this::renewalRefused);
+            services.vips().renew(this, all, lifetimeSeconds(), this::renewalRefused);
         }
         lifetime.renewed(now, spec);
         holdRouting(now);
     }
 
-    /**
-     * After the addresses, one of which may be a route's source. Polled once a second, because no events arrive for
-     * them.
-     */
+    /** Runs after the addresses are added, because one may be a route's source. Repeats every second, because the engine gets no route events. */
     private void holdRouting(long now) {
         if (spec.routing().isEmpty()) {
             return;
         }
         RoutingKeeper.Outcome outcome = routing.hold(spec.routing());
         if (!outcome.vanished().isEmpty()) {
-            troubles.tell(now, join(outcome.vanished()) + " vanished while MASTER; put back");
+            errorLog.report(now, join(outcome.vanished()) + " vanished while MASTER; put back");
         }
-        tellFailures(now, outcome);
+        reportFailures(now, outcome);
         retryAtNanos = Math.min(retryAtNanos, now + RETRY_NANOS);
     }
 
     /** Renews the lifetimes; only for a MASTER. */
     public void renew(long now) {
         if (lifetime.hasExpired(now, spec)) {
-            troubles.tell(now, join(all) + " " + howItVanished(now, all) + "; put back");
+            errorLog.report(now, join(all) + " " + howItVanished(now, all) + "; put back");
         }
-        host.vips().renew(this, all, lifetimeSeconds(), this::renewalRefused);
+        services.vips().renew(this, all, lifetimeSeconds(), this::renewalRefused);
         lifetime.renewed(now, spec);
     }
 
     private void renewalRefused(AddressInstaller.Failure failure) {
-        tellFailure(EngineLoop.now(), failure);
+        reportFailure(EngineLoop.now(), failure);
     }
 
     private int lifetimeSeconds() {
@@ -157,30 +154,30 @@ public final class VipKeeper implements AddressInstaller.Devices {
     public void release(long now) {
         lifetime.released();
         retryAtNanos = Long.MAX_VALUE;
-        tellFailures(now, routing.release(spec.routing()));
+        reportFailures(now, routing.release(spec.routing()));
         if (!isOwner()) {
-            host.vips().releaseUnknown(this, all);
+            services.vips().releaseUnknown(this, all);
         }
         release(now, all);
     }
 
     /** Stops repairs until the release. */
-    public void leaveAsTheyAre() {
+    public void suspendRepairs() {
         retryAtNanos = Long.MAX_VALUE;
     }
 
     /** Restores the settings that the instance changed. */
     public void close() {
-        host.promotion().leave(this);
+        services.promotion().leave(this);
     }
 
     private void release(long now, List<VipAddress> addresses) {
-        if (placedOn != 0 && placedOn != defaultIfindex.getAsInt()) {
-            tellFailures(
+        if (lastIfindex != 0 && lastIfindex != defaultIfindex.getAsInt()) {
+            reportFailures(
                     now,
-                    host.vips().release(vip -> vip.options().device().isEmpty() ? placedOn : 0, addresses, isOwner()));
+                    services.vips().release(vip -> vip.options().device().isEmpty() ? lastIfindex : 0, addresses, isOwner()));
         }
-        tellFailures(now, host.vips().release(this, addresses, isOwner()));
+        reportFailures(now, services.vips().release(this, addresses, isOwner()));
     }
 
     /**
@@ -188,7 +185,7 @@ public final class VipKeeper implements AddressInstaller.Devices {
      *
      * @return whether an address was put back, or is at another MAC now, so that it must be announced
      */
-    public boolean mend(long now, boolean master) {
+    public boolean repair(long now, boolean master) {
         retryAtNanos = Long.MAX_VALUE;
         if (spec.promoteSecondaries()) {
             promoteSecondaries(now);
@@ -199,9 +196,9 @@ public final class VipKeeper implements AddressInstaller.Devices {
                 retryAtNanos = repairs.nextAtNanos();
                 return false;
             }
-            AddressInstaller.Outcome outcome = host.vips().hold(this, all, lifetimeSeconds());
+            AddressInstaller.Outcome outcome = services.vips().hold(this, all, lifetimeSeconds());
             if (!outcome.added().isEmpty()) {
-                troubles.tell(
+                errorLog.report(
                         now,
                         join(outcome.added()) + " " + howItVanished(now, outcome.added())
                                 + (lifetime.hasExpired(now, spec) ? "" : remover(outcome))
@@ -213,43 +210,43 @@ public final class VipKeeper implements AddressInstaller.Devices {
                     lifetime.renewed(now, spec);
                 }
             }
-            tellFailures(now, outcome);
+            reportFailures(now, outcome);
             holdRouting(now);
-            List<Long> told = macs;
+            List<Long> announcedMacs = macs;
             macs = macs();
-            return !outcome.added().isEmpty() || !macs.equals(told);
+            return !outcome.added().isEmpty() || !macs.equals(announcedMacs);
         }
-        tellFailures(now, routing.release(spec.routing()));
-        AddressInstaller.Outcome outcome = host.vips().release(this, all, isOwner());
+        reportFailures(now, routing.release(spec.routing()));
+        AddressInstaller.Outcome outcome = services.vips().release(this, all, isOwner());
         if (!outcome.removed().isEmpty()) {
-            troubles.tell(
+            errorLog.report(
                     now,
                     join(outcome.removed()) + " was on " + devices(vipsOf(outcome.removed()))
                             + " although this host is not MASTER; removed");
         }
-        tellFailures(now, outcome);
+        reportFailures(now, outcome);
         return false;
     }
 
     private List<Long> macs() {
         return all.stream()
-                .map(vip -> host.network().link(ifindexOf(vip)))
+                .map(vip -> services.network().link(ifindexOf(vip)))
                 .map(link -> link == null ? 0 : link.mac())
                 .toList();
     }
 
     private void promoteSecondaries(long now) {
         for (VipAddress vip : all) {
-            Link link = vip.address().family() == IpFamily.IPV4 ? host.network().link(ifindexOf(vip)) : null;
+            Link link = vip.address().family() == IpFamily.IPV4 ? services.network().link(ifindexOf(vip)) : null;
             if (link != null) {
-                host.promotion().keep(this, link).ifPresent(failure -> troubles.tell(now, failure));
+                services.promotion().keep(this, link).ifPresent(failure -> errorLog.report(now, failure));
             }
         }
     }
 
     private String remover(AddressInstaller.Outcome outcome) {
         return remover.describe(
-                host.network().removerOf(outcome.added().getFirst().address()));
+                services.network().removerOf(outcome.added().getFirst().address()));
     }
 
     private String howItVanished(long now, List<VipAddress> vanished) {
@@ -274,11 +271,11 @@ public final class VipKeeper implements AddressInstaller.Devices {
         return addresses.stream().map(spec::deviceOf).distinct().collect(Collectors.joining(", "));
     }
 
-    /** Whether this host has one of them as its own, so that it stays here whoever is MASTER. */
-    public boolean areOwn() {
+    /** Whether this host owns one of the addresses, which then stays here whoever is MASTER. */
+    public boolean includesOwnAddress() {
         return isOwner()
                 && all.stream()
-                        .flatMap(vip -> host.network().find(defaultIfindex.getAsInt(), vip.address()).stream())
+                        .flatMap(vip -> services.network().find(defaultIfindex.getAsInt(), vip.address()).stream())
                         .anyMatch(entry -> !entry.isOurs());
     }
 
@@ -290,23 +287,23 @@ public final class VipKeeper implements AddressInstaller.Devices {
         return addresses.stream().map(Object::toString).collect(Collectors.joining(", "));
     }
 
-    private void tellFailures(long now, RoutingKeeper.Outcome outcome) {
-        outcome.failed().forEach(failure -> troubles.tell(now, failure));
+    private void reportFailures(long now, RoutingKeeper.Outcome outcome) {
+        outcome.failed().forEach(failure -> errorLog.report(now, failure));
         if (!outcome.failed().isEmpty()) {
             retryAtNanos = now + RETRY_NANOS;
         }
     }
 
-    private void tellFailures(long now, AddressInstaller.Outcome outcome) {
+    private void reportFailures(long now, AddressInstaller.Outcome outcome) {
         for (AddressInstaller.Failure failure : outcome.failed()) {
-            tellFailure(now, failure);
+            reportFailure(now, failure);
         }
         if (!outcome.isComplete()) {
             retryAtNanos = now + RETRY_NANOS;
         }
     }
 
-    private void tellFailure(long now, AddressInstaller.Failure failure) {
-        troubles.tell(now, spec.deviceOf(failure.address()) + ": " + failure);
+    private void reportFailure(long now, AddressInstaller.Failure failure) {
+        errorLog.report(now, spec.deviceOf(failure.address()) + ": " + failure);
     }
 }

@@ -35,9 +35,8 @@ final class VipLifetime {
     }
 
     /**
-     * When a third of the lifetime has passed. With fast adverts, where the lifetime is many times Master_Down_Interval,
-     * later, up to two thirds: a MASTER that is late by Master_Down_Interval has lost its role anyhow, and what is left is
-     * still three times that.
+     * Renews after a third of the lifetime. With fast adverts it waits longer, up to two thirds, as long as three Master_Down_Intervals remain. A
+     * MASTER that is late by one has lost its role anyway.
      */
     private static long renewAfterNanos(InstanceSpec spec) {
         long lifetimeNanos = spec.vipLifetime().toNanos();

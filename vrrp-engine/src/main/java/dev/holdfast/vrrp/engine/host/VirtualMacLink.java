@@ -32,27 +32,27 @@ public final class VirtualMacLink {
     private static final Logger LOG = LoggerFactory.getLogger(VirtualMacLink.class);
     private static final Path IPV6 = Path.of("/proc/sys/net/ipv6/conf");
 
-    /** Loose: the way back to a client leads over the interface below, where its packets did not come from. */
+    /** rp_filter is loose, because packets arrive on the macvlan but the route back uses the parent interface. */
     private static final Map<Ipv4Conf, Integer> IPV4_SETTINGS =
             Map.of(Ipv4Conf.ARP_IGNORE, 1, Ipv4Conf.RP_FILTER, 2, Ipv4Conf.PROMOTE_SECONDARIES, 1);
 
-    private final HostServices host;
-    private final NetlinkClient requests;
+    private final HostServices services;
+    private final NetlinkClient netlink;
     private final ArpSettings arp;
     private final VirtualMac virtual;
     private int ifindex;
-    private int quietBase;
+    private int arpParentIfindex;
     private boolean raised;
     private @Nullable RawSocket socket;
     private @Nullable String fault;
-    private @Nullable String refused;
+    private @Nullable String configureError;
     private boolean ipv6;
 
     /** Does not create the macvlan yet. */
-    public VirtualMacLink(HostServices host, VirtualMac virtual) {
-        this.host = host;
-        this.requests = host.requests();
-        this.arp = host.arpSettings();
+    public VirtualMacLink(HostServices services, VirtualMac virtual) {
+        this.services = services;
+        this.netlink = services.requests();
+        this.arp = services.arpSettings();
         this.virtual = virtual;
     }
 
@@ -65,20 +65,20 @@ public final class VirtualMacLink {
         return ifindex;
     }
 
-    /** What adverts leave by; null while there is nothing, or if they leave by the interface below. */
+    /** The socket for sending adverts; null while there is none, or if they use the parent interface. */
     public @Nullable RawSocket socket() {
         return socket;
     }
 
-    /** Why there is no macvlan as it should be, or null. */
+    /** Why the macvlan is missing or unusable, or null. */
     public @Nullable String fault() {
-        return fault != null ? fault : refused;
+        return fault != null ? fault : configureError;
     }
 
     /** Creates the macvlan if needed, provided that the parent interface exists. */
     public void follow(@Nullable Link base, InstanceSpec spec) {
         fault = null;
-        Link link = base == null ? null : findOrMake(base);
+        Link link = base == null ? null : findOrCreate(base);
         int index = link == null ? 0 : link.index();
         if (index != ifindex) {
             forget();
@@ -86,110 +86,110 @@ public final class VirtualMacLink {
         if (base == null || link == null) {
             return;
         }
-        quieten(link, base, spec);
+        restrictParentArp(link, base, spec);
         raised = link.isUp();
         if (index != ifindex) {
             ifindex = index;
             configure(spec);
             // A killed run left it up. The instance sets it up again as MASTER.
             lower();
-        } else if (refused != null || ipv6 != hasFamily(spec, IpFamily.IPV6)) {
+        } else if (configureError != null || ipv6 != hasFamily(spec, IpFamily.IPV6)) {
             configure(spec);
         }
     }
 
-    private @Nullable Link findOrMake(Link base) {
-        Link link = host.network().link(virtual.interfaceName());
+    private @Nullable Link findOrCreate(Link base) {
+        Link link = services.network().link(virtual.interfaceName());
         if (link == null) {
-            return make(base);
+            return create(base);
         }
-        if (isFit(link, base)) {
+        if (isReusable(link, base)) {
             return link;
         }
         Optional<VirtualMacAlias> mark = mark(link);
-        if (mark.isEmpty() || mark.get().isAnothers()) {
+        if (mark.isEmpty() || mark.get().belongsToOtherProcess()) {
             fault = "interface " + link.name() + " exists and is not the virtual MAC of this instance"
                     + mark.map(other -> ", but that of process " + other.process() + " (" + other.instance() + ")")
                             .orElse("; remove it (ip link del " + link.name() + ") or configure another name");
             return null;
         }
-        remove(host, link);
-        return make(base);
+        remove(services, link);
+        return create(base);
     }
 
     private static Optional<VirtualMacAlias> mark(Link link) {
         return Optional.ofNullable(link.macvlan()).map(Link.Macvlan::alias).flatMap(VirtualMacAlias::parse);
     }
 
-    /** Whether it is the one that this class would make; one without a mark was made a moment before its maker was killed. */
-    private boolean isFit(Link link, Link base) {
+    /** Whether an existing link can be used. It has no alias if its creator was killed before it could set one. */
+    private boolean isReusable(Link link, Link base) {
         Link.Macvlan macvlan = link.macvlan();
-        // A macvlan over a macvlan has the same link below.
-        int below = base.macvlan() == null ? base.index() : base.macvlan().base();
+        // A macvlan on top of a macvlan gets the same parent.
+        int parent = base.macvlan() == null ? base.index() : base.macvlan().base();
         if (macvlan == null
-                || macvlan.base() != below
+                || macvlan.base() != parent
                 || macvlan.mode() != Link.Macvlan.BRIDGE
                 || link.mac() != virtual.address()) {
             return false;
         }
         return link.index() == ifindex
                 || mark(link)
-                        .map(mark -> !mark.isAnothers())
+                        .map(mark -> !mark.belongsToOtherProcess())
                         .orElse(macvlan.alias().isEmpty() && !link.isUp());
     }
 
-    private @Nullable Link make(Link base) {
-        int result = requests.addMacvlan(virtual.interfaceName(), virtual.addressBytes(), base.index());
+    private @Nullable Link create(Link base) {
+        int result = netlink.addMacvlan(virtual.interfaceName(), virtual.addressBytes(), base.index());
         if (result == 0 || Errno.EEXIST.is(result)) {
-            result = requests.link(
-                    virtual.interfaceName(), made -> host.network().accept(new NetlinkMessage.LinkIs(made)));
+            result = netlink.link(
+                    virtual.interfaceName(), made -> services.network().accept(new NetlinkMessage.NewLink(made)));
         }
-        Link made = host.network().link(virtual.interfaceName());
+        Link made = services.network().link(virtual.interfaceName());
         if (result < 0 || made == null) {
             fault = "the virtual MAC " + virtual.interfaceName() + " can't be created on " + base.name() + ": "
-                    + requests.describe(result);
+                    + netlink.describe(result);
             return null;
         }
         return made;
     }
 
-    /** The interface below must not answer for IPv4 addresses that are on the macvlan. */
-    private void quieten(Link link, Link base, InstanceSpec spec) {
-        int before = quietBase;
-        quietBase = hasFamily(spec, IpFamily.IPV4) ? base.index() : 0;
-        if (before != 0 && before != quietBase) {
+    /** The parent interface must not answer ARP for addresses on the macvlan. */
+    private void restrictParentArp(Link link, Link base, InstanceSpec spec) {
+        int before = arpParentIfindex;
+        arpParentIfindex = hasFamily(spec, IpFamily.IPV4) ? base.index() : 0;
+        if (before != 0 && before != arpParentIfindex) {
             arp.release(before);
         }
-        if (quietBase != 0 && quietBase != before) {
-            mark(link).flatMap(VirtualMacAlias::before).ifPresent(own -> arp.inherit(quietBase, own));
+        if (arpParentIfindex != 0 && arpParentIfindex != before) {
+            mark(link).flatMap(VirtualMacAlias::before).ifPresent(original -> arp.inherit(arpParentIfindex, original));
         }
         // Save the old settings first, in case this process is killed after the change.
         mark(link, base, spec);
-        if (quietBase != 0 && quietBase != before) {
-            arp.hold(quietBase, base.name());
+        if (arpParentIfindex != 0 && arpParentIfindex != before) {
+            arp.hold(arpParentIfindex, base.name());
         }
     }
 
     private void mark(Link link, Link base, InstanceSpec spec) {
         Optional<ArpSettings.Values> before =
-                quietBase == 0 ? Optional.empty() : Optional.of(arp.own(quietBase, base.name()));
+                arpParentIfindex == 0 ? Optional.empty() : Optional.of(arp.original(arpParentIfindex, base.name()));
         String alias = new VirtualMacAlias(ProcessHandle.current().pid(), before, spec.name()).toString();
         if (link.macvlan() != null && !link.macvlan().alias().equals(alias)) {
-            int result = requests.setAlias(link.index(), alias);
+            int result = netlink.setAlias(link.index(), alias);
             if (result < 0) {
-                LOG.warn("{} can't be marked: {}", link.name(), requests.describe(result));
+                LOG.warn("{} can't be marked: {}", link.name(), netlink.describe(result));
             } else {
-                host.network().accept(new NetlinkMessage.LinkIs(link.withAlias(alias)));
+                services.network().accept(new NetlinkMessage.NewLink(link.withAlias(alias)));
             }
         }
     }
 
     private void configure(InstanceSpec spec) {
-        refused = null;
-        int result = requests.setIpv4(ifindex, IPV4_SETTINGS);
+        configureError = null;
+        int result = netlink.setIpv4(ifindex, IPV4_SETTINGS);
         if (result < 0) {
-            refused =
-                    "the virtual MAC " + virtual.interfaceName() + " can't be configured: " + requests.describe(result);
+            configureError =
+                    "the virtual MAC " + virtual.interfaceName() + " can't be configured: " + netlink.describe(result);
         }
         ipv6 = hasFamily(spec, IpFamily.IPV6);
         if (ipv6) {
@@ -199,20 +199,20 @@ public final class VirtualMacLink {
         }
         if (virtual.transmit() == VirtualMac.Transmit.VIRTUAL && socket == null) {
             try {
-                socket = RawSocket.openToSend(host.libc(), spec.family(), ifindex);
+                socket = RawSocket.openToSend(services.libc(), spec.family(), ifindex);
             } catch (SystemCallException e) {
-                refused = "the virtual MAC " + virtual.interfaceName() + ": " + e.getMessage();
+                configureError = "the virtual MAC " + virtual.interfaceName() + ": " + e.getMessage();
             }
         }
     }
 
-    /** No address but the virtual ones: none from the MAC, none from routers. */
+    /** Enables IPv6 without automatic addresses, whether from the MAC or from routers. */
     private void enableIpv6() {
-        int result = requests.setNoGeneratedAddress(ifindex);
+        int result = netlink.setNoGeneratedAddress(ifindex);
         boolean enabled = writeIpv6("disable_ipv6", 0);
         if (result < 0 || !enabled) {
-            refused = "the virtual MAC " + virtual.interfaceName() + " can't have IPv6"
-                    + (result < 0 ? ": " + requests.describe(result) : "");
+            configureError = "the virtual MAC " + virtual.interfaceName() + " can't have IPv6"
+                    + (result < 0 ? ": " + netlink.describe(result) : "");
         }
         writeIpv6("accept_ra", 0);
         writeIpv6("autoconf", 0);
@@ -257,68 +257,68 @@ public final class VirtualMacLink {
     }
 
     private int setUp(boolean up) {
-        int result = requests.setUp(ifindex, up);
+        int result = netlink.setUp(ifindex, up);
         if (result < 0) {
-            LOG.debug("{} can't be set {}: {}", interfaceName(), up ? "up" : "down", requests.describe(result));
+            LOG.debug("{} can't be set {}: {}", interfaceName(), up ? "up" : "down", netlink.describe(result));
             return result;
         }
         raised = up;
-        Link link = host.network().link(virtual.interfaceName());
+        Link link = services.network().link(virtual.interfaceName());
         if (link != null) {
-            host.network().accept(new NetlinkMessage.LinkIs(link.withUp(up)));
+            services.network().accept(new NetlinkMessage.NewLink(link.withUp(up)));
         }
         return 0;
     }
 
-    /** The instance ends, and its macvlan with it. */
+    /** Removes the macvlan. */
     public void close() {
-        Link link = host.network().link(virtual.interfaceName());
+        Link link = services.network().link(virtual.interfaceName());
         if (link != null && link.index() == ifindex) {
-            requests.removeLink(ifindex);
-            host.network().accept(new NetlinkMessage.LinkGone(ifindex));
+            netlink.removeLink(ifindex);
+            services.network().accept(new NetlinkMessage.LinkGone(ifindex));
         }
         forget();
     }
 
     private void forget() {
         if (socket != null) {
-            host.outbox().flush();
+            services.outbox().flush();
             socket.close();
             socket = null;
         }
-        if (quietBase != 0) {
-            arp.release(quietBase);
-            quietBase = 0;
+        if (arpParentIfindex != 0) {
+            arp.release(arpParentIfindex);
+            arpParentIfindex = 0;
         }
         ifindex = 0;
         raised = false;
-        refused = null;
+        configureError = null;
     }
 
     /** Removes a macvlan left by an earlier run and restores the settings of its parent. */
-    private static void remove(HostServices host, Link link) {
+    private static void remove(HostServices services, Link link) {
         Link.Macvlan macvlan = link.macvlan();
         if (macvlan == null) {
             return;
         }
         mark(link)
                 .flatMap(VirtualMacAlias::before)
-                .ifPresent(before -> host.arpSettings().inherit(macvlan.base(), before));
-        int result = host.requests().removeLink(link.index());
+                .ifPresent(before -> services.arpSettings().inherit(macvlan.base(), before));
+        int result = services.requests().removeLink(link.index());
         if (result == 0 || Errno.ENODEV.is(result)) {
-            host.network().accept(new NetlinkMessage.LinkGone(link.index()));
+            services.network().accept(new NetlinkMessage.LinkGone(link.index()));
         }
         LOG.info("removing {}, which an earlier run had left behind", link.name());
     }
 
     /** Removes macvlans of earlier runs that no instance needs. */
-    public static void removeLeftovers(HostServices host, Iterable<InstanceSpec> wanted) {
-        for (Link link : host.network().links()) {
-            if (mark(link).filter(mark -> !mark.isAnothers()).isPresent() && !isWanted(link, wanted)) {
-                remove(host, link);
+    public static void removeLeftovers(HostServices services, Iterable<InstanceSpec> wanted) {
+        for (Link link : services.network().links()) {
+            if (mark(link).filter(mark -> !mark.belongsToOtherProcess()).isPresent() && !isWanted(link, wanted)) {
+                remove(services, link);
             }
         }
-        host.arpSettings().restoreUnused();
+        services.arpSettings().restoreUnused();
     }
 
     private static boolean isWanted(Link link, Iterable<InstanceSpec> wanted) {
@@ -333,12 +333,11 @@ public final class VirtualMacLink {
     }
 
     /**
-     * The text that a virtual MAC's link carries (its alias, {@code ip link show}), so that a later run knows what a killed one
-     * left behind, and what the interface below had before.
+     * The alias of a virtual MAC's link ({@code ip link show}). It tells a later run what a killed one left behind, and the parent's old settings.
      *
-     * @param process who made the link
-     * @param before the settings of the interface below; empty if they were not changed
-     * @param instance whose it is
+     * @param process the id of the process that created the link
+     * @param before the parent's original settings; empty if they were not changed
+     * @param instance the instance's name
      */
     record VirtualMacAlias(long process, Optional<ArpSettings.Values> before, String instance) {
         private static final Pattern FORM =
@@ -355,11 +354,8 @@ public final class VirtualMacLink {
             return Optional.of(new VirtualMacAlias(Long.parseLong(parts.group(1)), before, parts.group(4)));
         }
 
-        /**
-         * Whether another process than this one made it, and still runs. One in a container was process 1, which is another
-         * program outside.
-         */
-        boolean isAnothers() {
+        /** Whether its creator is another process that still runs. It must be Java: process 1 of a container is another program on the host. */
+        boolean belongsToOtherProcess() {
             return process != ProcessHandle.current().pid()
                     && ProcessHandle.of(process)
                             .filter(other ->

@@ -21,7 +21,7 @@ public final class DeadlineQueue {
         protected abstract long deadlineNanos();
 
         /** Whether {@link #expire} must run exactly on time, at the cost of a little CPU time. */
-        protected boolean isPressing() {
+        protected boolean isPrecise() {
             return false;
         }
 
@@ -42,7 +42,7 @@ public final class DeadlineQueue {
      * hundreds of take-overs don't delay the adverts of the first new MASTERs. It is below the shortest advertisement
      * interval, because a BACKUP that is later than that restarts its timer.
      */
-    static final long GO_NANOS = 8_000_000;
+    static final long PASS_LIMIT_NANOS = 8_000_000;
 
     /** Children per node: a flat heap moves fewer entries. */
     private static final int WIDTH = 4;
@@ -58,15 +58,15 @@ public final class DeadlineQueue {
     private int size;
 
     /**
-     * @param leadNanos how long before its deadline the loop wakes up for a pressing entry; 0 or more
-     * @param clock what the callers' {@code now} comes from
+     * @param leadNanos how long before its deadline the loop wakes up for a precise entry; 0 or more
+     * @param clock the source of the callers' {@code now}
      */
     public DeadlineQueue(long leadNanos, LongSupplier clock) {
         this.leadNanos = leadNanos;
         this.clock = clock;
     }
 
-    /** Adds or moves an entry whose deadline is new, earlier, or now pressing. */
+    /** Adds or moves an entry whose deadline is new, earlier, or now precise. */
     public void update(Entry entry) {
         long key = key(entry, entry.deadlineNanos());
         if (entry.index == Entry.NOT_QUEUED) {
@@ -76,16 +76,16 @@ public final class DeadlineQueue {
                     keys = Arrays.copyOf(keys, size * 2);
                 }
                 size++;
-                up(entry, key, size - 1);
+                siftUp(entry, key, size - 1);
             }
         } else if (key < keys[entry.index]) {
-            up(entry, key, entry.index);
+            siftUp(entry, key, entry.index);
         }
     }
 
-    /** When the entry is next due: the advance notice for a pressing entry, else its expiry. */
+    /** When the entry is next due: its deadline, minus the lead time if it is precise. */
     private long key(Entry entry, long deadline) {
-        long wanted = deadline != Long.MAX_VALUE && entry.isPressing() ? deadline - leadNanos : deadline;
+        long wanted = deadline != Long.MAX_VALUE && entry.isPrecise() ? deadline - leadNanos : deadline;
         return Math.max(wanted, entry.retryAtNanos);
     }
 
@@ -101,8 +101,8 @@ public final class DeadlineQueue {
         Entry last = heap[size];
         if (index != size) {
             long key = keys[size];
-            up(last, key, index);
-            down(last, key, last.index);
+            siftUp(last, key, index);
+            siftDown(last, key, last.index);
         }
     }
 
@@ -112,30 +112,30 @@ public final class DeadlineQueue {
     }
 
     /**
-     * Finds the next entry if it is pressing and its deadline is near. Updates moved deadlines, but expires none.
+     * Finds the next entry if it is precise and its deadline is near. Updates moved deadlines, but expires none.
      *
-     * @return its deadline; not after {@code now}: there is none to wait for
+     * @return its deadline; {@code now} or earlier if there is nothing to wait for
      */
-    long approach(long now) {
+    long nextPreciseDeadline(long now) {
         while (size > 0 && keys[0] <= now) {
             Entry entry = heap[0];
             if (!moved(entry, now)) {
-                return entry.isPressing() ? entry.deadlineNanos() : Long.MIN_VALUE;
+                return entry.isPrecise() ? entry.deadlineNanos() : Long.MIN_VALUE;
             }
         }
         return Long.MIN_VALUE;
     }
 
-    /** Expires what is due, up to a pressing entry that is to be approached first. */
+    /** Expires the due entries. Stops at a precise entry whose deadline is near; see {@link #nextPreciseDeadline}. */
     public void expireDue(long now) {
-        long goEnds = Long.MAX_VALUE;
+        long passEnds = Long.MAX_VALUE;
         while (size > 0 && keys[0] <= now) {
             Entry entry = heap[0];
             if (entry.canWait()) {
                 long at = clock.getAsLong();
                 // The time limit starts with the first such entry, so every pass makes progress.
-                goEnds = Math.min(goEnds, at + GO_NANOS);
-                if (at > goEnds) {
+                passEnds = Math.min(passEnds, at + PASS_LIMIT_NANOS);
+                if (at > passEnds) {
                     entry.retryAtNanos = at;
                     move(entry, at);
                     continue;
@@ -168,12 +168,12 @@ public final class DeadlineQueue {
         if (key == Long.MAX_VALUE) {
             remove(entry);
         } else {
-            up(entry, key, entry.index);
-            down(entry, key, entry.index);
+            siftUp(entry, key, entry.index);
+            siftDown(entry, key, entry.index);
         }
     }
 
-    private void up(Entry entry, long key, int from) {
+    private void siftUp(Entry entry, long key, int from) {
         int index = from;
         while (index > 0) {
             int parent = (index - 1) / WIDTH;
@@ -186,7 +186,7 @@ public final class DeadlineQueue {
         place(entry, key, index);
     }
 
-    private void down(Entry entry, long key, int from) {
+    private void siftDown(Entry entry, long key, int from) {
         int index = from;
         while (true) {
             int first = WIDTH * index + 1;

@@ -36,10 +36,9 @@ public final class EngineLoop implements DescriptorWatcher {
     private static final long STOP_LIMIT_SECONDS = 5;
 
     /**
-     * The loop wakes up this long before a pressing deadline, and then spins on the clock. Otherwise every
-     * take-over would be late: by 50 to 150 us for the interrupt, the scheduler and epoll_wait.
-     * Spinning is rare, because each advert moves a BACKUP's deadline. It comes this close only before a
-     * take-over.
+     * The loop wakes up this long before a precise deadline, and then spins on the clock. Otherwise every take-over would be late: by 50 to 150 us
+     * for the interrupt, the scheduler and epoll_wait. Spinning is rare, because each advert moves a BACKUP's deadline. It comes this close only
+     * before a take-over.
      */
     private static final long LEAD_NANOS = 1_000_000;
 
@@ -75,7 +74,7 @@ public final class EngineLoop implements DescriptorWatcher {
         return deadlines;
     }
 
-    /** Sets the action that ends every turn; call it on the loop. */
+    /** Sets the action that ends every turn (one task, descriptor event or timer event); call it on the loop. */
     public void atEndOfTurn(Runnable work) {
         atEndOfTurn = work;
     }
@@ -124,7 +123,7 @@ public final class EngineLoop implements DescriptorWatcher {
         return watch;
     }
 
-    /** Sets the timer for the earliest deadline, too. */
+    /** Runs the end-of-turn action and sets the timer to the earliest deadline. */
     private void endTurn() {
         atEndOfTurn.run();
         Timer running = timer;
@@ -133,7 +132,7 @@ public final class EngineLoop implements DescriptorWatcher {
         }
     }
 
-    /** Ends the thread; what is still to be closed must be closed by a task before. Does not wait. */
+    /** Ends the thread without waiting. Close all resources in an earlier task. */
     public CompletableFuture<Void> shutdown() {
         stopped = true;
         CompletableFuture<Void> done = new CompletableFuture<>();
@@ -216,9 +215,9 @@ public final class EngineLoop implements DescriptorWatcher {
 
         void fired() {
             fired = true;
-            long pressing = deadlines.approach(now());
+            long preciseDeadline = deadlines.nextPreciseDeadline(now());
             long now = now();
-            while (now < pressing) {
+            while (now < preciseDeadline) {
                 Thread.onSpinWait();
                 now = now();
             }

@@ -6,53 +6,53 @@ package dev.holdfast.vrrp.engine.loop;
  */
 public final class FloodLimiter extends DeadlineQueue.Entry {
     /** Several times what 255 instances announce at a take-over. */
-    public static final int MOST_PER_SECOND = 4096;
+    public static final int MAX_PER_SECOND = 4096;
 
-    static final long SHUT_NANOS = 2_000_000_000L;
+    static final long BLOCK_NANOS = 2_000_000_000L;
     private static final long SECOND = 1_000_000_000L;
 
     private final DeadlineQueue deadlines;
-    private final Runnable shut;
-    private final Runnable open;
+    private final Runnable block;
+    private final Runnable unblock;
     private long secondEnds = Long.MIN_VALUE;
     private int count;
-    private long opensAt = Long.MAX_VALUE;
+    private long unblockAtNanos = Long.MAX_VALUE;
 
     /**
-     * @param shut makes the kernel drop the flood; called again if the flood continues
-     * @param open undoes it
+     * @param block makes the kernel drop the flood; called again if the flood continues
+     * @param unblock undoes it
      */
-    public FloodLimiter(DeadlineQueue deadlines, Runnable shut, Runnable open) {
+    public FloodLimiter(DeadlineQueue deadlines, Runnable block, Runnable unblock) {
         this.deadlines = deadlines;
-        this.shut = shut;
-        this.open = open;
+        this.block = block;
+        this.unblock = unblock;
     }
 
     /** Counts one packet towards the limit. */
-    public void passed(long now) {
+    public void countPacket(long now) {
         if (now >= secondEnds) {
             secondEnds = now + SECOND;
             count = 0;
         }
-        if (++count > MOST_PER_SECOND) {
+        if (++count > MAX_PER_SECOND) {
             count = 0;
-            if (opensAt == Long.MAX_VALUE) {
-                opensAt = now + SHUT_NANOS;
+            if (unblockAtNanos == Long.MAX_VALUE) {
+                unblockAtNanos = now + BLOCK_NANOS;
                 deadlines.update(this);
             }
-            shut.run();
+            block.run();
         }
     }
 
     @Override
     protected long deadlineNanos() {
-        return opensAt;
+        return unblockAtNanos;
     }
 
     @Override
     protected void expire(long now) {
-        opensAt = Long.MAX_VALUE;
+        unblockAtNanos = Long.MAX_VALUE;
         secondEnds = now;
-        open.run();
+        unblock.run();
     }
 }

@@ -19,22 +19,21 @@ import java.util.stream.Stream;
  */
 public final class RealTimeScheduling {
     /**
-     * The lowest real-time priority: before everything that is not real-time, after everything that is, the kernel's own
-     * threads among it. A loop of ours that went wrong is held back by the kernel's limit (sched_rt_runtime_us).
+     * The lowest real-time priority: above all normal threads, below the kernel's real-time threads. The kernel throttles a runaway loop
+     * (sched_rt_runtime_us).
      */
     private static final int PRIORITY = 1;
 
     private static final int CALLING_THREAD = 0;
     private static final Path THREADS = Path.of("/proc/self/task");
 
-    /** HotSpot's name for it; it carries out each operation for which all others are stopped. */
-    private static final String VIRTUAL_MACHINE = "VM Thread";
+    /** HotSpot's name for the thread that runs stop-the-world operations. */
+    private static final String VM_THREAD_NAME = "VM Thread";
 
     private RealTimeScheduling() {}
 
     /**
-     * Makes the calling thread a real-time thread (SCHED_RR), or an ordinary one. What it starts is ordinary in any
-     * case.
+     * Makes the calling thread real-time (SCHED_RR) or normal. Its child threads and processes are always normal.
      *
      * @return why the kernel refused, as text; empty if it did not
      */
@@ -43,8 +42,8 @@ public final class RealTimeScheduling {
     }
 
     /** Sets the policy of the VM thread. Reads files, so don't call it on an event loop. */
-    public static Optional<String> setVirtualMachine(boolean realTime) {
-        OptionalInt thread = virtualMachine();
+    public static Optional<String> setVmThread(boolean realTime) {
+        OptionalInt thread = vmThreadId();
         return thread.isPresent() ? set(thread.getAsInt(), "the garbage collector", realTime) : Optional.empty();
     }
 
@@ -62,10 +61,10 @@ public final class RealTimeScheduling {
         }
     }
 
-    /** Its thread id; empty where there is none of that name, and then it stays as it is. */
-    static OptionalInt virtualMachine() {
+    /** The id of the VM thread; empty if it is not found. */
+    static OptionalInt vmThreadId() {
         try (Stream<Path> threads = Files.list(THREADS)) {
-            return threads.filter(thread -> VIRTUAL_MACHINE.equals(nameOf(thread)))
+            return threads.filter(thread -> VM_THREAD_NAME.equals(nameOf(thread)))
                     .mapToInt(thread -> Integer.parseInt(thread.getFileName().toString()))
                     .findFirst();
         } catch (IOException e) {

@@ -20,24 +20,24 @@ import org.jspecify.annotations.Nullable;
  * changes.
  */
 public final class AddressClaimDispatcher {
-    private final NeighbourServices host;
+    private final NeighbourServices services;
     private final String interfaceName;
     private final List<ClaimReceiver> instances = new ArrayList<>();
-    private final List<Ear> ears;
+    private final List<FamilyListener> listeners;
     private boolean changed;
-    private @Nullable String refused;
+    private @Nullable String lastError;
     private int ifindex;
 
     /** The listener for one address family. */
-    private final class Ear {
+    private final class FamilyListener {
         private final IpFamily family;
         private @Nullable AddressClaimSocket listener;
         private DescriptorWatcher.@Nullable Watch watch;
-        private final FloodLimiter gate;
+        private final FloodLimiter floodLimiter;
 
-        Ear(IpFamily family) {
+        FamilyListener(IpFamily family) {
             this.family = family;
-            this.gate = new FloodLimiter(host.deadlines(), () -> listenFor(List.of()), () -> listenFor(addresses()));
+            this.floodLimiter = new FloodLimiter(services.deadlines(), () -> listenFor(List.of()), () -> listenFor(addresses()));
         }
 
         private List<IpAddress> addresses() {
@@ -65,9 +65,9 @@ public final class AddressClaimDispatcher {
             List<IpAddress> addresses = addresses();
             AddressClaimSocket open = listener;
             if (open == null && !addresses.isEmpty()) {
-                open = host.sockets().claims(family, ifindex);
+                open = services.sockets().claims(family, ifindex);
                 listener = open;
-                watch = host.watches().watch(open.fd(), this::drain);
+                watch = services.watches().watch(open.fd(), this::drain);
             }
             if (open != null) {
                 open.listenFor(addresses);
@@ -79,7 +79,7 @@ public final class AddressClaimDispatcher {
             if (open != null) {
                 long now = EngineLoop.now();
                 open.drain(claim -> {
-                    gate.passed(now);
+                    floodLimiter.countPacket(now);
                     instances.forEach(instance -> instance.claimed(claim));
                 });
             }
@@ -97,11 +97,11 @@ public final class AddressClaimDispatcher {
         }
     }
 
-    /** Creates a port without sockets; {@link #follow} opens them. */
-    public AddressClaimDispatcher(NeighbourServices host, String interfaceName) {
-        this.host = host;
+    /** Opens no sockets; {@link #follow} does. */
+    public AddressClaimDispatcher(NeighbourServices services, String interfaceName) {
+        this.services = services;
         this.interfaceName = interfaceName;
-        this.ears = List.of(new Ear(IpFamily.IPV4), new Ear(IpFamily.IPV6));
+        this.listeners = List.of(new FamilyListener(IpFamily.IPV4), new FamilyListener(IpFamily.IPV6));
     }
 
     /** Adds an instance whose addresses are watched. */
@@ -128,34 +128,34 @@ public final class AddressClaimDispatcher {
             close();
             ifindex = index;
             changed = true;
-            refused = null;
+            lastError = null;
         }
         if (ifindex == 0 || !changed) {
             return;
         }
         try {
-            ears.forEach(Ear::listen);
+            listeners.forEach(FamilyListener::listen);
             changed = false;
-            refused = null;
+            lastError = null;
         } catch (SystemCallException e) {
             // Retry, but report only once.
-            if (!Objects.equals(refused, e.getMessage())) {
-                refused = e.getMessage();
-                String message = "can't check for address conflicts: " + refused;
+            if (!Objects.equals(lastError, e.getMessage())) {
+                lastError = e.getMessage();
+                String message = "can't check for address conflicts: " + lastError;
                 instances.forEach(
-                        instance -> host.listener().trouble(instance.spec().name(), message));
+                        instance -> services.listener().trouble(instance.spec().name(), message));
             }
         }
     }
 
     /** Whether the last {@link #follow} got its sockets, if it wanted any. */
     public boolean isComplete() {
-        return refused == null;
+        return lastError == null;
     }
 
     /** Closes the sockets. */
     public void close() {
-        ears.forEach(Ear::close);
+        listeners.forEach(FamilyListener::close);
     }
 
     /** An instance, as the dispatcher sees it. */

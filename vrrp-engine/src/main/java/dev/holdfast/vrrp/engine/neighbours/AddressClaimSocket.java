@@ -15,11 +15,11 @@ import java.util.Optional;
 import java.util.function.Consumer;
 
 /**
- * Hears on one interface who else claims one of some addresses of one family; the kernel drops everything else, so that a
- * busy link costs nothing. It does not hear this host's own frames. Belongs to the thread that opened it.
+ * Receives other hosts' claims to given addresses of one family on one interface. The kernel drops everything else, so a busy link costs nothing. Use
+ * it only on the thread that opened it.
  */
 public abstract sealed class AddressClaimSocket implements AutoCloseable permits ArpListener, NeighborListener {
-    /** A turn ends after so many packets. */
+    /** The most packets read per turn. */
     private static final int BATCH = 64;
 
     final Libc libc;

@@ -10,13 +10,11 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Evaluates the claims that others make to an instance's addresses while it is MASTER (RFC 5227 section 2.4). In a
- * take-over two hosts claim them for a moment, so one claim proves nothing: it is a conflict when the claims go on for
- * longer than the protocol leaves two MASTERs side by side. It is over when none has come for some probes. Pure; times
- * in nanoseconds.
+ * Evaluates other hosts' claims to a MASTER's addresses (RFC 5227 section 2.4). One claim proves nothing, because two hosts claim them briefly in a
+ * take-over. A conflict starts when the claims last longer than an election, and ends after three unanswered probes. Pure; times in nanoseconds.
  */
 final class AddressConflictDetector {
-    /** Between two probes for another holder. */
+    /** The interval between probes for another holder. */
     static final long PROBE_NANOS = 3_000_000_000L;
 
     /** After this time without an answer to the probes, the other holder counts as gone. */
@@ -32,14 +30,14 @@ final class AddressConflictDetector {
     private static final long SETTLING_NANOS = 1_000_000_000L;
 
     /** The maximum number of hosts reported per conflict, as a limit against forged MACs. */
-    private static final int MOST_TOLD = 8;
+    private static final int MAX_REPORTS = 8;
 
     private static final class Claims {
         private final long firstNanos;
         private final EventTime since = EventTime.now();
         private long lastNanos;
         private long mac;
-        private int told;
+        private int reports;
         private @Nullable VipConflict conflict;
 
         Claims(long now, long mac) {
@@ -68,17 +66,17 @@ final class AddressConflictDetector {
             return null;
         }
         known.lastNanos = now;
-        boolean another = known.mac != mac;
+        boolean macChanged = known.mac != mac;
         known.mac = mac;
         boolean lasts = now - known.firstNanos > Math.max(SETTLING_ADVERTS * intervalNanos, SETTLING_NANOS);
-        if (!lasts || (known.conflict != null && !another)) {
+        if (!lasts || (known.conflict != null && !macChanged)) {
             return null;
         }
         VipConflict conflict = new VipConflict(address, macText, known.since.onWallClock());
         known.conflict = conflict;
         count++;
-        known.told++;
-        return known.told <= MOST_TOLD ? conflict : null;
+        known.reports++;
+        return known.reports <= MAX_REPORTS ? conflict : null;
     }
 
     /** Whether a claim to the address has been heard recently. */

@@ -13,13 +13,13 @@ import org.jspecify.annotations.Nullable;
 
 /** Probes for other holders of a MASTER's addresses and reports them. */
 public final class AddressConflictProbe {
-    private final NeighbourServices host;
-    private final AddressConflictDetector watch = new AddressConflictDetector();
+    private final NeighbourServices services;
+    private final AddressConflictDetector detector = new AddressConflictDetector();
     private long probeAtNanos = Long.MAX_VALUE;
 
     /** Creates a probe that is not started yet. */
-    public AddressConflictProbe(NeighbourServices host) {
-        this.host = host;
+    public AddressConflictProbe(NeighbourServices services) {
+        this.services = services;
     }
 
     /** When {@link #probe} is due; {@link Long#MAX_VALUE}: never. */
@@ -35,8 +35,8 @@ public final class AddressConflictProbe {
     /** Stops probing and ends all conflicts. */
     public void stop(InstanceSpec spec) {
         probeAtNanos = Long.MAX_VALUE;
-        for (VipConflict over : watch.leave()) {
-            host.listener().vipConflictEnded(spec, over);
+        for (VipConflict over : detector.leave()) {
+            services.listener().vipConflictEnded(spec, over);
         }
     }
 
@@ -47,20 +47,20 @@ public final class AddressConflictProbe {
      */
     public boolean probe(long now, InstanceSpec spec, List<VipAddress> addresses) {
         probeAtNanos = now + AddressConflictDetector.PROBE_NANOS;
-        List<VipConflict> ended = watch.ended(now);
+        List<VipConflict> ended = detector.ended(now);
         for (VipConflict over : ended) {
-            host.listener().vipConflictEnded(spec, over);
+            services.listener().vipConflictEnded(spec, over);
         }
         // Ignore send errors: another probe follows, and a link that is down is reported elsewhere.
         for (VipAddress vip : addresses) {
-            Link link = host.network().link(spec.claimsDeviceOf(vip));
+            Link link = services.network().link(spec.claimsDeviceOf(vip));
             if (link != null && link.mac() != 0) {
                 switch (vip.address().family()) {
-                    case IPV4 -> host.arp().probe(link.index(), link.macBytes(), vip.address());
+                    case IPV4 -> services.arp().probe(link.index(), link.macBytes(), vip.address());
                     case IPV6 -> {
                         IpAddress linkLocal = linkLocal(link);
                         if (linkLocal != null) {
-                            host.arp().solicit(link.index(), link.macBytes(), linkLocal, vip.address());
+                            services.arp().solicit(link.index(), link.macBytes(), linkLocal, vip.address());
                         }
                     }
                 }
@@ -69,11 +69,11 @@ public final class AddressConflictProbe {
         return !ended.isEmpty();
     }
 
-    /** The address for answers; only this host has it. */
+    /** The source address for solicitations; not a virtual one, so that the answer reaches this host. */
     private @Nullable IpAddress linkLocal(Link link) {
-        for (HostAddress entry : host.network().addresses(link.index(), IpFamily.IPV6)) {
+        for (HostAddress entry : services.network().addresses(link.index(), IpFamily.IPV6)) {
             IpAddress address = entry.address();
-            if (address.isLinkLocal() && entry.isUsable() && !host.isVirtual().test(link.name(), address)) {
+            if (address.isLinkLocal() && entry.isUsable() && !services.isVirtual().test(link.name(), address)) {
                 return address;
             }
         }
@@ -88,32 +88,32 @@ public final class AddressConflictProbe {
      */
     public boolean heard(long now, InstanceSpec spec, AddressClaim claim) {
         IpAddress address = claim.address();
-        boolean first = !watch.isClaimed(now, address);
+        boolean first = !detector.isClaimed(now, address);
         @Nullable
-        VipConflict found = watch.claimed(
+        VipConflict found = detector.claimed(
                 now,
                 address,
                 claim.mac(),
                 claim.macText(),
                 spec.advertInterval().toNanos());
         if (found != null) {
-            host.listener().vipConflict(spec, found);
+            services.listener().vipConflict(spec, found);
         }
         return first;
     }
 
     /** Whether there is a conflict now. */
     public boolean isOpen(long now) {
-        return watch.isOpen(now);
+        return detector.isOpen(now);
     }
 
     /** The current conflicts. */
     public List<VipConflict> current() {
-        return watch.current();
+        return detector.current();
     }
 
     /** How many conflicts were found so far. */
     public long found() {
-        return watch.count();
+        return detector.count();
     }
 }

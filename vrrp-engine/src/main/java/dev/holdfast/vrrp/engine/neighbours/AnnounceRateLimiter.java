@@ -19,31 +19,31 @@ public final class AnnounceRateLimiter extends DeadlineQueue.Entry {
 
     public static final int MAX_PER_SECOND = 100_000;
 
-    /** Enough for 250 IPv4 addresses at the same moment; little beside what switches let pass. */
+    /** Enough for 250 IPv4 addresses at once, and far below the rate limits of switches. */
     public static final int DEFAULT_PER_SECOND = 1000;
 
     /** Sends announcements. The methods return the number of frames, or 0 if the announcement is out of date. */
-    interface Voice {
+    interface Sender {
         /** Announces an address. */
-        int say(VipAddress vip);
+        int send(VipAddress vip);
 
         /** Announces an address after a wait, during which the state may have changed. */
-        int sayInTurn(VipAddress vip);
+        int sendQueued(VipAddress vip);
     }
 
     /** One address to be announced for one instance. */
-    record Waiting(Voice voice, VipAddress vip, long intervalNanos) {}
+    record Waiting(Sender voice, VipAddress vip, long intervalNanos) {}
 
     private record LaneKey(String interfaceName, IpFamily family) {}
 
     /** Gratuitous ARP, or neighbour advertisements, on one interface. */
     private static final class Lane {
-        private final ArrayDeque<Waiting> news = new ArrayDeque<>();
+        private final ArrayDeque<Waiting> initial = new ArrayDeque<>();
         private final ArrayDeque<Waiting> repetitions = new ArrayDeque<>();
         private long freeAtNanos = Long.MIN_VALUE;
 
         boolean isEmpty() {
-            return news.isEmpty() && repetitions.isEmpty();
+            return initial.isEmpty() && repetitions.isEmpty();
         }
     }
 
@@ -64,7 +64,7 @@ public final class AnnounceRateLimiter extends DeadlineQueue.Entry {
     }
 
     /**
-     * The limit for this host.
+     * Sets the limit for this host.
      *
      * @throws IllegalArgumentException if it is out of range, see {@link TokenBucket}
      */
@@ -74,14 +74,14 @@ public final class AnnounceRateLimiter extends DeadlineQueue.Entry {
     }
 
     /** Announces at once if the limits allow it, else queues. Call it during a turn of an instance that is MASTER. */
-    void announce(long now, boolean news, String interfaceName, Waiting announcement) {
+    void announce(long now, boolean initial, String interfaceName, Waiting announcement) {
         Lane lane = lanes.computeIfAbsent(
                 new LaneKey(interfaceName, announcement.vip().address().family()), _ -> new Lane());
-        boolean first = news ? lane.news.isEmpty() : lane.isEmpty();
+        boolean first = initial ? lane.initial.isEmpty() : lane.isEmpty();
         if (first && lane.freeAtNanos <= now && budget.readyNanos() <= now) {
-            sent(now, lane, announcement, announcement.voice().say(announcement.vip()));
+            sent(now, lane, announcement, announcement.voice().send(announcement.vip()));
         } else {
-            (news ? lane.news : lane.repetitions).add(announcement);
+            (initial ? lane.initial : lane.repetitions).add(announcement);
             deadlines.update(this);
         }
     }
@@ -91,7 +91,7 @@ public final class AnnounceRateLimiter extends DeadlineQueue.Entry {
      *
      * @return now, or a time after earlier reservations
      */
-    long refreshTurn(long now, int addresses) {
+    long reserveRefresh(long now, int addresses) {
         long turn = Math.max(now, refreshedUntilNanos);
         refreshedUntilNanos = turn + addresses * REFRESH_NANOS;
         return turn;
@@ -105,21 +105,21 @@ public final class AnnounceRateLimiter extends DeadlineQueue.Entry {
     }
 
     /** Drops the queued announcements of an instance. */
-    void forget(Voice voice) {
+    void forget(Sender sender) {
         for (Lane lane : lanes.values()) {
-            lane.news.removeIf(waiting -> waiting.voice().equals(voice));
-            lane.repetitions.removeIf(waiting -> waiting.voice().equals(voice));
+            lane.initial.removeIf(waiting -> waiting.voice().equals(sender));
+            lane.repetitions.removeIf(waiting -> waiting.voice().equals(sender));
         }
     }
 
     /** Whether an instance has queued announcements. */
-    boolean isBehind(Voice voice) {
+    boolean hasQueued(Sender sender) {
         return lanes.values().stream()
-                .anyMatch(lane -> contains(lane.news, voice) || contains(lane.repetitions, voice));
+                .anyMatch(lane -> contains(lane.initial, sender) || contains(lane.repetitions, sender));
     }
 
-    private static boolean contains(Collection<Waiting> queue, Voice voice) {
-        return queue.stream().anyMatch(waiting -> waiting.voice().equals(voice));
+    private static boolean contains(Collection<Waiting> queue, Sender sender) {
+        return queue.stream().anyMatch(waiting -> waiting.voice().equals(sender));
     }
 
     @Override
@@ -137,21 +137,21 @@ public final class AnnounceRateLimiter extends DeadlineQueue.Entry {
     protected void expire(long now) {
         while (budget.readyNanos() <= now) {
             Lane lane = next(now, true);
-            boolean news = lane != null;
+            boolean initial = lane != null;
             if (lane == null) {
                 lane = next(now, false);
             }
             if (lane == null) {
                 return;
             }
-            Waiting waiting = (news ? lane.news : lane.repetitions).remove();
-            sent(now, lane, waiting, waiting.voice().sayInTurn(waiting.vip()));
+            Waiting waiting = (initial ? lane.initial : lane.repetitions).remove();
+            sent(now, lane, waiting, waiting.voice().sendQueued(waiting.vip()));
         }
     }
 
-    private @Nullable Lane next(long now, boolean news) {
+    private @Nullable Lane next(long now, boolean initial) {
         for (Lane lane : lanes.values()) {
-            if (lane.freeAtNanos <= now && !(news ? lane.news : lane.repetitions).isEmpty()) {
+            if (lane.freeAtNanos <= now && !(initial ? lane.initial : lane.repetitions).isEmpty()) {
                 return lane;
             }
         }
@@ -164,7 +164,7 @@ public final class AnnounceRateLimiter extends DeadlineQueue.Entry {
      */
     static final class TokenBucket {
         /** A gratuitous ARP: a request and a reply. */
-        static final int MOST_AT_ONCE = 2;
+        static final int MAX_FRAMES_PER_ANNOUNCEMENT = 2;
 
         private static final long SECOND = 1_000_000_000;
 
@@ -179,7 +179,7 @@ public final class AnnounceRateLimiter extends DeadlineQueue.Entry {
         }
 
         /**
-         * Another limit from now on.
+         * Changes the limit.
          *
          * @throws IllegalArgumentException as the constructor
          */
@@ -191,12 +191,12 @@ public final class AnnounceRateLimiter extends DeadlineQueue.Entry {
             frameNanos = 2 * SECOND / perSecond;
         }
 
-        /** The earliest time at which {@link #MOST_AT_ONCE} frames may go. */
+        /** The earliest time at which {@link #MAX_FRAMES_PER_ANNOUNCEMENT} frames may go. */
         long readyNanos() {
-            return spentUntilNanos + MOST_AT_ONCE * frameNanos - SECOND;
+            return spentUntilNanos + MAX_FRAMES_PER_ANNOUNCEMENT * frameNanos - SECOND;
         }
 
-        /** Frames went out. */
+        /** Takes tokens for sent frames. */
         void spend(long now, int frames) {
             spentUntilNanos = Math.max(spentUntilNanos, now) + frames * frameNanos;
         }

@@ -20,10 +20,10 @@ public final class AnnounceSchedule {
 
     private static final long NEVER = Long.MAX_VALUE;
 
-    private AnnounceSpec how;
+    private AnnounceSpec spec;
     private boolean begun;
 
-    /** What is left of the running burst, and when the next of it is due. */
+    /** The number of announcements left in the running burst. */
     private int left;
 
     private long nextNanos;
@@ -33,20 +33,20 @@ public final class AnnounceSchedule {
     private int secondRepeat;
     private long lastNanos;
 
-    public AnnounceSchedule(AnnounceSpec how) {
-        this.how = how;
+    public AnnounceSchedule(AnnounceSpec spec) {
+        this.spec = spec;
     }
 
     /** Applies new settings; a running burst finishes with the old ones. */
     public void configure(AnnounceSpec changed) {
-        how = changed;
+        spec = changed;
     }
 
-    /** The addresses have come here: the first announcement is due now. */
+    /** Starts a burst for newly added addresses; the first announcement is due now. */
     public void start(long now) {
-        begin(now, how.repeat());
-        secondRepeat = how.repeat();
-        secondNanos = how.delay().isZero() ? NEVER : now + how.delay().toNanos();
+        begin(now, spec.repeat());
+        secondRepeat = spec.repeat();
+        secondNanos = spec.delay().isZero() ? NEVER : now + spec.delay().toNanos();
     }
 
     /**
@@ -56,12 +56,12 @@ public final class AnnounceSchedule {
     public void again(long now) {
         if (!begun) {
             start(now);
-        } else if (how.lowerPriorityRepeat() > 0) {
-            long at = Math.max(now, lastNanos + how.spacing().toNanos());
-            begin(at, Math.max(left, how.lowerPriorityRepeat()));
-            if (!how.lowerPriorityDelay().isZero()) {
-                secondRepeat = Math.max(secondNanos == NEVER ? 0 : secondRepeat, how.lowerPriorityRepeat());
-                secondNanos = at + how.lowerPriorityDelay().toNanos();
+        } else if (spec.lowerPriorityRepeat() > 0) {
+            long at = Math.max(now, lastNanos + spec.spacing().toNanos());
+            begin(at, Math.max(left, spec.lowerPriorityRepeat()));
+            if (!spec.lowerPriorityDelay().isZero()) {
+                secondRepeat = Math.max(secondNanos == NEVER ? 0 : secondRepeat, spec.lowerPriorityRepeat());
+                secondNanos = at + spec.lowerPriorityDelay().toNanos();
             }
         }
     }
@@ -85,11 +85,11 @@ public final class AnnounceSchedule {
         return Math.min(left > 0 ? nextNanos : NEVER, Math.min(secondNanos, refreshNanos()));
     }
 
-    /** A burst that is still to come is as good as a refresh. */
+    /** No refresh is due while a burst is running. */
     private long refreshNanos() {
-        return !begun || left > 0 || how.refresh().isZero()
+        return !begun || left > 0 || spec.refresh().isZero()
                 ? NEVER
-                : lastNanos + how.refresh().toNanos();
+                : lastNanos + spec.refresh().toNanos();
     }
 
     /** Returns what is due, once. Missed announcements are not sent all at once. */
@@ -99,7 +99,7 @@ public final class AnnounceSchedule {
         }
         if (left == 0 || now - nextNanos < 0) {
             boolean second = secondNanos != NEVER && now - secondNanos >= 0;
-            left = second ? secondRepeat : how.refreshRepeat();
+            left = second ? secondRepeat : spec.refreshRepeat();
             nextNanos = second ? secondNanos : now;
             next = second ? Due.REPETITION : Due.REFRESH;
             secondNanos = second ? NEVER : secondNanos;
@@ -107,7 +107,7 @@ public final class AnnounceSchedule {
         Due due = next;
         next = due == Due.NEWS ? Due.REPETITION : due;
         lastNanos = now;
-        long spacing = how.spacing().toNanos();
+        long spacing = spec.spacing().toNanos();
         do {
             left--;
             nextNanos += spacing;

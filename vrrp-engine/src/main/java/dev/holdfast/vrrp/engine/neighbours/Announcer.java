@@ -11,7 +11,7 @@ import java.nio.file.Path;
 import java.util.List;
 
 /** Tells the neighbours that an instance's addresses are here. */
-public final class Announcer implements AnnounceRateLimiter.Voice {
+public final class Announcer implements AnnounceRateLimiter.Sender {
     /** The instance whose addresses are announced. */
     public interface Owner {
         /** The current configuration. */
@@ -33,7 +33,7 @@ public final class Announcer implements AnnounceRateLimiter.Voice {
         void announceFailed(VipAddress vip, int failure);
     }
 
-    private final NeighbourServices host;
+    private final NeighbourServices services;
     private final Owner instance;
     private final AnnounceSchedule schedule;
 
@@ -41,8 +41,8 @@ public final class Announcer implements AnnounceRateLimiter.Voice {
     private long refreshAtNanos = Long.MAX_VALUE;
 
     /** Creates an announcer with nothing scheduled. */
-    public Announcer(NeighbourServices host, Owner instance) {
-        this.host = host;
+    public Announcer(NeighbourServices services, Owner instance) {
+        this.services = services;
         this.instance = instance;
         this.schedule = new AnnounceSchedule(instance.spec().announcements());
     }
@@ -63,7 +63,7 @@ public final class Announcer implements AnnounceRateLimiter.Voice {
      * Adds nothing while announcements are queued, so a rival can't make the queue grow without limit.
      */
     public void again(long now) {
-        if (host.pacer().isBehind(this)) {
+        if (services.pacer().hasQueued(this)) {
             return;
         }
         schedule.again(now);
@@ -74,7 +74,7 @@ public final class Announcer implements AnnounceRateLimiter.Voice {
     public void cancel() {
         schedule.cancel();
         refreshAtNanos = Long.MAX_VALUE;
-        host.pacer().forget(this);
+        services.pacer().forget(this);
     }
 
     /** When {@link #announceDue} has something to send; {@link Long#MAX_VALUE}: never. */
@@ -82,7 +82,7 @@ public final class Announcer implements AnnounceRateLimiter.Voice {
         return Math.min(schedule.deadlineNanos(), refreshAtNanos);
     }
 
-    /** Announces if it is time and the instance is MASTER; in its turn. */
+    /** Announces if it is time and the instance is MASTER. Call it during a turn of the instance. */
     public void announceDue(long now) {
         if (!instance.isMaster()) {
             cancel();
@@ -93,29 +93,29 @@ public final class Announcer implements AnnounceRateLimiter.Voice {
                 announce(now, due == Due.NEWS);
             } else if (refreshAtNanos == Long.MAX_VALUE) {
                 refreshAtNanos =
-                        host.pacer().refreshTurn(now, instance.addresses().size());
+                        services.pacer().reserveRefresh(now, instance.addresses().size());
             }
         }
         if (refreshAtNanos <= now) {
             refreshAtNanos = Long.MAX_VALUE;
             // During a conflict, a refresh would make the neighbours switch between the two hosts.
-            if (!instance.isContested() && !host.pacer().isBehind(this)) {
+            if (!instance.isContested() && !services.pacer().hasQueued(this)) {
                 announce(now, false);
             }
         }
     }
 
-    private void announce(long now, boolean news) {
-        AnnounceSpec how = instance.spec().announcements();
+    private void announce(long now, boolean initial) {
+        AnnounceSpec settings = instance.spec().announcements();
         for (VipAddress vip : instance.addresses()) {
             long interval = switch (vip.address().family()) {
-                case IPV4 -> how.arpInterval().toNanos();
-                case IPV6 -> how.naInterval().toNanos();
+                case IPV4 -> settings.arpInterval().toNanos();
+                case IPV6 -> settings.naInterval().toNanos();
             };
-            host.pacer()
+            services.pacer()
                     .announce(
                             now,
-                            news,
+                            initial,
                             instance.spec().deviceOf(vip),
                             new AnnounceRateLimiter.Waiting(this, vip, interval));
         }
@@ -123,23 +123,23 @@ public final class Announcer implements AnnounceRateLimiter.Voice {
 
     /** The instance first checks that it is still MASTER. */
     @Override
-    public int sayInTurn(VipAddress vip) {
+    public int sendQueued(VipAddress vip) {
         int[] frames = {0};
-        instance.turn(() -> frames[0] = instance.isMaster() ? say(vip) : 0);
+        instance.turn(() -> frames[0] = instance.isMaster() ? send(vip) : 0);
         return frames[0];
     }
 
     @Override
-    public int say(VipAddress vip) {
-        Link link = host.network().link(instance.spec().deviceOf(vip));
+    public int send(VipAddress vip) {
+        Link link = services.network().link(instance.spec().deviceOf(vip));
         // Never announce an address that this host does not hold.
-        if (link == null || link.mac() == 0 || !host.network().has(link.index(), vip.address())) {
+        if (link == null || link.mac() == 0 || !services.network().has(link.index(), vip.address())) {
             return 0;
         }
         byte[] mac = link.macBytes();
         int failure = switch (vip.address().family()) {
-            case IPV4 -> host.arp().announce(link.index(), mac, vip.address());
-            case IPV6 -> host.arp().advertise(link.index(), mac, vip.address(), forwards(link.name()));
+            case IPV4 -> services.arp().announce(link.index(), mac, vip.address());
+            case IPV6 -> services.arp().advertise(link.index(), mac, vip.address(), forwards(link.name()));
         };
         if (failure < 0) {
             instance.announceFailed(vip, failure);

@@ -29,9 +29,9 @@ import java.util.function.Predicate;
 public final class ArpPing {
     private static final byte[] BROADCAST = {-1, -1, -1, -1, -1, -1};
     /** The time between requests. It is short, to detect a neighbour even on a link that loses most packets. */
-    private static final long EVERY_NANOS = 25_000_000;
+    private static final long REQUEST_INTERVAL_NANOS = 25_000_000;
 
-    /** Enough for the frame; what is longer is cut, and still begins as ARP. */
+    /** Enough for an ARP frame; longer frames are truncated without harm. */
     private static final int RECEIVE_BYTES = 128;
 
     private ArpPing() {}
@@ -41,7 +41,7 @@ public final class ArpPing {
      *
      * @param neighbour an IPv4 address
      * @param timeout how long to wait altogether; asks every 25 ms in it
-     * @return false also where no interface has the address on its link
+     * @return false also if the neighbour is in no local subnet
      * @throws SystemCallException if the kernel refuses a packet socket: CAP_NET_RAW is missing
      * @throws UncheckedIOException if the host's interfaces can't be listed
      */
@@ -74,17 +74,17 @@ public final class ArpPing {
     private static OptionalLong macOf(
             IpAddress neighbour, Predicate<InterfaceAddress> source, Set<Long> ignored, Duration timeout) {
         long end = System.nanoTime() + timeout.toNanos();
-        Predicate<ArpFrame.Message> counts = message -> message.opcode() == ArpFrame.REPLY
+        Predicate<ArpFrame.Message> isReply = message -> message.opcode() == ArpFrame.REPLY
                 && message.senderIp().equals(neighbour)
                 && !ignored.contains(message.senderMac());
-        return route(neighbour, source).map(from -> ask(from, counts, end)).orElse(OptionalLong.empty());
+        return route(neighbour, source).map(from -> ask(from, isReply, end)).orElse(OptionalLong.empty());
     }
 
     private static IpAddress address(InterfaceAddress entry) {
         return IpAddress.of(entry.getAddress().getAddress());
     }
 
-    /** Where to ask from: the interface, and the question with this host's addresses on that link. */
+    /** The interface to send on, and the ARP request with this host's addresses on that link. */
     private record From(int ifindex, ByteBuffer request) {}
 
     private static Optional<From> route(IpAddress neighbour, Predicate<InterfaceAddress> source) {
@@ -119,7 +119,7 @@ public final class ArpPing {
                 && !own.equals(neighbour);
     }
 
-    private static OptionalLong ask(From from, Predicate<ArpFrame.Message> counts, long end) {
+    private static OptionalLong ask(From from, Predicate<ArpFrame.Message> isReply, long end) {
         try (Arena arena = Arena.ofConfined()) {
             Libc libc = new Libc(arena);
             int fd = SystemCallException.check(
@@ -129,7 +129,7 @@ public final class ArpPing {
                             Linux.SOCK_RAW | Linux.SOCK_CLOEXEC,
                             Short.toUnsignedInt(Short.reverseBytes((short) Linux.ETH_P_ARP))));
             try {
-                return exchange(libc, arena, fd, from, counts, end);
+                return exchange(libc, arena, fd, from, isReply, end);
             } finally {
                 libc.close(fd);
             }
@@ -137,14 +137,14 @@ public final class ArpPing {
     }
 
     private static OptionalLong exchange(
-            Libc libc, Arena arena, int fd, From from, Predicate<ArpFrame.Message> counts, long end) {
+            Libc libc, Arena arena, int fd, From from, Predicate<ArpFrame.Message> isReply, long end) {
         MemorySegment address = Layouts.sockaddrLl(arena, Linux.ETH_P_ARP, from.ifindex(), BROADCAST);
         SystemCallException.check("the packet socket for ARP cannot be bound", libc.bind(fd, address));
         MemorySegment request = arena.allocate(ArpFrame.LENGTH, 8).copyFrom(MemorySegment.ofBuffer(from.request()));
         MemorySegment received = arena.allocate(RECEIVE_BYTES, 8);
         for (long now = System.nanoTime(); end - now > 0; now = System.nanoTime()) {
             libc.sendto(fd, request, ArpFrame.LENGTH, 0, address);
-            OptionalLong mac = awaitReply(libc, arena, fd, received, counts, Math.min(end, now + EVERY_NANOS));
+            OptionalLong mac = awaitReply(libc, arena, fd, received, isReply, Math.min(end, now + REQUEST_INTERVAL_NANOS));
             if (mac.isPresent()) {
                 return mac;
             }
@@ -153,15 +153,15 @@ public final class ArpPing {
     }
 
     private static OptionalLong awaitReply(
-            Libc libc, Arena arena, int fd, MemorySegment received, Predicate<ArpFrame.Message> counts, long until) {
+            Libc libc, Arena arena, int fd, MemorySegment received, Predicate<ArpFrame.Message> isReply, long until) {
         for (long left = until - System.nanoTime(); left > 0; left = until - System.nanoTime()) {
             // Zero would mean to wait for ever.
-            MemorySegment patience = Layouts.timeval(arena, Math.max(1, left / 1000));
+            MemorySegment timeout = Layouts.timeval(arena, Math.max(1, left / 1000));
             SystemCallException.check(
                     "a receive timeout cannot be set",
-                    libc.setsockopt(fd, Linux.SOL_SOCKET, Linux.SO_RCVTIMEO, patience));
+                    libc.setsockopt(fd, Linux.SOL_SOCKET, Linux.SO_RCVTIMEO, timeout));
             long length = libc.recv(fd, received, 0);
-            OptionalLong mac = length > 0 ? replyFrom(received.asSlice(0, length), counts) : OptionalLong.empty();
+            OptionalLong mac = length > 0 ? replyFrom(received.asSlice(0, length), isReply) : OptionalLong.empty();
             if (mac.isPresent() || (length < 0 && !Errno.EAGAIN.is(length) && !Errno.EINTR.is(length))) {
                 return mac;
             }
@@ -169,9 +169,9 @@ public final class ArpPing {
         return OptionalLong.empty();
     }
 
-    private static OptionalLong replyFrom(MemorySegment frame, Predicate<ArpFrame.Message> counts) {
+    private static OptionalLong replyFrom(MemorySegment frame, Predicate<ArpFrame.Message> isReply) {
         return ArpFrame.parse(frame.asByteBuffer()).stream()
-                .filter(counts)
+                .filter(isReply)
                 .mapToLong(ArpFrame.Message::senderMac)
                 .findFirst();
     }

@@ -31,8 +31,8 @@ public final class NeighborListener extends AddressClaimSocket {
     private static final int HOP_LIMIT_OFFSET = 7;
     private static final int WORDS = 4;
     private static final int PER_ADDRESS = 2 * WORDS + 1;
-    private static final int AROUND = 4;
-    private static final int MAX_ADDRESSES = (Bpf.MAX_INSTRUCTIONS - AROUND) / PER_ADDRESS;
+    private static final int FIXED_INSTRUCTIONS = 4;
+    private static final int MAX_ADDRESSES = (Bpf.MAX_INSTRUCTIONS - FIXED_INSTRUCTIONS) / PER_ADDRESS;
 
     /**
      * @param libc system calls
@@ -43,7 +43,7 @@ public final class NeighborListener extends AddressClaimSocket {
         super(libc, Linux.AF_INET6, Linux.IPPROTO_ICMPV6, RECEIVE_BYTES);
         try {
             SystemCallException.check("a raw socket for neighbour advertisements cannot be opened", fd);
-            set("limited to its ICMPv6 type", Linux.IPPROTO_ICMPV6, Linux.ICMPV6_FILTER, advertisementsAlone());
+            set("limited to its ICMPv6 type", Linux.IPPROTO_ICMPV6, Linux.ICMPV6_FILTER, advertisementsOnlyFilter());
             listenFor(List.of());
             set(
                     "bound to the interface",
@@ -56,7 +56,7 @@ public final class NeighborListener extends AddressClaimSocket {
         }
     }
 
-    private MemorySegment advertisementsAlone() {
+    private MemorySegment advertisementsOnlyFilter() {
         MemorySegment filter = arena.allocate(ValueLayout.JAVA_INT, FILTER_WORDS);
         for (int word = 0; word < FILTER_WORDS; word++) {
             filter.setAtIndex(ValueLayout.JAVA_INT, word, -1);
@@ -88,7 +88,7 @@ public final class NeighborListener extends AddressClaimSocket {
         if (targets.size() > MAX_ADDRESSES) {
             return new long[] {Bpf.PASS};
         }
-        long[] program = new long[PER_ADDRESS * targets.size() + AROUND];
+        long[] program = new long[PER_ADDRESS * targets.size() + FIXED_INSTRUCTIONS];
         int at = 0;
         program[at++] = Bpf.load(Bpf.LOAD_BYTE, Bpf.NETWORK_HEADER + HOP_LIMIT_OFFSET);
         program[at++] = Bpf.instruction(Bpf.JUMP_IF_EQUAL, 1, 0, Advertisement.HOP_LIMIT);
@@ -98,7 +98,7 @@ public final class NeighborListener extends AddressClaimSocket {
                 (int) (target.high() >>> 32), (int) target.high(), (int) (target.low() >>> 32), (int) target.low()
             };
             for (int i = 0; i < WORDS; i++) {
-                // The first word that differs leads to the next address.
+                // At the first word that differs, jump to the next address.
                 int rest = 2 * (WORDS - 1 - i) + 1;
                 program[at++] = Bpf.load(Bpf.LOAD_WORD, TARGET_OFFSET + Integer.BYTES * i);
                 program[at++] = Bpf.instruction(Bpf.JUMP_IF_EQUAL, 0, rest, words[i]);

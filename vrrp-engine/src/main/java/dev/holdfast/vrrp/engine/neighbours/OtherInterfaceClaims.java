@@ -10,14 +10,14 @@ import org.jspecify.annotations.Nullable;
 
 /** Listens for claims to those addresses of an instance that are on other interfaces than its own. */
 public final class OtherInterfaceClaims {
-    private final NeighbourServices host;
+    private final NeighbourServices services;
     private final ClaimReceiver instance;
-    private final Map<String, AddressClaimDispatcher> ports = new HashMap<>();
+    private final Map<String, AddressClaimDispatcher> dispatchers = new HashMap<>();
     private @Nullable InstanceSpec seen;
 
     /** Starts without open sockets. */
-    public OtherInterfaceClaims(NeighbourServices host, ClaimReceiver instance) {
-        this.host = host;
+    public OtherInterfaceClaims(NeighbourServices services, ClaimReceiver instance) {
+        this.services = services;
         this.instance = instance;
     }
 
@@ -29,31 +29,31 @@ public final class OtherInterfaceClaims {
                     .map(spec::claimsDeviceOf)
                     .filter(device -> !device.equals(spec.interfaceName()))
                     .collect(Collectors.toSet());
-            ports.entrySet().removeIf(port -> {
-                boolean unused = !wanted.contains(port.getKey());
+            dispatchers.entrySet().removeIf(dispatcher -> {
+                boolean unused = !wanted.contains(dispatcher.getKey());
                 if (unused) {
-                    port.getValue().close();
+                    dispatcher.getValue().close();
                 }
                 return unused;
             });
             for (String device : wanted) {
-                AddressClaimDispatcher port = ports.computeIfAbsent(device, this::open);
-                port.addressesChanged();
+                AddressClaimDispatcher dispatcher = dispatchers.computeIfAbsent(device, this::open);
+                dispatcher.addressesChanged();
             }
         }
-        ports.forEach((device, port) -> port.follow(host.network().link(device)));
+        dispatchers.forEach((device, dispatcher) -> dispatcher.follow(services.network().link(device)));
     }
 
     private AddressClaimDispatcher open(String device) {
-        AddressClaimDispatcher port = new AddressClaimDispatcher(host, device);
-        port.attach(instance);
-        return port;
+        AddressClaimDispatcher dispatcher = new AddressClaimDispatcher(services, device);
+        dispatcher.attach(instance);
+        return dispatcher;
     }
 
     /** Closes the sockets. */
     public void close() {
-        ports.values().forEach(AddressClaimDispatcher::close);
-        ports.clear();
+        dispatchers.values().forEach(AddressClaimDispatcher::close);
+        dispatchers.clear();
         seen = null;
     }
 }

@@ -59,7 +59,7 @@ public final class AddressCodec {
         NetlinkCodec.finish(out, start);
     }
 
-    /** Appends the request to give an address that is there this lifetime, counted from now; the rest as it was added. */
+    /** Appends the request to restart the lifetime of an address; its other attributes stay. */
     public static void renewAddress(ByteBuffer out, int sequence, AddressRequest address) {
         int start = NetlinkCodec.header(
                 out,
@@ -79,13 +79,13 @@ public final class AddressCodec {
         NetlinkCodec.attribute(out, IFA_FLAGS, Integer.BYTES);
         out.putInt((entry.flags() & OUR_FLAGS) | (marksFlags ? AddressOwnership.FLAG : 0));
         if (!entry.isOurs()) {
-            // The host's own, and it stays so.
+            // The host's own address gets no marker.
         } else if (AddressOwnership.KEEPS_PROTOCOL) {
             NetlinkCodec.attribute(out, IFA_PROTO, 1);
             out.put((byte) HostAddress.HOLDFAST).put((byte) 0).putShort((short) 0);
         } else if (!marksFlags) {
             NetlinkCodec.attribute(out, IFA_RT_PRIORITY, Integer.BYTES);
-            out.putInt(AddressOwnership.USUAL_METRIC);
+            out.putInt(AddressOwnership.DEFAULT_METRIC);
         }
         address.label().ifPresent(label -> NetlinkCodec.string(out, IFA_LABEL, label));
         address.broadcast().ifPresent(broadcast -> NetlinkCodec.addressAttribute(out, IFA_BROADCAST, broadcast));
@@ -124,7 +124,7 @@ public final class AddressCodec {
             return null;
         }
         return type == RTM_NEWADDR
-                ? new NetlinkMessage.AddressIs(address)
+                ? new NetlinkMessage.NewAddress(address)
                 : new NetlinkMessage.AddressGone(address, port);
     }
 
@@ -150,8 +150,8 @@ public final class AddressCodec {
         IpAddress ip = IpAddress.of(address);
         // Over IPv4 this flag marks a secondary address. Nothing here needs it, and it would make our own additions
         // look like changes.
-        int meaningless = ip.family() == IpFamily.IPV4 ? HostAddress.IFA_F_SECONDARY : 0;
-        int flags = number(in, body, end, IFA_FLAGS, in.get(body + 2) & 0xFF) & ~meaningless;
+        int ignoredFlags = ip.family() == IpFamily.IPV4 ? HostAddress.IFA_F_SECONDARY : 0;
+        int flags = number(in, body, end, IFA_FLAGS, in.get(body + 2) & 0xFF) & ~ignoredFlags;
         return new HostAddress(
                 in.getInt(body + 4),
                 ip,

@@ -15,11 +15,11 @@ final class AddressOwnership {
     private static final int FIRST_MAJOR = 5;
     private static final int FIRST_MINOR = 18;
 
-    /** Of an IPv4 address. */
+    /** The marker of an IPv4 address. */
     static final int FLAG = 0x4000_0000;
 
-    /** Of an IPv6 address: IP6_RT_PRIO_ADDRCONF of the kernel. */
-    static final int USUAL_METRIC = 256;
+    /** The marker of an IPv6 address: IP6_RT_PRIO_ADDRCONF of the kernel. */
+    static final int DEFAULT_METRIC = 256;
 
     /** Whether this kernel keeps IFA_PROTO. */
     static final boolean KEEPS_PROTOCOL = keepsProtocol(System.getProperty("os.version", ""));
@@ -37,7 +37,7 @@ final class AddressOwnership {
     }
 
     /**
-     * Who added an address, by what a kernel without IFA_PROTO tells.
+     * Who added an address, on a kernel without IFA_PROTO.
      *
      * @param flags IFA_F_*
      * @param metric IFA_RT_PRIORITY, or 0
@@ -46,7 +46,7 @@ final class AddressOwnership {
     static int protocol(IpFamily family, int flags, int metric) {
         boolean ours = switch (family) {
             case IPV4 -> (flags & FLAG) != 0;
-            case IPV6 -> (flags & HostAddress.IFA_F_NODAD) != 0 && metric == USUAL_METRIC;
+            case IPV6 -> (flags & HostAddress.IFA_F_NODAD) != 0 && metric == DEFAULT_METRIC;
         };
         return ours ? HostAddress.HOLDFAST : 0;
     }

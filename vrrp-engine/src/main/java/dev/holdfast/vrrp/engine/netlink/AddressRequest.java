@@ -4,13 +4,13 @@ import dev.holdfast.vrrp.net.IpAddress;
 import java.util.Optional;
 
 /**
- * An address as it is to be. The kernel reads all of it when it adds one, and of one that is there it takes the lifetimes.
+ * A request to add or renew an address. For an existing address the kernel updates the lifetimes.
  *
  * @param entry address, interface, prefix and scope, and of the flags NODAD and NOPREFIXROUTE
  * @param label IFA_LABEL, at most 15 characters
  * @param broadcast IFA_BROADCAST
  * @param lifetimeSeconds the kernel removes it after this time unless it is renewed; 0: it stays for ever
- * @param deprecated whether it is preferred for no time at all; otherwise as long as it lives
+ * @param deprecated whether the preferred lifetime is 0; otherwise it equals the valid lifetime
  */
 public record AddressRequest(
         HostAddress entry,

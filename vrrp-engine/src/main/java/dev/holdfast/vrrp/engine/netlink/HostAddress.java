@@ -39,17 +39,17 @@ public record HostAddress(int ifindex, IpAddress address, int prefixLength, int 
         return protocol == HOLDFAST;
     }
 
-    /** Whether it stays for ever, and has no lifetime that ends. */
+    /** Whether its lifetime is infinite. */
     public boolean isPermanent() {
         return (flags & IFA_F_PERMANENT) != 0;
     }
 
-    /** Whether duplicate address detection has found it at another host: then it is of no use, and stays so. */
-    public boolean isRefused() {
+    /** Whether duplicate address detection found it on another host. It then stays unusable. */
+    public boolean isDadFailed() {
         return (flags & IFA_F_DADFAILED) != 0;
     }
 
-    /** Whether packets may come from it: duplicate address detection is over, and found nobody. */
+    /** Whether it can be a source address: duplicate address detection has succeeded. */
     public boolean isUsable() {
         return (flags & (IFA_F_TENTATIVE | IFA_F_DADFAILED)) == 0;
     }

@@ -10,7 +10,7 @@ import org.jspecify.annotations.Nullable;
  * @param name for example {@code eth0}
  * @param flags IFF_* of netdevice(7)
  * @param mac the Ethernet address in the lower 48 bits; 0 if the link has none
- * @param macvlan what it is as a macvlan; null if it is none
+ * @param macvlan its macvlan attributes; null for other links
  */
 public record Link(
         int index,
@@ -25,7 +25,7 @@ public record Link(
     /**
      * A link with an Ethernet address of its own on top of another one.
      *
-     * @param base the index of the link below
+     * @param base the index of the parent link
      * @param mode the macvlan mode, see {@link #BRIDGE}
      * @param alias the link's alias; may be empty
      */
@@ -39,7 +39,7 @@ public record Link(
         this(index, name, flags, mac, null);
     }
 
-    /** The same link, wanted up or down. */
+    /** The same link, set up or down. */
     public Link withUp(boolean up) {
         return new Link(index, name, up ? flags | IFF_UP : flags & ~IFF_UP, mac, macvlan);
     }

@@ -124,17 +124,17 @@ final class LinkCodec {
         NetlinkCodec.finish(out, start);
     }
 
-    /** A link that leaves a bridge is "deleted" there, and still a link of this host. */
-    static boolean isOfBridge(ByteBuffer in, int body) {
+    /** Whether it is a bridge message. A link that leaves a bridge causes RTM_DELLINK, but still exists. */
+    static boolean isBridgeEvent(ByteBuffer in, int body) {
         return in.get(body) == Linux.AF_BRIDGE;
     }
 
-    /** After each scan of a Wi-Fi interface comes a message with little more than its name. Taken for a whole one it would lose the MAC. */
-    static boolean isOfWireless(ByteBuffer in, int body, int end) {
+    /** Whether it is a Wi-Fi event, as after each scan. It has little more than the name, so applying it would lose the MAC. */
+    static boolean isWirelessEvent(ByteBuffer in, int body, int end) {
         return end - body >= IFINFOMSG && NetlinkCodec.findAttribute(in, body + IFINFOMSG, end, IFLA_WIRELESS) >= 0;
     }
 
-    static NetlinkMessage.@Nullable LinkIs readLink(ByteBuffer in, int body, int end) {
+    static NetlinkMessage.@Nullable NewLink readLink(ByteBuffer in, int body, int end) {
         if (end - body < IFINFOMSG) {
             return null;
         }
@@ -150,11 +150,11 @@ final class LinkCodec {
             }
         }
         Link.Macvlan macvlan = readMacvlan(in, body + IFINFOMSG, end);
-        return new NetlinkMessage.LinkIs(
+        return new NetlinkMessage.NewLink(
                 new Link(in.getInt(body + 4), NetlinkCodec.readString(in, nameAt), in.getInt(body + 8), mac, macvlan));
     }
 
-    /** What the attributes of a link say about it as a macvlan; null if it is none. */
+    /** Reads the macvlan attributes; null for other links. */
     private static Link.@Nullable Macvlan readMacvlan(ByteBuffer in, int from, int end) {
         int info = NetlinkCodec.findAttribute(in, from, end, IFLA_LINKINFO);
         int base = NetlinkCodec.findAttribute(in, from, end, IFLA_LINK);

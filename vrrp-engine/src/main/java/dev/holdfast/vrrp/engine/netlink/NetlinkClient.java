@@ -35,7 +35,7 @@ public final class NetlinkClient implements AutoCloseable {
     private int sequence;
     private String lastText = "";
 
-    // What the answers to the request under way have said so far.
+    // The state of the current request.
     private boolean finished;
     private boolean consistent;
     private int result;
@@ -66,7 +66,7 @@ public final class NetlinkClient implements AutoCloseable {
         }
     }
 
-    /** The netlink port that the kernel has given it, by which events name who caused them. */
+    /** This socket's netlink port. Events carry the port that caused them. */
     int port() {
         try (Arena scratch = Arena.ofConfined()) {
             MemorySegment address = Layouts.sockaddrNl(scratch, 0);
@@ -165,15 +165,15 @@ public final class NetlinkClient implements AutoCloseable {
     private int removeOurs(int getType, int removeType, IpFamily family) {
         List<ByteBuffer> ours = new ArrayList<>();
         RoutingCodec.dump(requestBytes.clear(), getType, ++sequence, family);
-        // A family that this kernel lacks is refused, and has nothing of ours.
+        // Ignore errors: a family that this kernel lacks has no entries.
         exchange(message -> {
-            if (message instanceof NetlinkMessage.OursIs found && found.body().remaining() <= NetlinkCodec.MAX_BODY) {
+            if (message instanceof NetlinkMessage.OwnRouteOrRule found && found.body().remaining() <= NetlinkCodec.MAX_BODY) {
                 ours.add(found.body());
             }
         });
         int removed = 0;
         for (ByteBuffer body : ours) {
-            RoutingCodec.removeTold(requestBytes.clear(), removeType, ++sequence, body);
+            RoutingCodec.removeDumped(requestBytes.clear(), removeType, ++sequence, body);
             removed += exchange(message -> {}) == 0 ? 1 : 0;
         }
         return removed;
@@ -187,7 +187,7 @@ public final class NetlinkClient implements AutoCloseable {
     public int link(String name, Consumer<? super Link> out) {
         LinkCodec.get(requestBytes.clear(), ++sequence, name);
         return exchange(message -> {
-            if (message instanceof NetlinkMessage.LinkIs(Link link)) {
+            if (message instanceof NetlinkMessage.NewLink(Link link)) {
                 out.accept(link);
             }
         });
@@ -198,7 +198,7 @@ public final class NetlinkClient implements AutoCloseable {
      *
      * @param name at most 15 characters
      * @param mac its Ethernet address, 6 bytes
-     * @param base the link below
+     * @param base the index of the parent link
      * @return 0, or -errno: EEXIST if there is a link of that name
      */
     public int addMacvlan(String name, byte[] mac, int base) {
@@ -209,7 +209,7 @@ public final class NetlinkClient implements AutoCloseable {
     /**
      * Sets a link up or down.
      *
-     * @return 0, or -errno: ENETDOWN for a macvlan whose link below is down
+     * @return 0, or -errno: ENETDOWN for a macvlan whose parent is down
      */
     public int setUp(int ifindex, boolean up) {
         LinkCodec.setUp(requestBytes.clear(), ++sequence, ifindex, up);
@@ -265,7 +265,7 @@ public final class NetlinkClient implements AutoCloseable {
         for (int attempt = 1; ; attempt++) {
             LinkCodec.getLinks(requestBytes.clear(), ++sequence);
             int outcome = exchange(message -> {
-                if (message instanceof NetlinkMessage.LinkIs(Link link)) {
+                if (message instanceof NetlinkMessage.NewLink(Link link)) {
                     out.accept(link);
                 }
             });
@@ -285,7 +285,7 @@ public final class NetlinkClient implements AutoCloseable {
         for (int attempt = 1; ; attempt++) {
             AddressCodec.getAddresses(requestBytes.clear(), ++sequence);
             int outcome = exchange(message -> {
-                if (message instanceof NetlinkMessage.AddressIs(HostAddress address)) {
+                if (message instanceof NetlinkMessage.NewAddress(HostAddress address)) {
                     out.accept(address);
                 }
             });
@@ -318,12 +318,12 @@ public final class NetlinkClient implements AutoCloseable {
                 return Errno.EAGAIN.is(received) ? -Errno.ETIMEDOUT.number() : (int) received;
             }
             responseBytes.clear().limit((int) received);
-            NetlinkCodec.read(responseBytes, message -> take(message, out));
+            NetlinkCodec.read(responseBytes, message -> handleMessage(message, out));
         }
         return result;
     }
 
-    private void take(NetlinkMessage message, Consumer<? super NetlinkMessage> out) {
+    private void handleMessage(NetlinkMessage message, Consumer<? super NetlinkMessage> out) {
         switch (message) {
             case NetlinkMessage.Answer(int of, int outcome, String text)
             when of == sequence -> {

@@ -97,7 +97,7 @@ public final class NetlinkCodec {
      * Reads every message between position and limit. Types that do not matter here are passed over; never throws,
      * whatever the bytes are.
      *
-     * @return false if the bytes broke off or contradicted themselves, so that something may have been missed
+     * @return false if the data is truncated or malformed, so that a message may be lost
      */
     public static boolean read(ByteBuffer in, Consumer<? super NetlinkMessage> out) {
         in.order(ByteOrder.nativeOrder());
@@ -141,15 +141,15 @@ public final class NetlinkCodec {
             case NLMSG_ERROR -> readAnswer(in, flags, sequence, body, end);
             case NLMSG_DONE -> new NetlinkMessage.Done(sequence, (flags & NLM_F_DUMP_INTR) == 0);
             case LinkCodec.RTM_NEWLINK ->
-                LinkCodec.isOfWireless(in, body, end) ? null : LinkCodec.readLink(in, body, end);
+                LinkCodec.isWirelessEvent(in, body, end) ? null : LinkCodec.readLink(in, body, end);
             case LinkCodec.RTM_DELLINK ->
-                end - body < LinkCodec.IFINFOMSG || LinkCodec.isOfBridge(in, body)
+                end - body < LinkCodec.IFINFOMSG || LinkCodec.isBridgeEvent(in, body)
                         ? null
                         : new NetlinkMessage.LinkGone(in.getInt(body + 4));
             case AddressCodec.RTM_NEWADDR, AddressCodec.RTM_DELADDR ->
                 AddressCodec.readAddressChange(in, type, body, end);
             case RoutingCodec.RTM_NEWROUTE, RoutingCodec.RTM_NEWRULE ->
-                RoutingCodec.isCut(body, end) ? null : RoutingCodec.readOurs(in, type, body, end);
+                RoutingCodec.isTruncated(body, end) ? null : RoutingCodec.readOurs(in, type, body, end);
             default -> null;
         };
     }
@@ -160,13 +160,13 @@ public final class NetlinkCodec {
      */
     private static boolean isNotForUs(ByteBuffer in, int type, int body, int end) {
         if (type == RoutingCodec.RTM_NEWROUTE || type == RoutingCodec.RTM_NEWRULE) {
-            return !RoutingCodec.isCut(body, end);
+            return !RoutingCodec.isTruncated(body, end);
         }
         if (type == LinkCodec.RTM_DELLINK) {
-            return end - body >= LinkCodec.IFINFOMSG && LinkCodec.isOfBridge(in, body);
+            return end - body >= LinkCodec.IFINFOMSG && LinkCodec.isBridgeEvent(in, body);
         }
         if (type == LinkCodec.RTM_NEWLINK) {
-            return LinkCodec.isOfWireless(in, body, end);
+            return LinkCodec.isWirelessEvent(in, body, end);
         }
         if ((type != AddressCodec.RTM_NEWADDR && type != AddressCodec.RTM_DELADDR)
                 || end - body < AddressCodec.IFADDRMSG) {

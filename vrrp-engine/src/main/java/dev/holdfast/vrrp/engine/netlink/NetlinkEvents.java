@@ -19,7 +19,7 @@ public final class NetlinkEvents implements AutoCloseable {
     private static final int RECEIVE_BUFFER = 64 * 1024;
     private static final int SOCKET_BUFFER = 1024 * 1024;
 
-    /** Of struct nlmsghdr, netlink(7). */
+    /** Offsets in struct nlmsghdr, netlink(7). */
     private static final int TYPE_OFFSET = 4;
 
     private static final int PORT_OFFSET = 12;
@@ -54,9 +54,8 @@ public final class NetlinkEvents implements AutoCloseable {
     }
 
     /**
-     * Drops events about renewed lifetimes, so that hundreds of addresses don't wake the event loop for what it has done
-     * itself. For little-endian machines, as all supported ones are: netlink is in the machine's byte order, and the
-     * program loads in network order. Events of IPv6 addresses name nobody who caused them, and pass.
+     * Drops the events of our own renewals, so that hundreds of addresses don't wake the event loop. It swaps bytes, because netlink is little-endian
+     * on all supported machines and BPF loads in network order. IPv6 events carry no port, so they pass.
      *
      * @param port the netlink port of the socket that renews and does nothing else
      */

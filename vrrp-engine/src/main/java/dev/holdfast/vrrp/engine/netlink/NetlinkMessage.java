@@ -5,13 +5,13 @@ import java.nio.ByteBuffer;
 /** One message of the kernel, as far as it matters here. */
 public sealed interface NetlinkMessage {
     /** RTM_NEWLINK: a link exists, or changed. */
-    record LinkIs(Link link) implements NetlinkMessage {}
+    record NewLink(Link link) implements NetlinkMessage {}
 
     /** RTM_DELLINK: a link is gone. */
     record LinkGone(int ifindex) implements NetlinkMessage {}
 
     /** RTM_NEWADDR: an address exists, or changed. */
-    record AddressIs(HostAddress address) implements NetlinkMessage {}
+    record NewAddress(HostAddress address) implements NetlinkMessage {}
 
     /**
      * RTM_DELADDR: an address is gone.
@@ -27,7 +27,7 @@ public sealed interface NetlinkMessage {
      *
      * @param body the message without its header
      */
-    record OursIs(ByteBuffer body) implements NetlinkMessage {}
+    record OwnRouteOrRule(ByteBuffer body) implements NetlinkMessage {}
 
     /**
      * NLMSG_ERROR: the answer to a request.

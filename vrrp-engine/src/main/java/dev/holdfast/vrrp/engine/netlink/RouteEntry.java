@@ -10,7 +10,7 @@ import java.util.OptionalLong;
  * A route of the kernel's tables, marked as ours.
  *
  * @param type RTN_* of rtnetlink(7)
- * @param destination of its prefix, with no bit set behind it
+ * @param destination the network address, with all host bits zero
  * @param prefixLength 0: the default route
  * @param gateway RTA_GATEWAY
  * @param ifindex RTA_OIF; 0: the kernel finds it out by the gateway
@@ -18,7 +18,7 @@ import java.util.OptionalLong;
  * @param table RTA_TABLE
  * @param metric RTA_PRIORITY; for IPv6 the kernel takes 1024 without it
  * @param scope RT_SCOPE_*
- * @param onlink whether the gateway is on the link whatever the addresses there are
+ * @param onlink whether the gateway counts as on the link even outside its subnets
  * @param mtu RTAX_MTU
  * @param advmss RTAX_ADVMSS
  * @param hops RTA_MULTIPATH

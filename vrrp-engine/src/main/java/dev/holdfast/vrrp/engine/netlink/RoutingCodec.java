@@ -23,7 +23,7 @@ final class RoutingCodec {
     static final int RTM_DELRULE = 33;
     static final int RTM_GETRULE = 34;
 
-    /** Of both headers. */
+    /** The size of rtmsg and of fib_rule_hdr. */
     private static final int BODY = 12;
 
     private static final int PROTOCOL_AT = 5;
@@ -78,7 +78,7 @@ final class RoutingCodec {
     }
 
     /** Appends the request to remove an entry found in a dump. */
-    static void removeTold(ByteBuffer out, int type, int sequence, ByteBuffer body) {
+    static void removeDumped(ByteBuffer out, int type, int sequence, ByteBuffer body) {
         int start = NetlinkCodec.header(out, type, NetlinkCodec.NLM_F_REQUEST | NetlinkCodec.NLM_F_ACK, sequence);
         out.put(body.duplicate());
         NetlinkCodec.finish(out, start);
@@ -164,12 +164,12 @@ final class RoutingCodec {
     }
 
     /** Whether a message is too short to be about a route or rule. */
-    static boolean isCut(int body, int end) {
+    static boolean isTruncated(int body, int end) {
         return end - body < BODY;
     }
 
-    /** A route or rule if it is ours, else null; not to be called for one that {@link #isCut}. */
-    static NetlinkMessage.@Nullable OursIs readOurs(ByteBuffer in, int type, int body, int end) {
+    /** A route or rule if it is ours, else null; not to be called for one that {@link #isTruncated}. */
+    static NetlinkMessage.@Nullable OwnRouteOrRule readOurs(ByteBuffer in, int type, int body, int end) {
         int protocol = in.get(body + PROTOCOL_AT) & 0xFF;
         if (type == RTM_NEWRULE) {
             int at = NetlinkCodec.findAttribute(in, body + BODY, end, FRA_PROTOCOL);
@@ -180,6 +180,6 @@ final class RoutingCodec {
         }
         byte[] bytes = new byte[end - body];
         in.get(body, bytes);
-        return new NetlinkMessage.OursIs(ByteBuffer.wrap(bytes));
+        return new NetlinkMessage.OwnRouteOrRule(ByteBuffer.wrap(bytes));
     }
 }

@@ -102,7 +102,7 @@ public final class TcpConnections implements AutoCloseable {
         }
     }
 
-    /** For each host that has sent data on a connection to its port: how long ago it last did. Fails as {@link #stalledTo} does. */
+    /** The time since each host last sent data, on connections to this remote port. Fails as {@link #stalledTo} does. */
     public static Map<InetAddress, Duration> silencesTo(int port) {
         Map<InetAddress, Duration> silences = new HashMap<>();
         try (TcpConnections sockets = new TcpConnections()) {

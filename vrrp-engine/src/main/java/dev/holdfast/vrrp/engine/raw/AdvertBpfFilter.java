@@ -24,11 +24,11 @@ final class AdvertBpfFilter {
      *
      * @param load leaves the virtual router id in the accumulator
      * @param virtualRouterIds null: all
-     * @param shutOut blocked senders
+     * @param blockedSenders blocked senders
      */
-    static long[] program(long[] load, int @Nullable [] virtualRouterIds, Collection<IpAddress> shutOut) {
+    static long[] program(long[] load, int @Nullable [] virtualRouterIds, Collection<IpAddress> blockedSenders) {
         LongStream.Builder program = LongStream.builder();
-        shutOut.forEach(sender -> drop(sender, program));
+        blockedSenders.forEach(sender -> drop(sender, program));
         if (virtualRouterIds == null) {
             return program.add(Bpf.PASS).build().toArray();
         }
@@ -48,7 +48,7 @@ final class AdvertBpfFilter {
                     (int) (sender.high() >>> 32), (int) sender.high(), (int) (sender.low() >>> 32), (int) sender.low()
                 };
         for (int i = 0; i < words.length; i++) {
-            // The first word that differs leads behind the last one.
+            // At the first word that differs, jump past the DROP.
             int rest = 2 * (words.length - 1 - i) + 1;
             program.add(Bpf.load(Bpf.LOAD_WORD, offset + Integer.BYTES * i))
                     .add(Bpf.instruction(Bpf.JUMP_IF_EQUAL, 0, rest, words[i]));

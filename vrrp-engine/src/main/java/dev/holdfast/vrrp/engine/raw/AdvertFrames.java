@@ -36,10 +36,10 @@ public final class AdvertFrames implements AutoCloseable {
      * @param destinations the group or the peers; none: nothing is ever sent
      * @param ifindex the interface to leave by
      * @param hopLimit the TTL or hop limit to send with, 1..255
-     * @param pseudoHeader whether the checksum of version 3 over IPv4 covers one
+     * @param pseudoHeader whether the checksum of version 3 over IPv4 covers the pseudo-header
      * @param groupInChecksum whether the checksum uses the group instead of the peer
      */
-    public record Way(
+    public record Addressing(
             IpAddress source,
             List<IpAddress> destinations,
             int ifindex,
@@ -51,16 +51,16 @@ public final class AdvertFrames implements AutoCloseable {
      * Encodes an advertisement.
      *
      * @param advertisement the content
-     * @param way from where to where
+     * @param addressing the source and the destinations
      * @param hmac what signs it; null if nothing does
      * @param sender is notified of send errors
      */
     public AdvertFrames(
-            Advertisement advertisement, Way way, @Nullable HmacAuthentication hmac, SendBatch.Sender sender) {
+            Advertisement advertisement, Addressing addressing, @Nullable HmacAuthentication hmac, SendBatch.Sender sender) {
         boolean signs = hmac != null && hmac.trailerLength() > 0;
         int length = AdvertisementWriter.length(advertisement) + (signs ? HmacAuthentication.TRAILER_LENGTH : 0);
-        this.source = way.source();
-        this.destinations = way.destinations();
+        this.source = addressing.source();
+        this.destinations = addressing.destinations();
         this.hmac = signs ? hmac : null;
         this.messages = new SendBatch.Message[destinations.size()];
         this.contents = new ByteBuffer[destinations.size()];
@@ -72,34 +72,34 @@ public final class AdvertFrames implements AutoCloseable {
             AdvertisementWriter.encode(
                     advertisement,
                     source,
-                    way.groupInChecksum() && destination.family() == IpFamily.IPV4
+                    addressing.groupInChecksum() && destination.family() == IpFamily.IPV4
                             ? Advertisement.GROUP_IPV4
                             : destination,
-                    way.pseudoHeader(),
+                    addressing.pseudoHeader(),
                     contents[i].duplicate());
-            messages[i] = new SendBatch.Message(message(data, destination, way), sender);
+            messages[i] = new SendBatch.Message(message(data, destination, addressing), sender);
         }
     }
 
-    private MemorySegment message(MemorySegment data, IpAddress destination, Way way) {
-        int ifindex = way.ifindex();
+    private MemorySegment message(MemorySegment data, IpAddress destination, Addressing addressing) {
+        int ifindex = addressing.ifindex();
         return switch (source.family()) {
             case IPV4 -> {
                 MemorySegment to = Layouts.sockaddrIn(arena, destination.low());
                 Ipv4Header.write(
                         data.asByteBuffer(),
                         RawSocket.TRAFFIC_CLASS_CONTROL,
-                        way.hopLimit(),
+                        addressing.hopLimit(),
                         source.low(),
                         destination.low());
-                // A group is on the socket's interface. The way to a peer may depend on the source: ip rule.
+                // Multicast uses the socket's interface. The route to a peer may depend on the source (ip rule).
                 yield destination.isMulticast()
                         ? Layouts.message(arena, data, to)
                         : Layouts.message(arena, data, to, source.low(), ifindex);
             }
             case IPV6 -> {
                 MemorySegment to = Ipv6Layouts.sockaddr(arena, destination.high(), destination.low(), ifindex);
-                yield Ipv6Layouts.message(arena, data, to, source.high(), source.low(), ifindex, way.hopLimit());
+                yield Ipv6Layouts.message(arena, data, to, source.high(), source.low(), ifindex, addressing.hopLimit());
             }
         };
     }
@@ -109,7 +109,7 @@ public final class AdvertFrames implements AutoCloseable {
         return messages.length;
     }
 
-    /** Gives it to an outbox, for every destination. */
+    /** Queues it for every destination. */
     public void post(SendBatch outbox, RawSocket socket) {
         if (hmac != null) {
             sign(hmac);
@@ -119,14 +119,14 @@ public final class AdvertFrames implements AutoCloseable {
         }
     }
 
-    /** Once: receivers of the copies for several peers must see one and the same sequence. */
-    private void sign(HmacAuthentication by) {
+    /** Signs once and copies the trailer, because all peers must see the same sequence number. */
+    private void sign(HmacAuthentication signer) {
         for (int i = 0; i < contents.length; i++) {
             ByteBuffer signed = contents[i];
             if (i == 0) {
                 // An Instant would allocate for each advert.
                 long utcMillis = System.currentTimeMillis();
-                by.sign(
+                signer.sign(
                         signed,
                         source.high(),
                         source.low(),
@@ -136,7 +136,7 @@ public final class AdvertFrames implements AutoCloseable {
                 int trailerAt = signed.limit() - HmacAuthentication.TRAILER_LENGTH;
                 signed.put(trailerAt, contents[0], trailerAt, HmacAuthentication.TRAILER_LENGTH);
             }
-            AdvertisementWriter.coverTrailer(signed, source, destinations.get(i));
+            AdvertisementWriter.updateChecksumForTrailer(signed, source, destinations.get(i));
         }
     }
 

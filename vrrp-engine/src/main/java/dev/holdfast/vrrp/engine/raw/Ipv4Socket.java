@@ -11,7 +11,7 @@ import dev.holdfast.vrrp.wire.RejectReason;
 import java.lang.foreign.MemorySegment;
 import org.jspecify.annotations.Nullable;
 
-/** Over IPv4, where the IP header goes with the data in both directions, raw(7). */
+/** The IPv4 socket. Sent and received data include the IP header, raw(7). */
 sealed class Ipv4Socket extends RawSocket permits OwnerAdvertSocket {
     private final Ipv4Header header = new Ipv4Header();
     private final Layouts.Inbox inbox = new Layouts.Inbox(arena, buffer);

@@ -10,8 +10,8 @@ import dev.holdfast.vrrp.wire.RejectReason;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Over IPv6, where the kernel keeps the IP header to itself and reports addresses and hop limit beside the data,
- * ipv6(7). The engine writes and verifies the checksum: IPV6_CHECKSUM would make the kernel drop bad packets uncounted.
+ * The IPv6 socket. The data has no IP header; addresses and hop limit come as control messages, ipv6(7). The engine writes and verifies the checksum:
+ * IPV6_CHECKSUM would make the kernel drop bad packets uncounted.
  */
 final class Ipv6Socket extends RawSocket {
     private final Ipv6Layouts.Inbox inbox = new Ipv6Layouts.Inbox(arena, buffer);

@@ -37,7 +37,7 @@ final class OwnerAdvertSocket extends Ipv4Socket {
                 libc.bind(fd, Layouts.sockaddrLl(arena, Linux.ETH_P_IP, ifindex, ANY)));
     }
 
-    /** Lets adverts of these sources pass; of more than a program can hold, the first ones. */
+    /** Accepts adverts from these sources. Sources that don't fit into one program are left out. */
     static long[] program(Collection<IpAddress> sources) {
         int[] wanted = sources.stream()
                 .mapToInt(address -> (int) address.low())

@@ -27,7 +27,7 @@ import java.nio.ByteBuffer;
  * @param remote the other host, or a group
  */
 public record ProbePacket(int protocol, int port, int size, int ifindex, IpAddress local, IpAddress remote) {
-    private static final int SMALLEST = 20;
+    private static final int MIN_LENGTH = 20;
     private static final int VRRP_START = 0x3000_0000;
     private static final short TCP_SYN = 0x5002;
     private static final int RECEIVE_BUFFER = 8192;
@@ -37,7 +37,7 @@ public record ProbePacket(int protocol, int port, int size, int ifindex, IpAddre
 
     /** Whether a VRRP message is such a packet. */
     public static boolean isProbe(ByteBuffer message) {
-        return message.remaining() == SMALLEST && message.getInt(message.position()) == VRRP_START;
+        return message.remaining() == MIN_LENGTH && message.getInt(message.position()) == VRRP_START;
     }
 
     /** Sends one with that mark. Returns 0 or -errno; EPERM means that this host's firewall dropped it. */
@@ -46,11 +46,11 @@ public record ProbePacket(int protocol, int port, int size, int ifindex, IpAddre
             Libc libc = new Libc(arena);
             int fd = open(libc);
             try {
-                int level = either(Linux.IPPROTO_IP, Linux.IPPROTO_IPV6);
+                int level = byFamily(Linux.IPPROTO_IP, Linux.IPPROTO_IPV6);
                 int hops = Advertisement.HOP_LIMIT;
-                libc.setsockopt(fd, level, either(Linux.IP_TTL, Linux.IPV6_UNICAST_HOPS), hops);
-                libc.setsockopt(fd, level, either(Linux.IP_MULTICAST_TTL, Linux.IPV6_MULTICAST_HOPS), hops);
-                libc.setsockopt(fd, level, either(Linux.IP_MULTICAST_LOOP, Linux.IPV6_MULTICAST_LOOP), 0);
+                libc.setsockopt(fd, level, byFamily(Linux.IP_TTL, Linux.IPV6_UNICAST_HOPS), hops);
+                libc.setsockopt(fd, level, byFamily(Linux.IP_MULTICAST_TTL, Linux.IPV6_MULTICAST_HOPS), hops);
+                libc.setsockopt(fd, level, byFamily(Linux.IP_MULTICAST_LOOP, Linux.IPV6_MULTICAST_LOOP), 0);
                 // Routers may fragment it, like the packets of an overlay network.
                 libc.setsockopt(fd, Linux.IPPROTO_IP, Linux.IP_MTU_DISCOVER, 0);
                 check(libc.setsockopt(fd, Linux.SOL_SOCKET, Linux.SO_BINDTOIFINDEX, ifindex));
@@ -93,7 +93,7 @@ public record ProbePacket(int protocol, int port, int size, int ifindex, IpAddre
                     check(libc.setsockopt(fd, Linux.IPPROTO_IPV6, Linux.IPV6_ADD_MEMBERSHIP, group));
                 }
                 // Only IPv4 sockets see the IP header.
-                long load = Bpf.load(Bpf.LOAD_WORD, either(20, 0) + markOffset());
+                long load = Bpf.load(Bpf.LOAD_WORD, byFamily(20, 0) + markOffset());
                 check(Bpf.attach(libc, fd, load, Bpf.instruction(Bpf.JUMP_IF_EQUAL, 0, 1, mark), Bpf.PASS, Bpf.DROP));
                 return new Listener(fd);
             } catch (SystemCallException e) {
@@ -143,7 +143,7 @@ public record ProbePacket(int protocol, int port, int size, int ifindex, IpAddre
     }
 
     private byte[] bytes(int mark) {
-        int length = Math.max(SMALLEST, size - either(20, 40)) & ~1;
+        int length = Math.max(MIN_LENGTH, size - byFamily(20, 40)) & ~1;
         ByteBuffer packet = ByteBuffer.allocate(length).putInt(markOffset(), mark);
         if (protocol == Linux.IPPROTO_VRRP) {
             return packet.putInt(0, VRRP_START).array();
@@ -163,7 +163,7 @@ public record ProbePacket(int protocol, int port, int size, int ifindex, IpAddre
     private int open(Libc libc) {
         int type = Linux.SOCK_RAW | Linux.SOCK_NONBLOCK | Linux.SOCK_CLOEXEC;
         return SystemCallException.check(
-                "a raw socket cannot be opened", libc.socket(either(Linux.AF_INET, Linux.AF_INET6), type, protocol));
+                "a raw socket cannot be opened", libc.socket(byFamily(Linux.AF_INET, Linux.AF_INET6), type, protocol));
     }
 
     private static void check(int result) {
@@ -176,7 +176,7 @@ public record ProbePacket(int protocol, int port, int size, int ifindex, IpAddre
                 : Ipv6Layouts.sockaddr(arena, address.high(), address.low(), ifindex);
     }
 
-    private int either(int ipv4, int ipv6) {
+    private int byFamily(int ipv4, int ipv6) {
         return isIpv4() ? ipv4 : ipv6;
     }
 

@@ -27,8 +27,8 @@ public abstract sealed class RawSocket implements ReceivedDatagram, AutoCloseabl
     /** Room for 255 instances that advertise at the same moment, several times over. */
     private static final int RECEIVE_BUFFER = 1024 * 1024;
 
-    /** Far longer than an event loop takes that has the CPU, and far shorter than any Master_Down_Interval. */
-    private static final long MOMENT_NANOS = 5_000_000;
+    /** Far longer than the normal delay of the event loop, and far shorter than any Master_Down_Interval. */
+    private static final long MAX_TIMESTAMP_AGE_NANOS = 5_000_000;
 
     /** Internetwork control (RFC 9568 section 5.1.1 leaves it open, keepalived does the same). */
     static final int TRAFFIC_CLASS_CONTROL = 0xC0;
@@ -84,13 +84,12 @@ public abstract sealed class RawSocket implements ReceivedDatagram, AutoCloseabl
     }
 
     /**
-     * Opens one that hears only what the kernel drops before the others hear it: IPv4 adverts from addresses that this host
-     * holds itself. It does not send.
+     * Opens a receive-only socket for IPv4 adverts whose source is an address of this host. The kernel drops them before a raw socket sees them.
      *
      * @param sources the addresses
      * @throws SystemCallException if the kernel refuses; nothing stays open then
      */
-    public static RawSocket openToHearFrom(Libc libc, int ifindex, Collection<IpAddress> sources) {
+    public static RawSocket openForLocalSources(Libc libc, int ifindex, Collection<IpAddress> sources) {
         RawSocket socket = new OwnerAdvertSocket(libc, ifindex, sources);
         try {
             SystemCallException.check("a packet socket for adverts cannot be opened", socket.fd);
@@ -103,7 +102,7 @@ public abstract sealed class RawSocket implements ReceivedDatagram, AutoCloseabl
     }
 
     /**
-     * Opens one that hears nothing and may send from addresses that another link of this host has.
+     * Opens a send-only socket, which may use source addresses of other links.
      *
      * @throws SystemCallException if the kernel refuses; nothing stays open then
      */
@@ -150,10 +149,10 @@ public abstract sealed class RawSocket implements ReceivedDatagram, AutoCloseabl
      * Makes the kernel drop unwanted packets, if it can. That costs a tenth of reading them.
      *
      * @param virtualRouterIds whose advertisements are heard; null: all
-     * @param shutOut blocked senders
+     * @param blockedSenders blocked senders
      */
-    public final void hear(int @Nullable [] virtualRouterIds, Collection<IpAddress> shutOut) {
-        Bpf.attach(libc, fd, AdvertBpfFilter.program(loadVirtualRouterId(), virtualRouterIds, shutOut));
+    public final void hear(int @Nullable [] virtualRouterIds, Collection<IpAddress> blockedSenders) {
+        Bpf.attach(libc, fd, AdvertBpfFilter.program(loadVirtualRouterId(), virtualRouterIds, blockedSenders));
     }
 
     /** The BPF instructions that load the virtual router id, from where the family's sockets see a packet. */
@@ -177,7 +176,7 @@ public abstract sealed class RawSocket implements ReceivedDatagram, AutoCloseabl
      */
     public abstract int receive();
 
-    /** When the kernel took in what was received, nanoseconds since 1970; 0 if it did not say. */
+    /** The kernel's timestamp of the last datagram, nanoseconds since 1970; 0 if there is none. */
     abstract long stampNanos();
 
     /**
@@ -189,7 +188,7 @@ public abstract sealed class RawSocket implements ReceivedDatagram, AutoCloseabl
     public final long arrivedNanos(long now) {
         long stamp = stampNanos();
         long age = stamp == 0 ? 0 : BootClock.wallNanos() - stamp;
-        if (age <= 0 || age >= MOMENT_NANOS) {
+        if (age <= 0 || age >= MAX_TIMESTAMP_AGE_NANOS) {
             return now;
         }
         // Read the clock again: with the caller's older time the arrival would be too early, and so would a take-over.

@@ -27,7 +27,7 @@ public final class SendBatch {
         private final Sender sender;
 
         /** Its last position in the array. */
-        private int place;
+        private int index;
 
         /**
          * One that can be sent many times.
@@ -47,7 +47,7 @@ public final class SendBatch {
     private final Libc libc;
 
     /** An array of struct mmsghdr. */
-    private final MemorySegment row;
+    private final MemorySegment headers;
 
     /** The message at each position, sent or not. */
     private final @Nullable Message[] written = new @Nullable Message[CAPACITY];
@@ -65,7 +65,7 @@ public final class SendBatch {
     /** @param arena lives as long as the object is used */
     public SendBatch(Libc libc, Arena arena) {
         this.libc = libc;
-        this.row = arena.allocate(Layouts.MMSGHDR, CAPACITY);
+        this.headers = arena.allocate(Layouts.MMSGHDR, CAPACITY);
     }
 
     /**
@@ -74,19 +74,19 @@ public final class SendBatch {
      *
      * @param message what it points to must stay as it is until the flush
      */
-    void post(RawSocket by, Message message) {
-        if (socket != by || end == CAPACITY) {
+    void post(RawSocket sendSocket, Message message) {
+        if (socket != sendSocket || end == CAPACITY) {
             flush();
-            socket = by;
+            socket = sendSocket;
         }
         if (start == end) {
-            start = written[message.place] == message ? message.place : unused % CAPACITY;
+            start = written[message.index] == message ? message.index : unused % CAPACITY;
             end = start;
         }
         if (written[end] != message) {
-            MemorySegment.copy(message.header, 0, row, offset(end), Layouts.MSGHDR.byteSize());
+            MemorySegment.copy(message.header, 0, headers, offset(end), Layouts.MSGHDR.byteSize());
             written[end] = message;
-            message.place = end;
+            message.index = end;
             unused = end + 1;
         }
         end++;
@@ -94,27 +94,27 @@ public final class SendBatch {
 
     /** Sends what waits; one that fails does not keep the others from being sent. */
     public void flush() {
-        RawSocket by = socket;
-        if (start == end || by == null) {
+        RawSocket sendSocket = socket;
+        if (start == end || sendSocket == null) {
             return;
         }
         int at = start;
         int limit = end;
         end = start;
         while (at < limit) {
-            int sent = Libc.sendmmsg(by.fd(), row, offset(at), limit - at);
+            int sent = Libc.sendmmsg(sendSocket.fd(), headers, offset(at), limit - at);
             if (sent > 0) {
                 at += sent;
             } else {
-                again(by, at);
+                resendForErrno(sendSocket, at);
                 at++;
             }
         }
     }
 
     /** The first message failed. Send it separately to get the error number. */
-    private void again(RawSocket by, int index) {
-        long result = libc.sendmsg(by.fd(), row.asSlice(offset(index), Layouts.MSGHDR), 0);
+    private void resendForErrno(RawSocket sendSocket, int index) {
+        long result = libc.sendmsg(sendSocket.fd(), headers.asSlice(offset(index), Layouts.MSGHDR), 0);
         Message message = written[index];
         if (result < 0 && message != null) {
             message.sender.sendFailed((int) result);

@@ -12,8 +12,7 @@ import java.util.Optional;
  * @param scope RT_SCOPE_* of rtnetlink(7), 0..255: 0 global, 200 site, 253 link, 254 host, 255 nowhere; IPv4 only
  * @param broadcast the broadcast address of its subnet; empty: none; IPv4 only
  * @param prefixRoute whether the kernel makes a route to its subnet
- * @param deprecated whether the host prefers any other address for what it sends itself (RFC 4862 section 5.5.4);
- *     empty: an IPv6 host address (/128) alone, as in keepalived
+ * @param deprecated whether the host avoids it as a source address (RFC 4862 section 5.5.4); empty: only an IPv6 /128 is deprecated, as in keepalived
  */
 public record AddressOptions(
         Optional<String> device,

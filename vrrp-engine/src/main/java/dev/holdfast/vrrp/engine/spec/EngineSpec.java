@@ -8,8 +8,7 @@ import java.util.List;
  *
  * @param instances names are unique, and so are (interface, family, virtual router id)
  * @param groups which of them move together
- * @param startupDelay how long after the first {@code VrrpEngine.apply} all instances only listen, 0 or more; ignored
- *     afterwards
+ * @param startupDelay how long after the first {@code VrrpEngine.apply} all instances only listen, 0 or more; ignored once it has ended
  */
 public record EngineSpec(List<InstanceSpec> instances, List<GroupSpec> groups, Duration startupDelay) {
     public EngineSpec {

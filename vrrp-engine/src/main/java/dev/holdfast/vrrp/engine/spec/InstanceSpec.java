@@ -78,7 +78,7 @@ public record InstanceSpec(
         excludedAddresses = List.copyOf(excludedAddresses);
     }
 
-    /** Which virtual router it is, whatever it is called; no two instances of a host have the same. */
+    /** The identity of the virtual router, independent of the name; unique on a host. */
     public RouterId id() {
         return new RouterId(interfaceName, family, virtualRouterId, number);
     }
@@ -115,8 +115,8 @@ public record InstanceSpec(
     }
 
     /**
-     * The shortest whole second not under Master_Down_Interval: a MASTER that is gone, stopped or hung has lost its
-     * addresses about when another one takes them, and one that lives never loses them before.
+     * Master_Down_Interval, rounded up to whole seconds. A dead or hung MASTER then loses its addresses about when another router takes them, and a
+     * healthy one keeps them.
      */
     public static Duration automaticVipLifetime(VrrpVersion version, int priority, Duration advertInterval) {
         long nanos = TimerMath.masterDownNanos(version, priority, advertInterval.toNanos());
@@ -137,7 +137,7 @@ public record InstanceSpec(
         private IpFamily family = IpFamily.IPV4;
         private int priority = 100;
         private Duration advertInterval = Duration.ofSeconds(1);
-        private int downTimerAdverts = RouterSettings.USUAL_DOWN_TIMER_ADVERTS;
+        private int downTimerAdverts = RouterSettings.DEFAULT_DOWN_TIMER_ADVERTS;
         private VrrpState initialState = VrrpState.BACKUP;
         private boolean preempt = true;
         private Duration preemptDelay = Duration.ZERO;
@@ -314,8 +314,8 @@ public record InstanceSpec(
     /**
      * How a MASTER answers the advertisements of another one; see {@link dev.holdfast.vrrp.fsm.RouterSettings}.
      *
-     * @param lowerPriorityNoAdvert one that loses against it gets no advertisement back
-     * @param higherPrioritySendAdvert one that wins gets a last advertisement
+     * @param lowerPriorityNoAdvert send no advertisement in reply to a lower priority
+     * @param higherPrioritySendAdvert send a last advertisement in reply to a higher priority
      */
     public record RivalPolicy(boolean lowerPriorityNoAdvert, boolean higherPrioritySendAdvert) {
         /** Answers every other MASTER, also one that wins. */

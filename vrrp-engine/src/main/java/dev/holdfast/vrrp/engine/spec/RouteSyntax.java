@@ -23,7 +23,7 @@ final class RouteSyntax {
     private static final Map<String, Integer> SCOPES =
             Map.of("global", 0, "universe", 0, "site", 200, "link", 253, "host", 254, "nowhere", 255);
     private static final long MAX_UNSIGNED = 0xFFFF_FFFFL;
-    private static final int LONGEST_NAME = 15;
+    private static final int MAX_INTERFACE_NAME = 15;
 
     private final Deque<String> words;
     private final Set<String> seen = new HashSet<>();
@@ -48,14 +48,14 @@ final class RouteSyntax {
     /** Records an option and refuses a duplicate. */
     void once(String option) {
         if (!seen.add(option)) {
-            throw wrong(option + " is given twice");
+            throw syntaxError(option + " is given twice");
         }
     }
 
     /** The word after an option. */
     String value(String option) {
         if (words.isEmpty()) {
-            throw wrong(option + " needs a value");
+            throw syntaxError(option + " needs a value");
         }
         return words.remove();
     }
@@ -65,12 +65,12 @@ final class RouteSyntax {
         try {
             return ofFamily(IpAddress.parse(word));
         } catch (IllegalArgumentException e) {
-            throw wrong(option + ": " + e.getMessage());
+            throw syntaxError(option + ": " + e.getMessage());
         }
     }
 
     private IpAddress ofFamily(IpAddress address) {
-        isFamily(address.family());
+        requireFamily(address.family());
         return address;
     }
 
@@ -86,14 +86,14 @@ final class RouteSyntax {
             ofFamily(prefix.address());
             return Optional.of(prefix);
         } catch (IllegalArgumentException e) {
-            throw wrong(option + ": " + e.getMessage());
+            throw syntaxError(option + ": " + e.getMessage());
         }
     }
 
     /** Checks that all addresses are of one family. */
-    void isFamily(IpFamily found) {
+    void requireFamily(IpFamily found) {
         if (family != null && family != found) {
-            throw wrong("its addresses must be of one family");
+            throw syntaxError("its addresses must be of one family");
         }
         family = found;
     }
@@ -104,8 +104,8 @@ final class RouteSyntax {
 
     String device(String option) {
         String name = value(option);
-        if (name.length() > LONGEST_NAME || !name.matches("[^\\p{Cc}/\"'\\\\{}]+") || name.matches("\\.\\.?")) {
-            throw wrong(option + ": " + name + " can't be the name of a network interface");
+        if (name.length() > MAX_INTERFACE_NAME || !name.matches("[^\\p{Cc}/\"'\\\\{}]+") || name.matches("\\.\\.?")) {
+            throw syntaxError(option + ": " + name + " can't be the name of a network interface");
         }
         return name;
     }
@@ -118,7 +118,7 @@ final class RouteSyntax {
         }
         long number = unsigned(option, word);
         if (number == 0 || number > Integer.MAX_VALUE) {
-            throw wrong(option + ": main, local, default or a number 1..2147483647, not " + word);
+            throw syntaxError(option + ": main, local, default or a number 1..2147483647, not " + word);
         }
         return (int) number;
     }
@@ -156,7 +156,7 @@ final class RouteSyntax {
     private int number(String option, String word, int min, int max) {
         long number = unsigned(option, word);
         if (number < min || number > max) {
-            throw wrong(option + ": a number " + min + ".." + max + ", not " + word);
+            throw syntaxError(option + ": a number " + min + ".." + max + ", not " + word);
         }
         return (int) number;
     }
@@ -172,12 +172,12 @@ final class RouteSyntax {
             return Long.parseLong(word.substring(2), 16);
         }
         if (!word.matches("\\d{1,10}") || Long.parseLong(word) > MAX_UNSIGNED) {
-            throw wrong(option + ": a number 0.." + MAX_UNSIGNED + ", not " + word);
+            throw syntaxError(option + ": a number 0.." + MAX_UNSIGNED + ", not " + word);
         }
         return Long.parseLong(word);
     }
 
-    IllegalArgumentException wrong(String why) {
+    IllegalArgumentException syntaxError(String why) {
         return new IllegalArgumentException(why);
     }
 }

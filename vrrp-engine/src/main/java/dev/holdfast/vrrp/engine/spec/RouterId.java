@@ -8,7 +8,7 @@ import dev.holdfast.vrrp.net.IpFamily;
  * @param interfaceName the network interface that adverts use
  * @param family of the adverts
  * @param virtualRouterId 1..255
- * @param number 0, and 1 and more for further instances that have all of this and talk to other peers
+ * @param number usually 0; counts up for further instances that differ only in their peers
  */
 public record RouterId(String interfaceName, IpFamily family, int virtualRouterId, int number) {
     /** The id of an instance that shares its virtual router id with no other. */

@@ -11,7 +11,7 @@ public sealed interface Transport {
     /** The source address to send from; empty for the interface's own (its first one that is not a virtual address). */
     Optional<IpAddress> source();
 
-    /** Whether instances with one virtual router id would hear adverts that are meant for the other. */
+    /** Whether two instances with the same virtual router id would receive each other's adverts. */
     default boolean meets(Transport other) {
         return switch (this) {
             case Multicast _ -> other instanceof Multicast;
@@ -73,7 +73,7 @@ public sealed interface Transport {
      *
      * @param address where it is
      * @param minHopLimit the least TTL or hop limit that its adverts may arrive with, 0..255
-     * @param maxHopLimit the largest, not less
+     * @param maxHopLimit the largest; at least {@code minHopLimit}
      */
     record Peer(IpAddress address, int minHopLimit, int maxHopLimit) {
         /** A peer on the same link: forwarded packets are refused (RFC 5082). */

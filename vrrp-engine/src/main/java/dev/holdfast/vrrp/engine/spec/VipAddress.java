@@ -49,7 +49,7 @@ public record VipAddress(IpAddress address, int prefixLength, AddressOptions opt
         return new VipAddress(address, prefixLength, other);
     }
 
-    /** Whether the host is to prefer any other address for what it sends itself. */
+    /** Whether the host avoids it as a source address. */
     public boolean isDeprecated() {
         return options.deprecated().orElse(address.family() == IpFamily.IPV6 && prefixLength == IPV6_HOST);
     }
@@ -66,6 +66,6 @@ public record VipAddress(IpAddress address, int prefixLength, AddressOptions opt
 
     /** The network that it is in. */
     public IpPrefix network() {
-        return IpPrefix.around(address, prefixLength);
+        return IpPrefix.containing(address, prefixLength);
     }
 }

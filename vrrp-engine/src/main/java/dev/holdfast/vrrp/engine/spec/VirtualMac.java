@@ -10,7 +10,7 @@ import java.util.regex.Pattern;
  * one when the MASTER changes. It lives on a link of its own, a macvlan over the instance's interface.
  *
  * @param interfaceName what that link is called, 1..15 characters
- * @param address the Ethernet address in the lower 48 bits; every router of the virtual one has the same
+ * @param address the Ethernet address in the lower 48 bits; the same on all routers
  * @param transmit where adverts leave from
  */
 public record VirtualMac(String interfaceName, long address, Transmit transmit) {
@@ -22,7 +22,7 @@ public record VirtualMac(String interfaceName, long address, Transmit transmit) 
         BASE
     }
 
-    /** Linux takes no longer name for a link. */
+    /** The maximum length of an interface name in Linux. */
     public static final int MAX_NAME = 15;
 
     private static final long IPV4_PREFIX = 0x00005e000100L;
@@ -52,21 +52,21 @@ public record VirtualMac(String interfaceName, long address, Transmit transmit) 
     /**
      * Reads six bytes in hexadecimal with colons between them.
      *
-     * @throws IllegalArgumentException if the text is anything else, or the address is not one of a single station
+     * @throws IllegalArgumentException if the text is anything else, or the address is not unicast
      */
     public static long parseAddress(String text) {
         if (!FORM.matcher(text).matches()) {
             throw new IllegalArgumentException("\"" + text + "\" is not a MAC address, six bytes as 02:00:00:00:00:33");
         }
         long address = MacAddress.toLong(HexFormat.ofDelimiter(":").parseHex(text));
-        if (!isStation(address)) {
+        if (!isUnicast(address)) {
             throw new IllegalArgumentException(text + " is not a unicast MAC address");
         }
         return address;
     }
 
-    /** Neither zero nor that of a group. */
-    public static boolean isStation(long address) {
+    /** Whether it is a unicast MAC other than zero. */
+    public static boolean isUnicast(long address) {
         return address != 0 && (address & MULTICAST) == 0 && address >>> (8 * MacAddress.LENGTH) == 0;
     }
 

@@ -23,10 +23,10 @@ import java.util.stream.Stream;
  * @param device the interface; without one the kernel finds it out by the gateway
  * @param source the address that this host's own packets come from, often a virtual one
  * @param table 1..2147483647; 254 is main
- * @param metric 0..4294967295, the lowest counts; without one the kernel's default: 0, and 1024 for IPv6
- * @param scope RT_SCOPE_*; without one link where there is no gateway, else global
+ * @param metric 0..4294967295, the lowest wins; default 0, and 1024 for IPv6
+ * @param scope RT_SCOPE_*; default: link for an IPv4 unicast route without a gateway, else global
  * @param onlink whether the gateway is on the link even if no address of this host says so
- * @param mtu of the way, in bytes
+ * @param mtu the path MTU, in bytes
  * @param advmss the segment size that TCP asks for, in bytes
  * @param nextHops the paths of a multipath route, which has no gateway or device of its own
  */
@@ -69,8 +69,8 @@ public record VirtualRoute(
 
     private static final int SCOPE_GLOBAL = 0;
     private static final int SCOPE_LINK = 253;
-    private static final int LEAST_MTU = 68;
-    private static final int GREATEST_MTU = 65_535;
+    private static final int MIN_MTU = 68;
+    private static final int MAX_MTU = 65_535;
     private static final int MAX_NEXT_HOPS = 16;
 
     public VirtualRoute {
@@ -126,22 +126,22 @@ public record VirtualRoute(
             }
         }
 
-        boolean destined = false;
+        boolean hasDestination = false;
         while (words.hasNext()) {
             // The destination may follow other options, with or without "to".
             boolean bare = words.peek().equals("default")
                     || words.peek().matches("[0-9a-fA-F.:]*[.:\\d][0-9a-fA-F.:]*(/\\d+)?");
-            if (bare && !destined) {
+            if (bare && !hasDestination) {
                 draft.destination = words.prefix("to");
-                destined = true;
+                hasDestination = true;
             } else {
                 String option = words.next();
-                destined |= option.equals("to");
+                hasDestination |= option.equals("to");
                 read(words, option, draft);
             }
         }
-        if (!destined) {
-            throw words.wrong("a route begins with its destination, PREFIX or default");
+        if (!hasDestination) {
+            throw words.syntaxError("a route begins with its destination, PREFIX or default");
         }
         return new VirtualRoute(
                 draft.type,
@@ -191,17 +191,17 @@ public record VirtualRoute(
             case "onlink" -> draft.onlink = true;
             case "mtu" -> {
                 words.once(option);
-                draft.mtu = OptionalInt.of(words.number(option, LEAST_MTU, GREATEST_MTU));
+                draft.mtu = OptionalInt.of(words.number(option, MIN_MTU, MAX_MTU));
             }
             case "advmss" -> {
                 words.once(option);
-                draft.advmss = OptionalInt.of(words.number(option, 1, GREATEST_MTU));
+                draft.advmss = OptionalInt.of(words.number(option, 1, MAX_MTU));
             }
             case "nexthop" -> draft.nextHops.add(NextHop.read(words, draft.device));
-            case "inet" -> words.isFamily(IpFamily.IPV4);
-            case "inet6" -> words.isFamily(IpFamily.IPV6);
+            case "inet" -> words.requireFamily(IpFamily.IPV4);
+            case "inet6" -> words.requireFamily(IpFamily.IPV6);
             default ->
-                throw words.wrong(option
+                throw words.syntaxError(option
                         + " is not understood; [TYPE] PREFIX or default, then via, dev, src, table, metric, scope, onlink,"
                         + " mtu, advmss, inet6, nexthop");
         }
@@ -286,12 +286,12 @@ public record VirtualRoute(
                     case "weight" -> weight = words.number(option, 1, MAX_WEIGHT);
                     case "onlink" -> onlink = true;
                     default ->
-                        throw words.wrong(option
+                        throw words.syntaxError(option
                                 + " is not an option of nexthop; put the route's options before the first nexthop");
                 }
             }
             if (gateway.isEmpty() && device.isEmpty()) {
-                throw words.wrong("nexthop needs via ADDRESS or dev INTERFACE");
+                throw words.syntaxError("nexthop needs via ADDRESS or dev INTERFACE");
             }
             return new NextHop(gateway, device, weight, onlink);
         }

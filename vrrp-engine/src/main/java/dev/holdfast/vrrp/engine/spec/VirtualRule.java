@@ -85,7 +85,7 @@ public record VirtualRule(
             read(words, words.next(), draft);
         }
         if (draft.action.isEmpty()) {
-            throw words.wrong("a rule needs table TABLE, blackhole, unreachable or prohibit");
+            throw words.syntaxError("a rule needs table TABLE, blackhole, unreachable or prohibit");
         }
         return new VirtualRule(
                 words.family(),
@@ -123,7 +123,7 @@ public record VirtualRule(
                 words.once("priority");
                 draft.priority = words.unsigned(option);
                 if (draft.priority == 0) {
-                    throw words.wrong(option + " 0 is reserved for the rule of the table local");
+                    throw words.syntaxError(option + " 0 is reserved for the rule of the table local");
                 }
             }
             case "fwmark" -> {
@@ -142,10 +142,10 @@ public record VirtualRule(
                 words.once(option);
                 draft.output = Optional.of(words.device(option));
             }
-            case "inet" -> words.isFamily(IpFamily.IPV4);
-            case "inet6" -> words.isFamily(IpFamily.IPV6);
+            case "inet" -> words.requireFamily(IpFamily.IPV4);
+            case "inet6" -> words.requireFamily(IpFamily.IPV6);
             default ->
-                throw words.wrong(option
+                throw words.syntaxError(option
                         + " is not understood; from, to, fwmark, iif, oif, priority, inet6, and table, blackhole,"
                         + " unreachable or prohibit");
         }

@@ -20,7 +20,7 @@ public record HandOverResult(
     public enum Outcome {
         /** Another host is MASTER, and the addresses are gone from this one. */
         HANDED_OVER,
-        /** No other host followed; this one is MASTER as before and never stopped to answer. */
+        /** No other host took over; this one is still MASTER and kept its addresses. */
         NOBODY_FOLLOWED,
         /** There was nothing to hand over: the instance was not MASTER. */
         NOT_MASTER,

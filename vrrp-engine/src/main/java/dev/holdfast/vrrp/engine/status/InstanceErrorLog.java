@@ -19,7 +19,7 @@ public final class InstanceErrorLog {
     }
 
     /** Reports an error, unless it repeats the last one too soon. */
-    public void tell(long now, String message) {
+    public void report(long now, String message) {
         if (!message.equals(last) || now >= quietUntil) {
             last = message;
             quietUntil = now + QUIET_NANOS;

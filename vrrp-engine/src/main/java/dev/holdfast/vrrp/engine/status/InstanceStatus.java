@@ -25,8 +25,8 @@ import java.util.Optional;
  * @param faults what keeps it in FAULT, as text; empty in the other states
  * @param advertsSent since the instance was made
  * @param advertsReceived accepted ones
- * @param resignationsSent those of them with priority 0
- * @param resignationsReceived those of them with priority 0
+ * @param resignationsSent sent adverts with priority 0
+ * @param resignationsReceived accepted adverts with priority 0
  * @param rejected refused datagrams by reason; reasons never seen may be absent
  * @param refused whose adverts are refused now
  * @param conflicts who else holds its addresses now, while it is MASTER

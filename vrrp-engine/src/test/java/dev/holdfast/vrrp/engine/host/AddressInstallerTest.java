@@ -58,7 +58,7 @@ class AddressInstallerTest {
     }
 
     private void there(String address, int prefixLength, int protocol) {
-        network.accept(new NetlinkMessage.AddressIs(
+        network.accept(new NetlinkMessage.NewAddress(
                 new HostAddress(ETH0, IpAddress.parse(address), prefixLength, 0, 0, protocol)));
     }
 
@@ -137,10 +137,10 @@ class AddressInstallerTest {
     @Test
     void anInterfaceForAVirtualMacMayLoseItsOnlyAddressAlsoWhereTheKernelKeepsNoMark() {
         String alias = new VirtualMacAlias(1, Optional.empty(), "VI_1").toString();
-        network.accept(new NetlinkMessage.LinkIs(
+        network.accept(new NetlinkMessage.NewLink(
                 new Link(9, "vrrp.51", 0, 0x00005e000133L, new Link.Macvlan(ETH0, Link.Macvlan.BRIDGE, alias))));
         network.accept(
-                new NetlinkMessage.AddressIs(new HostAddress(9, VIP.getFirst().address(), 24, 0, 0, 0)));
+                new NetlinkMessage.NewAddress(new HostAddress(9, VIP.getFirst().address(), 24, 0, 0, 0)));
         keeper.release(_ -> 9, VIP, false);
         assertThat(calls).containsExactly("remove 10.77.0.100/24");
     }

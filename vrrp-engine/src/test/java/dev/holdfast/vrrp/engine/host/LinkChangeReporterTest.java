@@ -16,8 +16,8 @@ class LinkChangeReporterTest {
     private final LinkChangeReporter watch = new LinkChangeReporter();
 
     private void link(int index, String name, int flags) {
-        network.accept(new NetlinkMessage.LinkIs(new Link(index, name, flags, 0)));
-        watch.look(network, listener);
+        network.accept(new NetlinkMessage.NewLink(new Link(index, name, flags, 0)));
+        watch.reportChanges(network, listener);
     }
 
     @Test
@@ -27,8 +27,8 @@ class LinkChangeReporterTest {
         link(2, "eth0", UP | 0x1000);
         link(2, "eth0", 0);
         network.accept(new NetlinkMessage.LinkGone(2));
-        watch.look(network, listener);
-        watch.look(network, listener);
+        watch.reportChanges(network, listener);
+        watch.reportChanges(network, listener);
 
         assertThat(listener.links).containsExactly("eth0 NO_CARRIER", "eth0 UP", "eth0 DOWN", "eth0 ABSENT");
     }

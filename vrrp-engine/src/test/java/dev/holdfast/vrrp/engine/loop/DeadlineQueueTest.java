@@ -24,7 +24,7 @@ class DeadlineQueueTest {
         boolean pressing;
 
         @Override
-        protected boolean isPressing() {
+        protected boolean isPrecise() {
             return pressing;
         }
 
@@ -69,15 +69,15 @@ class DeadlineQueueTest {
         Task task = new Task();
         task.at(100);
         assertThat(queue.earliest()).isEqualTo(100);
-        assertThat(queue.approach(99)).isEqualTo(Long.MIN_VALUE);
+        assertThat(queue.nextPreciseDeadline(99)).isEqualTo(Long.MIN_VALUE);
         task.pressing = true;
         queue.update(task);
         assertThat(queue.earliest()).isEqualTo(95);
-        assertThat(queue.approach(94)).isEqualTo(Long.MIN_VALUE);
-        assertThat(queue.approach(95)).isEqualTo(100);
+        assertThat(queue.nextPreciseDeadline(94)).isEqualTo(Long.MIN_VALUE);
+        assertThat(queue.nextPreciseDeadline(95)).isEqualTo(100);
         queue.expireDue(99);
         assertThat(expired).isEmpty();
-        assertThat(queue.approach(100)).as("it is here").isEqualTo(100);
+        assertThat(queue.nextPreciseDeadline(100)).as("it is here").isEqualTo(100);
         queue.expireDue(100);
         assertThat(expired).containsExactly(task);
         assertThat(queue.earliest()).isEqualTo(Long.MAX_VALUE);
@@ -92,9 +92,9 @@ class DeadlineQueueTest {
         Task next = new Task();
         next.pressing = true;
         next.at(103);
-        assertThat(queue.approach(100)).isEqualTo(103);
+        assertThat(queue.nextPreciseDeadline(100)).isEqualTo(103);
         next.at(Long.MAX_VALUE);
-        assertThat(queue.approach(101)).isEqualTo(Long.MIN_VALUE);
+        assertThat(queue.nextPreciseDeadline(101)).isEqualTo(Long.MIN_VALUE);
         assertThat(queue.earliest()).isEqualTo(495);
     }
 
@@ -105,10 +105,10 @@ class DeadlineQueueTest {
         Task pressing = new Task();
         pressing.pressing = true;
         pressing.at(100);
-        assertThat(queue.approach(96)).isEqualTo(Long.MIN_VALUE);
+        assertThat(queue.nextPreciseDeadline(96)).isEqualTo(Long.MIN_VALUE);
         queue.expireDue(96);
         assertThat(expired).containsExactly(ordinary);
-        assertThat(queue.approach(96)).isEqualTo(100);
+        assertThat(queue.nextPreciseDeadline(96)).isEqualTo(100);
     }
 
     /** Else whoever sleeps until the ordinary one misses the moment to get ready. */
@@ -123,7 +123,7 @@ class DeadlineQueueTest {
         pressing.pressing = true;
         pressing.at(100);
         assertThat(queue.earliest()).isEqualTo(95);
-        assertThat(queue.approach(95)).isEqualTo(100);
+        assertThat(queue.nextPreciseDeadline(95)).isEqualTo(100);
         queue.expireDue(100);
         assertThat(expired).containsExactly(pressing, ordinary);
         assertThat(queue.earliest()).isEqualTo(Long.MAX_VALUE);
@@ -156,7 +156,7 @@ class DeadlineQueueTest {
         @Override
         protected void expire(long now) {
             super.expire(now);
-            clock += DeadlineQueue.GO_NANOS;
+            clock += DeadlineQueue.PASS_LIMIT_NANOS;
         }
     }
 
@@ -254,7 +254,7 @@ class DeadlineQueueTest {
         task.at(100);
         queue.expireDue(100);
         assertThat(queue.earliest()).isEqualTo(103 - LEAD);
-        assertThat(queue.approach(100)).isEqualTo(103);
+        assertThat(queue.nextPreciseDeadline(100)).isEqualTo(103);
     }
 
     static IntStream seeds() {
@@ -296,7 +296,7 @@ class DeadlineQueueTest {
         long now = from;
         while (queue.earliest() <= Math.max(now, end)) {
             now = Math.max(now, queue.earliest());
-            now = Math.max(now, queue.approach(now));
+            now = Math.max(now, queue.nextPreciseDeadline(now));
             queue.expireDue(now);
         }
         return Math.max(now, end);

@@ -50,7 +50,7 @@ class EngineLoopTest {
         }
 
         @Override
-        protected boolean isPressing() {
+        protected boolean isPrecise() {
             return pressing;
         }
 

@@ -15,32 +15,32 @@ class FloodLimiterTest {
 
     private void pass(int count, long now) {
         for (int i = 0; i < count; i++) {
-            gate.passed(now);
+            gate.countPacket(now);
         }
     }
 
     @Test
     void whatAnHonestNetworkSendsPasses() {
         for (int second = 0; second < 10; second++) {
-            pass(FloodLimiter.MOST_PER_SECOND, second * SECOND);
+            pass(FloodLimiter.MAX_PER_SECOND, second * SECOND);
         }
         assertThat(done).isEmpty();
     }
 
     @Test
     void aFloodShutsItForAMomentAndShutsItAgainWhenItGoesOn() {
-        pass(FloodLimiter.MOST_PER_SECOND + 1, SECOND);
+        pass(FloodLimiter.MAX_PER_SECOND + 1, SECOND);
         assertThat(done).containsExactly("shut");
-        deadlines.expireDue(SECOND + FloodLimiter.SHUT_NANOS);
+        deadlines.expireDue(SECOND + FloodLimiter.BLOCK_NANOS);
         assertThat(done).containsExactly("shut", "open");
-        pass(FloodLimiter.MOST_PER_SECOND + 1, SECOND + FloodLimiter.SHUT_NANOS);
+        pass(FloodLimiter.MAX_PER_SECOND + 1, SECOND + FloodLimiter.BLOCK_NANOS);
         assertThat(done).containsExactly("shut", "open", "shut");
     }
 
     @Test
     void itIsShutAgainForWhatStillComes() {
-        pass(2 * (FloodLimiter.MOST_PER_SECOND + 1), SECOND);
-        deadlines.expireDue(SECOND + FloodLimiter.SHUT_NANOS);
+        pass(2 * (FloodLimiter.MAX_PER_SECOND + 1), SECOND);
+        deadlines.expireDue(SECOND + FloodLimiter.BLOCK_NANOS);
         assertThat(done).containsExactly("shut", "shut", "open");
     }
 }

@@ -13,7 +13,7 @@ class RealTimeSchedulingTest {
 
     private static Path machine() {
         return Path.of("/proc/self/task")
-                .resolve(Integer.toString(RealTimeScheduling.virtualMachine().orElseThrow()))
+                .resolve(Integer.toString(RealTimeScheduling.vmThreadId().orElseThrow()))
                 .resolve("sched");
     }
 
@@ -34,11 +34,11 @@ class RealTimeSchedulingTest {
         public void run() {
             try {
                 assertThat(RealTimeScheduling.set(true)).isEmpty();
-                assertThat(RealTimeScheduling.setVirtualMachine(true)).isEmpty();
+                assertThat(RealTimeScheduling.setVmThread(true)).isEmpty();
                 assertThat(policy(SELF)).isEqualTo("2");
                 assertThat(policy(machine())).isEqualTo("2");
                 assertThat(RealTimeScheduling.set(false)).isEmpty();
-                assertThat(RealTimeScheduling.setVirtualMachine(false)).isEmpty();
+                assertThat(RealTimeScheduling.setVmThread(false)).isEmpty();
                 assertThat(policy(SELF)).isEqualTo("0");
                 assertThat(policy(machine())).isEqualTo("0");
                 failure = null;

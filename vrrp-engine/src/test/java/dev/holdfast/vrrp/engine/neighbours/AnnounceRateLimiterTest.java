@@ -14,9 +14,9 @@ class AnnounceRateLimiterTest {
     @Test
     void fiftyAddressesASecondAreRefreshedHoweverManyThereAre() {
         for (int i = 0; i < 255; i++) {
-            assertThat(pacer.refreshTurn(SECOND, 1)).isEqualTo(SECOND + i * SECOND / 50);
+            assertThat(pacer.reserveRefresh(SECOND, 1)).isEqualTo(SECOND + i * SECOND / 50);
         }
-        assertThat(pacer.refreshTurn(7 * SECOND, 100)).isEqualTo(7 * SECOND);
-        assertThat(pacer.refreshTurn(7 * SECOND, 1)).isEqualTo(9 * SECOND);
+        assertThat(pacer.reserveRefresh(7 * SECOND, 100)).isEqualTo(7 * SECOND);
+        assertThat(pacer.reserveRefresh(7 * SECOND, 1)).isEqualTo(9 * SECOND);
     }
 }

@@ -58,19 +58,19 @@ class AddressCodecTest {
     static Stream<Arguments> recordings() {
         int permanent = 0x80;
         return Stream.of(
-                Arguments.of("address-added", new NetlinkMessage.AddressIs(address(3, "10.77.0.1", 24, permanent, 0))),
+                Arguments.of("address-added", new NetlinkMessage.NewAddress(address(3, "10.77.0.1", 24, permanent, 0))),
                 Arguments.of(
                         "address-removed",
                         new NetlinkMessage.AddressGone(address(3, "10.77.0.1", 24, permanent, 0), PORT)),
                 Arguments.of(
                         "ipv6-address-added",
-                        new NetlinkMessage.AddressIs(
+                        new NetlinkMessage.NewAddress(
                                 address(3, "fd00::1", 64, permanent | HostAddress.IFA_F_NODAD, 0))),
-                Arguments.of("point-to-point", new NetlinkMessage.AddressIs(address(2, "10.0.0.1", 32, permanent, 0))),
+                Arguments.of("point-to-point", new NetlinkMessage.NewAddress(address(2, "10.0.0.1", 32, permanent, 0))),
                 Arguments.of(
-                        "link-not-running-yet", new NetlinkMessage.LinkIs(new Link(2, "e1", 0x11003, 0x020000000002L))),
-                Arguments.of("link-up", new NetlinkMessage.LinkIs(new Link(2, "e1", 0x11043, 0x020000000002L))),
-                Arguments.of("link-e0-running", new NetlinkMessage.LinkIs(new Link(3, "e0", 0x11043, 0x020000000001L))),
+                        "link-not-running-yet", new NetlinkMessage.NewLink(new Link(2, "e1", 0x11003, 0x020000000002L))),
+                Arguments.of("link-up", new NetlinkMessage.NewLink(new Link(2, "e1", 0x11043, 0x020000000002L))),
+                Arguments.of("link-e0-running", new NetlinkMessage.NewLink(new Link(3, "e0", 0x11043, 0x020000000001L))),
                 Arguments.of("added", new NetlinkMessage.Answer(7, 0, "")),
                 Arguments.of("exists", new NetlinkMessage.Answer(7, -17, "ipv4: Address already assigned")),
                 Arguments.of("not-there", new NetlinkMessage.Answer(7, -99, "ipv4: Address not found")),
@@ -88,9 +88,9 @@ class AddressCodecTest {
     void readsEveryMessageOfADump() {
         assertThat(read(RECORDED.get("dump")))
                 .containsExactly(
-                        new NetlinkMessage.AddressIs(address(1, "127.0.0.1", 8, 0x80, 254)),
-                        new NetlinkMessage.AddressIs(address(2, "10.0.0.1", 32, 0x80, 0)),
-                        new NetlinkMessage.AddressIs(address(3, "10.77.0.100", 24, 0x80, 0)));
+                        new NetlinkMessage.NewAddress(address(1, "127.0.0.1", 8, 0x80, 254)),
+                        new NetlinkMessage.NewAddress(address(2, "10.0.0.1", 32, 0x80, 0)),
+                        new NetlinkMessage.NewAddress(address(3, "10.77.0.100", 24, 0x80, 0)));
     }
 
     @Test
@@ -117,7 +117,7 @@ class AddressCodecTest {
         assertThat(NetlinkCodec.read(out.flip(), messages::add)).isTrue();
         assertThat(messages)
                 .containsExactly(
-                        new NetlinkMessage.AddressIs(vip),
+                        new NetlinkMessage.NewAddress(vip),
                         new NetlinkMessage.AddressGone(
                                 new HostAddress(4, IpAddress.parse("fd00::70"), 128, HostAddress.IFA_F_NODAD, 0, 0),
                                 0));
@@ -130,7 +130,7 @@ class AddressCodecTest {
         HostAddress second = address(3, "10.77.0.100", 24, HostAddress.IFA_F_SECONDARY, 0);
         AddressCodec.addAddress(out, 5, AddressRequest.of(second, 0));
         assertThat(read(Arrays.copyOf(out.array(), out.position())))
-                .containsExactly(new NetlinkMessage.AddressIs(address(3, "10.77.0.100", 24, 0, 0)));
+                .containsExactly(new NetlinkMessage.NewAddress(address(3, "10.77.0.100", 24, 0, 0)));
     }
 
     @Test

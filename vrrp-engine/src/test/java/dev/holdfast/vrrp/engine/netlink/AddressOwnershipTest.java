@@ -29,11 +29,11 @@ class AddressOwnershipTest {
         assertThat(AddressOwnership.protocol(IpFamily.IPV4, AddressOwnership.FLAG | nodad, 0))
                 .isEqualTo(HostAddress.HOLDFAST);
         assertThat(AddressOwnership.protocol(IpFamily.IPV4, nodad, 0)).isZero();
-        assertThat(AddressOwnership.protocol(IpFamily.IPV6, nodad, AddressOwnership.USUAL_METRIC))
+        assertThat(AddressOwnership.protocol(IpFamily.IPV6, nodad, AddressOwnership.DEFAULT_METRIC))
                 .isEqualTo(HostAddress.HOLDFAST);
         // As with "ip addr add ... nodad".
         assertThat(AddressOwnership.protocol(IpFamily.IPV6, nodad, 0)).isZero();
-        assertThat(AddressOwnership.protocol(IpFamily.IPV6, 0, AddressOwnership.USUAL_METRIC))
+        assertThat(AddressOwnership.protocol(IpFamily.IPV6, 0, AddressOwnership.DEFAULT_METRIC))
                 .isZero();
     }
 }

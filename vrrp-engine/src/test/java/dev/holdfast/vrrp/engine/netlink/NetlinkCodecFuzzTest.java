@@ -35,16 +35,16 @@ class NetlinkCodecFuzzTest {
         whatSurroundsThemDoesNotMatter(bytes, complete, messages);
         for (NetlinkMessage message : messages) {
             switch (message) {
-                case NetlinkMessage.AddressIs(HostAddress address) -> readsBack(address);
+                case NetlinkMessage.NewAddress(HostAddress address) -> readsBack(address);
                 case NetlinkMessage.AddressGone(HostAddress address, int _) -> readsBack(address);
-                case NetlinkMessage.LinkIs(Link link) -> {
+                case NetlinkMessage.NewLink(Link link) -> {
                     assertThat(link.mac() >>> 48).isZero();
                     assertThat(link.macBytes()).hasSize(6);
                     assertThat(link.name()).doesNotContain("\0");
                 }
                 case NetlinkMessage.Answer(int _, int _, String text) ->
                     assertThat(text).doesNotContain("\0");
-                case NetlinkMessage.OursIs(ByteBuffer body) ->
+                case NetlinkMessage.OwnRouteOrRule(ByteBuffer body) ->
                     assertThat(body.remaining()).isGreaterThanOrEqualTo(12);
                 case NetlinkMessage.LinkGone _, NetlinkMessage.Done _ -> {}
             }
@@ -74,7 +74,7 @@ class NetlinkCodecFuzzTest {
         assertThat(messages)
                 .singleElement()
                 .isInstanceOfSatisfying(
-                        NetlinkMessage.AddressIs.class,
+                        NetlinkMessage.NewAddress.class,
                         added -> assertThat(added.address().sameEntry(address)).isTrue());
     }
 }
