@@ -1,5 +1,6 @@
 package dev.holdfast.keepalived;
 
+import java.nio.file.Path;
 import dev.holdfast.config.report.ConfigFault;
 import dev.holdfast.config.report.ConfigFault.FaultReason;
 import dev.holdfast.config.report.ConfigWarning;
@@ -74,7 +75,10 @@ final class Diagnostics {
         List<String> others = group.stream()
                 .map(ConfigWarning::position)
                 .filter(position -> !position.equals(first.position()))
-                .map(position -> String.valueOf(position.line()))
+                .map(position -> position.line()
+                        + (position.file().equals(first.position().file())
+                                ? ""
+                                : " of " + Path.of(position.file()).getFileName()))
                 .distinct()
                 .toList();
         if (others.isEmpty()) {

@@ -1,5 +1,6 @@
 package dev.holdfast.agent.config;
 
+import java.util.regex.Pattern;
 import dev.holdfast.agent.config.NotifyConfig.Hook;
 import dev.holdfast.agent.config.TrackConfig.TrackerReference;
 import dev.holdfast.agent.config.TrackerConfig.ScriptConfig;
@@ -129,7 +130,7 @@ public final class ConfigHostChecks {
     private void checkUserAndPermissions(String key, Command command, Optional<String> user, ScriptWritePolicy writers) {
         user.filter(name -> !host.hasUser(name))
                 .ifPresent(name -> warn(WarningReason.USER_MISSING, key + ".user", "this host has no user " + name));
-        if (user.isEmpty() || user.get().equals("root")) {
+        if (user.map(host::countsAsRoot).orElse(true)) {
             host.findUnsafePath(command)
                     .ifPresent(found -> warn(
                             WarningReason.SCRIPT_WRITABLE_BY_OTHERS,
@@ -218,6 +219,13 @@ public final class ConfigHostChecks {
 
         /** Whether there is such a user. */
         boolean hasUser(String name);
+
+        /** Whether the user's id or primary group in /etc/passwd is that of root. */
+        default boolean countsAsRoot(String user) {
+            Pattern entry = Pattern.compile("(?m)^" + Pattern.quote(user) + ":[^:]*:(0:|\\d+:0:)");
+            return user.equals("root")
+                    || beginningOf(Path.of("/etc/passwd")).filter(entry.asPredicate()).isPresent();
+        }
 
         /** Whether the path leads to something that is not a directory. */
         boolean hasFile(Path path);

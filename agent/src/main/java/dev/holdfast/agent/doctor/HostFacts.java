@@ -1,5 +1,6 @@
 package dev.holdfast.agent.doctor;
 
+import java.util.stream.Collectors;
 import dev.holdfast.agent.config.ConfigLoader;
 import dev.holdfast.agent.config.KeepalivedImporter;
 import dev.holdfast.config.report.ConfigException;
@@ -52,17 +53,9 @@ final class HostFacts {
 
     /** A kernel setting, by its sysctl(8) name. */
     static Optional<String> sysctl(String name) {
-        // An interface's name may have dots of its own.
-        String[] parts = name.split("\\.", 4);
-        int last = parts[3].lastIndexOf('.');
-        return text(Path.of(
-                        "/proc/sys",
-                        parts[0],
-                        parts[1],
-                        parts[2],
-                        parts[3].substring(0, last),
-                        parts[3].substring(last + 1)))
-                .map(String::strip);
+        // The path has a slash for each dot of the name, and a dot for each slash.
+        String path = Stream.of(name.split("\\.")).map(part -> part.replace('/', '.')).collect(Collectors.joining("/"));
+        return text(Path.of("/proc/sys", path)).map(String::strip);
     }
 
     /** This process's effective capabilities. */

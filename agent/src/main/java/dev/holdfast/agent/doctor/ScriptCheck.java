@@ -53,7 +53,7 @@ final class ScriptCheck {
             }
             Path program = run.command().program();
             boolean folder = host.hasDirectory(program);
-            boolean asRoot = run.user().isEmpty() || run.user().get().equals("root");
+            boolean asRoot = run.user().map(host::countsAsRoot).orElse(true);
             findings.accept(check(new Program(
                     program,
                     folder || host.hasFile(program),

@@ -58,8 +58,10 @@ final class SystemSettingsCheck {
      */
     static List<Problem> kernel(InstanceSpec spec, Function<String, Optional<String>> sysctl) {
         String name = spec.interfaceName();
+        // sysctl(8) writes the dot of a name such as eth0.100 as a slash.
+        String nameInKey = name.replace('.', '/');
         if (spec.family() == IpFamily.IPV6) {
-            String key = "net.ipv6.conf." + name + ".disable_ipv6";
+            String key = "net.ipv6.conf." + nameInKey + ".disable_ipv6";
             return sysctl.apply(key).filter("1"::equals).stream()
                     .map(_ -> new Problem(
                             ProblemKind.KERNEL_SETTING,
@@ -70,7 +72,7 @@ final class SystemSettingsCheck {
         }
         List<Problem> findings = new ArrayList<>();
         // The kernel uses the larger of the two values. With 8 it answers no ARP requests.
-        for (String which : List.of("all", name)) {
+        for (String which : List.of("all", nameInKey)) {
             String key = "net.ipv4.conf." + which + ".arp_ignore";
             if (sysctl.apply(key).filter("8"::equals).isPresent()) {
                 findings.add(new Problem(

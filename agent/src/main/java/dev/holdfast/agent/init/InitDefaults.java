@@ -176,6 +176,10 @@ public final class InitDefaults {
                 throw new IllegalArgumentException(
                         name + " is named twice; each host needs its own name: sudo hostnamectl set-hostname NAME");
             }
+            if (priority < 1) {
+                throw new IllegalArgumentException(
+                        "no priority is left for " + name + "; give it one of 1..254, as in " + name + "=1");
+            }
             if (priorities.containsValue(priority)) {
                 throw new IllegalArgumentException("two nodes would have the priority " + priority);
             }

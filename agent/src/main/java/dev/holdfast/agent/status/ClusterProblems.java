@@ -190,7 +190,7 @@ public final class ClusterProblems {
 
     private String whySilent(JsonNode agent) {
         if (agent.has("alive")) {
-            return "Holdfast runs there, but a firewall blocks its port 9651";
+            return "Holdfast runs there, but a firewall blocks its HTTP port (usually 9651)";
         }
         boolean advertises = all.at("/agents/0/status/instances")
                 .valueStream()
@@ -198,8 +198,8 @@ public final class ClusterProblems {
                 .filter(instance -> !instance.path("state").asText().equals("FAULT"))
                 .anyMatch(instance -> instance.at("/master/address").equals(agent.path("address")));
         return advertises
-                ? "it is MASTER, but it runs keepalived, or a firewall blocks its port 9651"
-                : "it is down, Holdfast does not run there, or a firewall blocks its port 9651";
+                ? "it is MASTER, but it runs keepalived, or a firewall blocks its HTTP port (usually 9651)"
+                : "it is down, Holdfast does not run there, or a firewall blocks its HTTP port (usually 9651)";
     }
 
     /** {@return "not responding", with the time if that is known and a minute or more} */

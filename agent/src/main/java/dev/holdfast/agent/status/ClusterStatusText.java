@@ -32,7 +32,7 @@ public final class ClusterStatusText {
         text.append('\n');
         HostStatusText.table(text, hosts(agents, clock));
         if (agents.size() < 2) {
-            text.append("No other host is known yet. Hosts find each other over TCP port 9651.\n");
+            text.append("No other host is known yet. Hosts find each other over their HTTP port, usually 9651.\n");
         }
         HostStatusText.problems(text, all.path("problems"));
         swarm(text, agents);

@@ -113,7 +113,7 @@ public final class HealText {
                         + "them, and they count as dead after the hold";
             case "other-master" -> "nothing here, as long as that host is MASTER and has no leader";
             case "agent-not-asked" ->
-                "the agent checks every 2 s: open port 9651 of that host to this one, or set up the channel between "
+                "the agent checks every 2 s: open the HTTP port (usually 9651) of that host to this one, or set up the channel between "
                         + "the agents. If no agent runs there: holdfast heal now";
             case "manager-hidden" ->
                 "the agent checks every 2 s: open port 2377 (TCP) between the hosts, also in this host's own "

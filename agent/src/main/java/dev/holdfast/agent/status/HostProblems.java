@@ -83,7 +83,7 @@ public final class HostProblems {
                     ProblemKind.HTTP_CLOSED,
                     status.node(),
                     "the port for metrics, page and other agents can't be opened; another program may have it",
-                    "sudo ss -ltnp 'sport = :9651'");
+                    "sudo ss -ltnp   # look for the port of http.listen, usually 9651");
         }
         status.swarm().ifPresent(found::checkSwarm);
         status.managers().ifPresent(managers -> managers.tasks().forEach(found::checkOnceTask));

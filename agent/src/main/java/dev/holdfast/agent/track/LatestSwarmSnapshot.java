@@ -7,7 +7,7 @@ import org.jspecify.annotations.Nullable;
 
 /** Shares the healer's latest Swarm snapshot, so that trackers do not poll Docker again. */
 public final class LatestSwarmSnapshot {
-    private final BooleanSupplier othersCanHeal;
+    private final BooleanSupplier othersLeadOrCanHeal;
     private @Nullable Poll latest;
     private boolean bootstrap;
 
@@ -15,13 +15,13 @@ public final class LatestSwarmSnapshot {
      * The result of one poll of the local Docker engine.
      *
      * @param beforeFirstSwarm whether bootstrap is on and this host has not been in a Swarm yet
-     * @param othersCanHeal whether another agent sees a leader, or is MASTER and can heal; blocks for some seconds
+     * @param othersLeadOrCanHeal whether another agent sees a leader, or is MASTER and can heal; blocks for some seconds
      */
-    record Poll(SwarmSnapshot snapshot, boolean beforeFirstSwarm, BooleanSupplier othersCanHeal) {}
+    record Poll(SwarmSnapshot snapshot, boolean beforeFirstSwarm, BooleanSupplier othersLeadOrCanHeal) {}
 
-    /** @param othersCanHeal see {@link Poll} */
-    public LatestSwarmSnapshot(BooleanSupplier othersCanHeal) {
-        this.othersCanHeal = othersCanHeal;
+    /** @param othersLeadOrCanHeal see {@link Poll} */
+    public LatestSwarmSnapshot(BooleanSupplier othersLeadOrCanHeal) {
+        this.othersLeadOrCanHeal = othersLeadOrCanHeal;
     }
 
     /** Whether {@code swarm.bootstrap} is on. */
@@ -35,7 +35,7 @@ public final class LatestSwarmSnapshot {
      * @param everInSwarm whether this host was ever seen in a Swarm
      */
     public synchronized void polled(SwarmSnapshot snapshot, boolean everInSwarm) {
-        latest = new Poll(snapshot, bootstrap && !everInSwarm && snapshot.isCleanlyInactive(), othersCanHeal);
+        latest = new Poll(snapshot, bootstrap && !everInSwarm && snapshot.isCleanlyInactive(), othersLeadOrCanHeal);
         notifyAll();
     }
 

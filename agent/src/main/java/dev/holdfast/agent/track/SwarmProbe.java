@@ -107,7 +107,7 @@ final class SwarmProbe implements Probe {
                         ? bad("the Swarm has no leader")
                         : ports(tracking, answers, "no leader")
                                 .filter(result -> !result.success()
-                                        && poll.othersCanHeal().getAsBoolean())
+                                        && poll.othersLeadOrCanHeal().getAsBoolean())
                                 .or(() -> good("no leader: only Docker itself counts"));
             case WORKER ->
                 tracking.require().contains(Condition.MANAGER)

@@ -129,6 +129,23 @@ class ConfigHostChecksTest {
         assertThat(ConfigHostChecks.of(loaded(), host)).isEmpty();
     }
 
+    /** The agent refuses such a script, so the check must warn of it. */
+    @ParameterizedTest
+    @CsvSource({"0:5, true", "5:0, true", "5:5, false"})
+    void aUserWithTheIdOrGroupOfRootCountsAsRoot(String ids, boolean warned) throws ConfigException {
+        Host host = new FakeHost(
+                Set.of("eth0", "eth1"),
+                Set.of("10.0.0.60"),
+                Set.of("checker"),
+                Map.of(Path.of("/etc/passwd"), "checker:x:" + ids + "::/:/bin/sh\n"),
+                Set.of());
+        LoadedConfig loaded =
+                new HoconLoader(Map.of(), () -> "h").load("test.conf", CONFIG.replace("/bin/sh", "/opt/open.sh"));
+
+        assertThat(ConfigHostChecks.of(loaded, host).stream().anyMatch(one -> one.text().contains("chown root it")))
+                .isEqualTo(warned);
+    }
+
     @Test
     void aPortOfABridgeHasNoAddressesAndTheBridgeIsNamed() throws ConfigException {
         LoadedConfig loaded = new HoconLoader(Map.of(), () -> "h").load("test.conf", """

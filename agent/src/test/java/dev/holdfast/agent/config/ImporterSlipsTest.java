@@ -234,6 +234,16 @@ class ImporterSlipsTest {
                                 .endsWith("; also lines 3, 4"));
     }
 
+    @Test
+    void aLineOfAnIncludedFileIsNamedWithItsFile(@TempDir Path folder) throws ConfigException, IOException {
+        Path other = Files.writeString(folder.resolve("other.conf"), "smtp_alert\n");
+        Path file = Files.writeString(
+                folder.resolve("k.conf"), "global_defs {\nsmtp_server 10.0.0.1\ninclude " + other + "\n}\n" + BEGIN + "}");
+        assertThat(ConfigLoader.loadForCheck(file).warnings())
+                .extracting(ConfigWarning::message)
+                .anyMatch(message -> message.endsWith("; also line 1 of other.conf"));
+    }
+
     @ParameterizedTest
     @ValueSource(
             strings = {"! Configuration File\n", "# a comment\n\n  global_defs {\n}\n", "@^other $X=1\n", "", "$X=1\n"})

@@ -124,6 +124,14 @@ class DoctorChecksTest {
         assertThat(SystemSettingsCheck.kernel(SPEC, _ -> Optional.of("1"))).isEmpty();
     }
 
+    @Test
+    void theDotOfAVlanIsASlashForSysctl() {
+        InstanceSpec vlan = InstanceSpec.builder("VI_1", "eth0.100", 51).addresses(SPEC.addresses()).build();
+        assertThat(SystemSettingsCheck.kernel(vlan, _ -> Optional.of("8")))
+                .extracting(Problem::remedy)
+                .contains("sysctl -w net.ipv4.conf.eth0/100.arp_ignore=0");
+    }
+
     @ParameterizedTest
     @ValueSource(strings = {"KeepConfiguration=static", " KeepConfiguration = yes "})
     void networkdThatKeepsAddressesIsLeftAlone(String line) {

@@ -139,6 +139,7 @@ class InitConfigFileTest {
             a=90,b=90  | two nodes would have the priority 90
             a=255      | is not a priority
             a=x        | is not a priority
+            a=5,b      | no priority is left for b
             =5         | is not NAME
             """)
     void wrongNodesAreRefused(String nodes, String why) {

@@ -1,5 +1,7 @@
 package dev.holdfast.swarm.probe;
 
+import java.net.UnknownHostException;
+import java.util.List;
 import dev.holdfast.swarm.cluster.Endpoint;
 import dev.holdfast.swarm.config.Witness;
 import dev.holdfast.swarm.host.DefaultGateway;
@@ -64,24 +66,17 @@ public interface WitnessProbe {
             if (address != null && isOwn(address)) {
                 return new Answer(witness, Outcome.SELF, address.getHostAddress() + " is an address of this host");
             }
-            Answer answer;
-            if (witness instanceof Witness.Tcp(Endpoint endpoint)) {
-                answer = ManagerProbe.TcpManagerProbe.accepts(endpoint, TIMEOUT.multipliedBy(2))
-                        ? new Answer(witness, Outcome.ANSWERED, endpoint + " accepted a connection")
-                        : new Answer(witness, Outcome.SILENT, endpoint + " accepts no connection");
-            } else if (address == null) {
-                return new Answer(
-                        witness,
-                        Outcome.ABSENT,
-                        "this host has no default gateway"
-                                + (swarmAddress == null ? "" : " for " + swarmAddress.getHostAddress()));
-            } else {
-                answer = askHost(witness, address);
+            if (address == null) {
+                return witness instanceof Witness.Tcp(Endpoint endpoint)
+                        ? new Answer(witness, Outcome.SILENT, "the name " + endpoint.host() + " does not resolve")
+                        : new Answer(
+                                witness,
+                                Outcome.ABSENT,
+                                "this host has no default gateway"
+                                        + (swarmAddress == null ? "" : " for " + swarmAddress.getHostAddress()));
             }
-            return answer.outcome() == Outcome.ANSWERED
-                            && address != null
-                            && swarmAddress != null
-                            && !leadsTo(address, swarmAddress)
+            Answer answer = witness instanceof Witness.Tcp tcp ? askService(tcp, address) : askHost(witness, address);
+            return answer.outcome() == Outcome.ANSWERED && swarmAddress != null && !leadsTo(address, swarmAddress)
                     ? new Answer(
                             witness,
                             Outcome.ELSEWHERE,
@@ -90,7 +85,7 @@ public interface WitnessProbe {
                     : answer;
         }
 
-        /** {@return the witness's current address; null without a default gateway, or if the witness is given by name} */
+        /** {@return the witness's current address; null without a default gateway, or if its name does not resolve} */
         public static @Nullable InetAddress addressOf(Witness witness, @Nullable InetAddress swarmAddress) {
             return switch (witness) {
                 case Witness.Gateway _ ->
@@ -100,8 +95,30 @@ public interface WitnessProbe {
                             .map(DefaultGateway.DefaultRoute::gateway)
                             .orElse(null);
                 case Witness.Host host -> host.address();
-                case Witness.Tcp tcp -> tcp.endpoint().address();
+                case Witness.Tcp tcp -> resolve(tcp.endpoint().host(), swarmAddress);
             };
+        }
+
+        /** Of several addresses, prefers one on the Swarm's interface. */
+        private static @Nullable InetAddress resolve(String host, @Nullable InetAddress swarmAddress) {
+            try {
+                List<InetAddress> all = List.of(InetAddress.getAllByName(host));
+                return all.stream()
+                        .filter(one -> swarmAddress != null && leadsTo(one, swarmAddress))
+                        .findFirst()
+                        .orElse(all.getFirst());
+            } catch (UnknownHostException e) {
+                return null;
+            }
+        }
+
+        /** Connects to the address that was checked. A second lookup of the name could give another one. */
+        private static Answer askService(Witness.Tcp witness, InetAddress address) {
+            Endpoint endpoint = witness.endpoint();
+            return ManagerProbe.TcpManagerProbe.accepts(
+                            new Endpoint(address.getHostAddress(), endpoint.port()), TIMEOUT.multipliedBy(2))
+                    ? new Answer(witness, Outcome.ANSWERED, endpoint + " accepted a connection")
+                    : new Answer(witness, Outcome.SILENT, endpoint + " accepts no connection");
         }
 
         private boolean isOwn(InetAddress address) {

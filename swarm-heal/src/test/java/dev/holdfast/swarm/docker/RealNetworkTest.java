@@ -95,6 +95,22 @@ class RealNetworkTest {
             """)).containsExactly("ANSWERED", "ELSEWHERE", "ABSENT", "SILENT", "SELF");
     }
 
+    @Test
+    void aWitnessWithANameCountsOnlyOnTheSwarmsNetwork() throws Exception {
+        assertThat(run("""
+            ip link add eth1 up type veth peer name eth2
+            ip addr add 10.96.0.2/24 dev eth1
+            hosts=$(mktemp)
+            printf '%s\\n' '10.97.0.1 nas' '10.97.0.2 me' >"$hosts"
+            mount --bind "$hosts" /etc/hosts
+            rm "$hosts"
+            there timeout 60 busybox nc -ll -p 22 -e true >/dev/null 2>&1 &
+            there timeout 20 sh -c 'until ss -Hltn | grep -q :22; do sleep 0.05; done'
+            ask tcp:nas:22@10.97.0.2 tcp:nas:22@10.96.0.2 tcp:me:22@10.97.0.2 tcp:nas:23@10.97.0.2
+            kill $(ip netns pids other)
+            """)).containsExactly("ANSWERED", "ELSEWHERE", "SELF", "SILENT");
+    }
+
     private static String[] run(String script) throws Exception {
         assumeTrue(Engine.canRun(), "needs root and network namespaces");
         return Engine.run(
@@ -112,7 +128,7 @@ class RealNetworkTest {
                 .toArray(String[]::new);
     }
 
-    /** Prints the outcome for each manager, or for {@code gateway@SWARM-ADDRESS}. */
+    /** Prints the outcome for each manager, or for {@code WITNESS@SWARM-ADDRESS}. */
     static final class Ask {
 
         private Ask() {}
@@ -122,9 +138,10 @@ class RealNetworkTest {
             TcpManagerProbe managers = new TcpManagerProbe(
                     host -> witnesses.ask(new Witness.Host(host), null).outcome() == WitnessProbe.Outcome.ANSWERED);
             for (String target : targets) {
-                if (target.startsWith("gateway@")) {
-                    InetAddress own = InetAddress.ofLiteral(target.replace("gateway@", ""));
-                    System.out.println(witnesses.ask(new Witness.Gateway(), own).outcome());
+                String[] parts = target.split("@", -1);
+                if (parts.length == 2) {
+                    Witness witness = Objects.requireNonNull(Witness.parse(parts[0]));
+                    System.out.println(witnesses.ask(witness, InetAddress.ofLiteral(parts[1])).outcome());
                 } else {
                     System.out.println(
                             managers.ask(Objects.requireNonNull(Endpoint.parse(target, Endpoint.SWARM_PORT))));

@@ -1,5 +1,7 @@
 package dev.holdfast.swarm.probe;
 
+import java.net.InetAddress;
+import java.net.ServerSocket;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.holdfast.swarm.Swarms;
@@ -24,6 +26,15 @@ class WitnessProbeTest {
                         new Witness.Host(Swarms.ip("10.0.0.2")),
                         WitnessProbe.Outcome.ANSWERED,
                         "10.0.0.2 answered ARP"));
+    }
+
+    @Test
+    void aNameForThisHostIsNoWitnessEither() throws Exception {
+        try (ServerSocket service = new ServerSocket(0, 1, InetAddress.getByName("localhost"))) {
+            Witness witness = new Witness.Tcp(new Endpoint("localhost", service.getLocalPort()));
+            assertThat(new NetworkWitnessProbe(Set::of, (_, _) -> true).ask(witness, null).outcome())
+                    .isEqualTo(WitnessProbe.Outcome.SELF);
+        }
     }
 
     /** Loopback and another address of this machine: two interfaces, of which one says nothing of the other. */
