@@ -137,6 +137,13 @@ class DocumentationTest {
                         .containsPattern("(?m)^\\.BR? \"?(?:holdfast |help \", \" )?" + command + "\\b"));
     }
 
+    /** Every user replaces this file. If a package changes it too, dpkg stops with a question while the agent is down. */
+    @Test
+    void thePackagedConfigurationNeverChanges() {
+        assertThat(ROOT.resolve("deploy/holdfast.conf"))
+                .hasDigest("SHA-256", "ef96028c8301fad1afe80f61bddc357e67e9d6b1eb61e0e3cfbbfd36d9b353d7");
+    }
+
     static Stream<String> commandLines() throws IOException {
         try (Stream<Path> docs = Files.walk(ROOT.resolve("docs"))) {
             return Stream.concat(

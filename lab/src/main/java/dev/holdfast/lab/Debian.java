@@ -45,6 +45,7 @@ final class Debian implements AutoCloseable {
                 mount -t proc proc proc
                 mount -t sysfs -o ro sysfs sys
                 mount -t cgroup2 cgroup2 sys/fs/cgroup
+                chmod 555 sys/fs/cgroup # like the root of a real tree
                 mount -t tmpfs -o mode=755 tmpfs dev
                 for device in null zero full random urandom tty; do
                   touch dev/$device

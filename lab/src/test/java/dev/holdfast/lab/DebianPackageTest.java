@@ -135,7 +135,9 @@ class DebianPackageTest {
                 echo "$(date) - EVENT: $1 NODE: $NODE STATE: $STATE" >> "$LOGFILE"
                 """);
         debian.run("chmod", "755", "/etc/keepalived/notify.sh").orThrow();
-        debian.run("mkdir", "/var/log/qube").orThrow();
+        debian.run("mkdir", "-p", "/var/log/qube", "/home/docker/swarm").orThrow();
+        // During an upgrade, this helper belongs to another version of Java.
+        debian.run("rm", "/usr/lib/holdfast/runtime/lib/jspawnhelper").orThrow();
         debian.write(
                 "/etc/holdfast/vrrp.key", "hex:000102030405060708090a0b0c0d0e0f101112131415161718191a1b1c1d1e1f\n");
         debian.run("chmod", "600", "/etc/holdfast/vrrp.key").orThrow();
@@ -154,11 +156,13 @@ class DebianPackageTest {
         debian.write(CONFIG, Router.of(Mode.V3_FAST, 200).holdfast(a, """
                 promote-secondaries = true
                 authentication { type = hmac, keys { 1 { credential = "vrrp-key" } } }
-                track { scripts = [who, slow], processes = [sleeper] }
+                track { scripts = [who, slow, cgroup, home], processes = [sleeper] }
                 notify.any = ["/etc/keepalived/notify.sh"]
                 """, """
                 scripts.who { command = ["/usr/bin/sh", "-c", "test $(id -un) = nobody"], user = nobody, interval = 1s }
                 scripts.slow { command = ["/usr/bin/sleep", "900"], user = nobody, interval = 1s, timeout = 1s, weight = -1 }
+                scripts.cgroup { command = ["/usr/bin/sh", "-c", "echo $$ >/sys/fs/cgroup/holdfast-once/cgroup.procs"], interval = 1s }
+                scripts.home { command = ["/usr/bin/test", "-d", "/home/docker/swarm"], interval = 1s }
                 processes.sleeper { process = "sleep" }
                 """));
 
@@ -297,6 +301,26 @@ class DebianPackageTest {
         assertThat(debian.run("ls", "-d", "/etc/holdfast", "/var/lib/holdfast", "/run/holdfast")
                         .out())
                 .isEmpty();
+    }
+
+    @Test
+    void anUpgradeStartsADisabledAgentAgainAndNamesAStoppedOne(Lab lab) throws IOException {
+        Host a = lab.host("a");
+        Host b = lab.host("b");
+        Debian debian = boot(a, lab);
+        install(debian, first);
+        debian.write(CONFIG, Router.of(Mode.V3_FAST, 100).holdfast(a));
+        AgentProcess.start(b, Router.of(Mode.V3_FAST, 200).holdfast(b));
+        lab.awaitSoleHolder(b, Router.VIP, SOON);
+        systemctl(debian, "disable");
+        systemctl(debian, "start");
+
+        install(debian, second);
+        assertThat(debian.property(UNIT, "ActiveState")).isEqualTo("active");
+
+        systemctl(debian, "stop");
+        assertThat(install(debian, second)).contains("To start it: sudo systemctl start holdfast\n");
+        assertThat(debian.property(UNIT, "ActiveState")).isEqualTo("inactive");
     }
 
     /** Where nobody can take over, an upgrade must not have the address wait for it. */
