@@ -41,6 +41,11 @@ enum NoSwarmToHeal implements SwarmTrial.Story {
             Dockerd survivor = trial.manager(2);
             lost.host().link().cut();
             leavesAlone(trial, survivor, "NO_LEADER", "autolock");
+            // As if the agent were installed only now.
+            trial.agent(survivor).terminate();
+            survivor.host().exec("rm", survivor.host().folder().resolve("state/known-managers.json").toString());
+            trial.agent(survivor).restart();
+            leavesAlone(trial, survivor, "NO_LEADER", "autolock");
             Instant mended = Instant.now();
             lost.host().link().mend();
             trial.assertWholeAgain(mended);

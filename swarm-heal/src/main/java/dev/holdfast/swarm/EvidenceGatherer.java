@@ -92,13 +92,12 @@ final class EvidenceGatherer {
         latest = null;
     }
 
-    /** Drops all results. */
+    /** Drops the results of all probes, but remembers that this host is cut off. */
     void forget() {
         latest = null;
         sightings.clear();
         silentSince.clear();
         hidden.clear();
-        cutOffNanos = null;
     }
 
     /**
@@ -134,6 +133,9 @@ final class EvidenceGatherer {
                 .filter(Objects::nonNull)
                 .toList();
         latest = new Evidence(started, sightings, hidden.keySet(), witnessAnswers);
+        if (witnesses.isEmpty()) {
+            return false;
+        }
         Long since = cutOffNanos;
         boolean cutOff = witnessAnswers.stream().anyMatch(answer -> answer.outcome() != WitnessProbe.Outcome.ANSWERED);
         cutOffNanos = cutOff ? Objects.requireNonNullElse(since, started) : null;
@@ -160,6 +162,9 @@ final class EvidenceGatherer {
      * While there is a leader, learns the other addresses of the managers' agents, and which managers answer over a non-Swarm interface.
      */
     void learn(@Nullable SwarmSnapshot snapshot) {
+        if (snapshot != null && snapshot.state() == SwarmState.HAS_LEADER) {
+            cutOffNanos = null;
+        }
         if (snapshot == null
                 || snapshot.state() != SwarmState.HAS_LEADER
                 || (learnedNanos != null && snapshot.observedNanos() - learnedNanos < LEARN_EVERY.toNanos())) {

@@ -1,5 +1,6 @@
 package dev.holdfast.swarm;
 
+import dev.holdfast.swarm.cluster.ClusterFacts;
 import dev.holdfast.swarm.SwarmHealer.HealOutcome;
 import dev.holdfast.swarm.api.ApiReply;
 import dev.holdfast.swarm.api.SwarmGateway;
@@ -197,6 +198,10 @@ final class HealCycle {
                 peers.forget();
             }
             case null, default -> {
+                if (engine.state() == SwarmState.NO_LEADER) {
+                    // A host without a link is not MASTER. It must still notice the cut, for when it becomes one.
+                    probeNetwork(authority.config().heal(), RaftMembership.UNKNOWN, List.of());
+                }
                 evidence.forget();
                 peers.forget();
             }
@@ -210,17 +215,22 @@ final class HealCycle {
         CompletableFuture<List<AgentReport>> httpReports = CompletableFuture.supplyAsync(
                         () -> dependencies.statuses().ask(membership.others()), executor)
                 .exceptionally(_ -> List.of());
+        probeNetwork(heal, membership, peers.present());
+        peers.consult(heal, requestHeal, httpReports.join());
+    }
+
+    /** Probes the witnesses and these managers. */
+    private void probeNetwork(HealConfig heal, RaftMembership membership, List<String> agents) {
         SwarmSnapshot snapshot = engine.snapshot();
         boolean wasCutOff = evidence.gather(
                 membership,
                 heal.mode() == HealMode.EAGER ? List.of() : heal.effectiveWitnesses(),
                 snapshot == null ? null : AdvertiseAddress.literal(snapshot.nodeAddress()),
-                peers.present());
+                agents);
         if (wasCutOff) {
             // Another host may be forcing right now, with its port closed.
             engine.reconnected();
         }
-        peers.consult(heal, requestHeal, httpReports.join());
     }
 
     /** Probes, and finds out which services still run. */
@@ -255,6 +265,11 @@ final class HealCycle {
         SwarmSnapshot snapshot = engine.snapshot();
         Set<InetAddress> local =
                 engine.state() == SwarmState.NO_LEADER ? dependencies.addresses().current() : Set.of();
+        ClusterFacts cluster = engine.cluster();
+        if (cluster == null && engine.state() == SwarmState.NO_LEADER && dependencies.gateway().isKeyEncrypted()) {
+            // The agent has never seen a leader here, and only a leader tells the settings.
+            cluster = new ClusterFacts("", true, 0, null);
+        }
         return new Situation(
                 config.enabled(),
                 config.heal(),
@@ -264,7 +279,7 @@ final class HealCycle {
                 engine.stateSince(),
                 engine.graceUntil(config.heal().bootGrace()),
                 engine.membership(),
-                engine.cluster(),
+                cluster,
                 evidence.latest(),
                 peers.latest(),
                 outage,

@@ -1,5 +1,6 @@
 package dev.holdfast.swarm;
 
+import org.jspecify.annotations.Nullable;
 import com.fasterxml.jackson.annotation.JsonUnwrapped;
 import dev.holdfast.swarm.cluster.Endpoint;
 import dev.holdfast.swarm.cluster.Manager;
@@ -27,6 +28,9 @@ final class StateVersionTracker {
 
     private static final Duration SAVE_EVERY = Duration.ofMinutes(1);
 
+    /** An engine that stops also says for some seconds that it is in no Swarm. */
+    private static final Duration LEFT_AFTER = Duration.ofMinutes(1);
+
     /** What is on disk. */
     private record Copy(
             String nodeId, String clusterId, @JsonUnwrapped StateVersion lineage) {
@@ -38,6 +42,7 @@ final class StateVersionTracker {
     private volatile Copy copy;
     private Copy saved;
     private long savedNanos;
+    private @Nullable Long inactiveSince;
 
     StateVersionTracker(StateFolder store, PromiseStore promises, long nowNanos) {
         this.store = store;
@@ -68,10 +73,14 @@ final class StateVersionTracker {
      */
     void polled(SwarmSnapshot snapshot, long startedNanos, Peers peers) {
         Copy before = copy;
+        long now = snapshot.observedNanos();
+        Long since = snapshot.state() == SwarmState.INACTIVE ? Objects.requireNonNullElse(inactiveSince, now) : null;
+        inactiveSince = since;
+        boolean hasLeft = since != null && now - since >= LEFT_AFTER.toNanos();
         Copy updated = switch (snapshot.state()) {
             // The raft data of such a node is gone, or will be.
             case WORKER -> new Copy(snapshot.nodeId(), before.clusterId(), StateVersion.NONE);
-            case INACTIVE -> Copy.NONE;
+            case INACTIVE -> hasLeft ? Copy.NONE : before;
             case HAS_LEADER -> withLeader(snapshot, startedNanos, peers);
             default ->
                 snapshot.nodeId().isEmpty() || snapshot.nodeId().equals(before.nodeId())

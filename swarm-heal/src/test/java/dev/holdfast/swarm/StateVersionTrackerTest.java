@@ -52,6 +52,35 @@ class StateVersionTrackerTest {
         assertThat(keeper.stateVersion().epoch()).isEqualTo(1);
     }
 
+    /** An engine that stops says for some seconds that it is in no Swarm. */
+    @Test
+    void theVersionOutlastsAnEngineThatStopsButNotALeave() {
+        MemoryFiles folder = new MemoryFiles();
+        StateVersionTracker tracker = new StateVersionTracker(folder, new PromiseStore(folder, HealClock.system()), 0);
+        List<Manager> managers = Swarms.managers(3, 2);
+        Peers peers = heard(besideTheLeader("b", 1));
+        tracker.polled(
+                new SwarmSnapshot(
+                        SwarmState.HAS_LEADER, "", null, "m1", "10.0.0.1", managers, Swarms.nodes(managers), Swarms.CLUSTER, 1),
+                1,
+                peers);
+        StateVersion known = tracker.stateVersion();
+
+        tracker.polled(withoutNode(SwarmState.INACTIVE, 10), 1, peers);
+        tracker.polled(withoutNode(SwarmState.DOCKER_DOWN, 20), 1, peers);
+        tracker.polled(withoutNode(SwarmState.INACTIVE, 100), 1, peers);
+        assertThat(tracker.stateVersion()).isEqualTo(known).isNotEqualTo(StateVersion.NONE);
+        assertThat(tracker.clusterId()).isEqualTo(Swarms.CLUSTER.id());
+
+        tracker.polled(withoutNode(SwarmState.INACTIVE, 160), 1, peers);
+        assertThat(tracker.stateVersion()).isEqualTo(StateVersion.NONE);
+    }
+
+    private static SwarmSnapshot withoutNode(SwarmState state, int second) {
+        long nanos = Duration.ofSeconds(second).toNanos();
+        return new SwarmSnapshot(state, "", null, "", "", List.of(), List.of(), null, nanos);
+    }
+
     /** The agent b is the one that is reached at the leader's address. */
     private static Peers heard(Peers.Heard... reports) {
         return new Peers() {

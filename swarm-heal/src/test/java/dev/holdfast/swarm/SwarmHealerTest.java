@@ -389,8 +389,10 @@ class SwarmHealerTest {
         assertThat(rig.forced).hasSize(1);
     }
 
-    @Test
-    void thePatienceBeginsAgainWhenThisHostWasCutOff() {
+    /** A host without a link is not MASTER, and its engine may start an election when the link returns. */
+    @ParameterizedTest
+    @CsvSource({"true, false", "true, true", "false, false"})
+    void thePatienceBeginsAgainWhenThisHostWasCutOff(boolean masterMeanwhile, boolean election) {
         Rig rig = new Rig(stateDir);
         rig.services = new FakeServices() {
             @Override
@@ -401,9 +403,17 @@ class SwarmHealerTest {
         rig.newHealer(HealMode.GUARDED).reconfigure(Rig.config(HealMode.GUARDED, Duration.ofMinutes(10), List.of()));
         rig.engine = () -> Swarms.noLeader(2);
         rig.witness = WitnessProbe.Outcome.SILENT;
-        rig.master();
+        if (masterMeanwhile) {
+            rig.master();
+        }
         rig.runSeconds(3600);
+        if (election) {
+            rig.engine = () -> Swarms.electing(2);
+            rig.runSeconds(3);
+            rig.engine = () -> Swarms.noLeader(2);
+        }
         rig.witness = WitnessProbe.Outcome.ANSWERED;
+        rig.master();
         rig.runSeconds(590);
         assertThat(rig.forced).isEmpty();
         rig.runSeconds(20);

@@ -110,7 +110,7 @@ public final class HealText {
             case "socket-not-permitted" -> "nothing, until this process may use Docker's socket";
             case "quorum-still-possible", "quorum-without-us" ->
                 "a leader is expected without a force; if the managers that answer can't recover, stop Docker on "
-                        + "them, and they count as dead after the hold";
+                        + "them (systemctl stop docker.socket docker), and they count as dead after the hold";
             case "other-master" -> "nothing here, as long as that host is MASTER and has no leader";
             case "agent-not-asked" ->
                 "the agent checks every 2 s: open the HTTP port (usually 9651) of that host to this one, or set up the channel between "

@@ -27,6 +27,11 @@ public interface ServiceGateway extends AutoCloseable {
     /** Every task, old ones too; only a manager with a leader answers. */
     ApiReply<List<SwarmTask>> tasks();
 
+    /** {@return false if {@link #tasks} leaves out the ended tasks, because there are too many} */
+    default boolean listsEndedTasks() {
+        return true;
+    }
+
     /** The running containers of services on this engine; every engine answers, in any Swarm state. */
     ApiReply<List<TaskContainer>> containers();
 

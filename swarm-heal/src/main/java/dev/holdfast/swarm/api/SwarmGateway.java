@@ -41,6 +41,11 @@ public interface SwarmGateway extends AutoCloseable {
         return 0;
     }
 
+    /** {@return whether the node's key is encrypted, as in a Swarm with autolock; false if unknown} Reads the disk. */
+    default boolean isKeyEncrypted() {
+        return false;
+    }
+
     @Override
     void close();
 

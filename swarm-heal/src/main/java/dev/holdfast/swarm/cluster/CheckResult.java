@@ -23,7 +23,7 @@ public record CheckResult(Kind kind, String subject, String target, boolean good
         NETWORK,
         /** Whether a published port answers on a node that runs a task. Also used for a mesh port that answers nowhere. */
         PORT,
-        /** Whether an ingress port that answers on other nodes also answers on this one. */
+        /** Whether an ingress port that answers on other nodes also answers on this one. It passes only on a node without a task of the service. */
         MESH,
         /** Whether a local container works: it is not paused, is on its networks, and resolves a name. */
         CONTAINER,

@@ -43,7 +43,8 @@ public record BrokenNodeDiagnosis(Reason reason, String detail, List<String> ste
      */
     public record AddressChange(InetAddress lost, LocalAddresses.Source now) {
         String text() {
-            return lost.getHostAddress() + " is gone, it has " + now.address().getHostAddress();
+            return lost.getHostAddress() + " is gone, it has " + now.address().getHostAddress()
+                    + "; if only a VPN or a second card is down, bring that up and change nothing else";
         }
     }
 

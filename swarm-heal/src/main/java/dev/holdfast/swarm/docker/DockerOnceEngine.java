@@ -193,16 +193,17 @@ public final class DockerOnceEngine implements OnceEngine {
 
     @Override
     public boolean isConnected(List<Endpoint> managers) {
-        return isConnected(managers, ProcNet.read("tcp", "tcp6"));
+        return ProcNet.anySocket(socket -> isConnected(managers, socket));
     }
 
     /** Only the port counts: a worker may have joined through a virtual address. One retransmission is normal. */
-    static boolean isConnected(List<Endpoint> managers, String sockets) {
+    static boolean isConnected(List<Endpoint> managers, String[] socket) {
         // Columns: number, local address, remote address, state (01 is established), queues, timer, retransmissions.
         // Timer 04 runs while nothing can be sent, e.g. if this host's firewall blocks it.
-        return ProcNet.rows(sockets, 7)
-                .filter(c -> c[3].equals("01") && !c[5].startsWith("04") && c[6].matches("0+[01]"))
-                .anyMatch(c -> managers.stream().anyMatch(manager -> c[2].endsWith(":%04X".formatted(manager.port()))));
+        return socket[3].equals("01")
+                && managers.stream().anyMatch(manager -> socket[2].endsWith(ProcNet.portSuffix(manager.port())))
+                && !socket[5].startsWith("04")
+                && socket[6].matches("0+[01]");
     }
 
     private static <T> @Nullable T value(ApiReply<T> reply) {

@@ -81,6 +81,11 @@ public final class DockerServiceGateway implements ServiceGateway {
         return tasks;
     }
 
+    @Override
+    public boolean listsEndedTasks() {
+        return !historyIsLong;
+    }
+
     private ApiReply<List<SwarmTask>> tasks(String filter) {
         return api.get("/tasks" + filter, DockerServiceGateway::inOrder);
     }

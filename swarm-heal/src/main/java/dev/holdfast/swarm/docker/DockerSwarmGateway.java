@@ -1,5 +1,8 @@
 package dev.holdfast.swarm.docker;
 
+import java.io.UncheckedIOException;
+import java.nio.file.Files;
+import java.util.stream.Stream;
 import static dev.holdfast.swarm.docker.DockerApi.text;
 
 import com.fasterxml.jackson.databind.JsonNode;
@@ -115,6 +118,16 @@ public final class DockerSwarmGateway implements SwarmGateway {
     @Override
     public long lastIndex() {
         return localEngine ? raftLog.lastIndex(Path.of(dataFolder)) : 0;
+    }
+
+    @Override
+    public boolean isKeyEncrypted() {
+        // PEM marks both of its formats with this word.
+        try (Stream<String> lines = Files.lines(Path.of(dataFolder, "swarm/certificates/swarm-node.key"))) {
+            return localEngine && lines.anyMatch(line -> line.matches("(-----BEGIN |Proc-Type: 4,)ENCRYPTED.*"));
+        } catch (IOException | UncheckedIOException e) {
+            return false;
+        }
     }
 
     @Override

@@ -1,5 +1,6 @@
 package dev.holdfast.swarm.docker;
 
+import java.time.Duration;
 import static dev.holdfast.swarm.docker.DockerApi.text;
 
 import com.fasterxml.jackson.databind.JsonNode;
@@ -66,6 +67,9 @@ final class RestartRisk {
                 || restart.path("MaxAttempts").asLong() > 0) {
             return "its restart policy does not replace every task that ends";
         }
+        if (Duration.ofNanos(restart.path("Delay").asLong()).toMinutes() > 0) {
+            return "its restart delay is a minute or more";
+        }
         return riskOfMounts(spec);
     }
 
@@ -76,7 +80,7 @@ final class RestartRisk {
                         .path("Constraints")
                         .valueStream()
                         .anyMatch(rule -> rule.asText().matches("\\s*node\\.(id|hostname)\\s*==.*"));
-        // A volume without a name belongs to one container, also on the same host.
+        // A volume without a name, or named after the task, belongs to one container, also on the same host.
         boolean losesData = task.path("ContainerSpec")
                 .path("Mounts")
                 .valueStream()
@@ -84,7 +88,7 @@ final class RestartRisk {
                 // A missing folder keeps a task from starting. A missing volume is created, empty.
                 .filter(mount -> !(mount.path("ReadOnly").asBoolean()
                         && text(mount, "Type").equals("bind")))
-                .anyMatch(mount -> !pinned || text(mount, "Source").isEmpty());
+                .anyMatch(mount -> !pinned || text(mount, "Source").matches("|.*\\.Task\\.(ID|Name).*"));
         return losesData ? "a new task may start without the data of its volumes" : "";
     }
 

@@ -1,5 +1,6 @@
 package dev.holdfast.swarm.once;
 
+import java.util.function.LongPredicate;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
@@ -28,11 +29,28 @@ final class CgroupFreezer implements OnceKeeper.Freezer {
     private static final Set<String> THAWED_VALUES = Set.of("0", "THAWED");
 
     private final Path root;
-    private final FreezeWatchdog watchdog = new FreezeWatchdog();
+    private final FreezeWatchdog watchdog;
+    private final LongPredicate killer;
     private final Map<String, Path> groups = new HashMap<>();
 
-    /** @param root where the control groups are mounted */
-    CgroupFreezer(Path root) {
+    /**
+     * Uses the kernel's cgroups.
+     *
+     * @param owner identifies this agent, also after a restart
+     */
+    CgroupFreezer(String owner) {
+        this(Path.of("/sys/fs/cgroup"), new FreezeWatchdog(owner, FreezeWatchdog.SCRIPT), CgroupFreezer::killProcess);
+    }
+
+    /**
+     * For tests.
+     *
+     * @param root where the cgroups are mounted
+     * @param killer kills a process by its id; false if it lives on
+     */
+    CgroupFreezer(Path root, FreezeWatchdog watchdog, LongPredicate killer) {
+        this.watchdog = watchdog;
+        this.killer = killer;
         Path v1Root = root.resolve("freezer");
         this.root = Files.isDirectory(v1Root) ? v1Root : root;
     }
@@ -79,7 +97,7 @@ final class CgroupFreezer implements OnceKeeper.Freezer {
     @Override
     public boolean canFreeze(String container) {
         Path group = group(container);
-        return group != null && Files.isWritable(freezeFile(group));
+        return group != null && Files.isWritable(freezeFile(group)) && !watchdog.hasFailed();
     }
 
     @Override
@@ -117,7 +135,9 @@ final class CgroupFreezer implements OnceKeeper.Freezer {
         try (Stream<Path> tree = Files.walk(group)) {
             for (Path member : tree.filter(Files::isDirectory).toList()) {
                 for (String pid : Files.readAllLines(member.resolve("cgroup.procs"))) {
-                    ProcessHandle.of(Long.parseLong(pid)).ifPresent(ProcessHandle::destroyForcibly);
+                    if (!killer.test(Long.parseLong(pid))) {
+                        throw new IOException("process " + pid + " stays frozen, because this agent may not kill it (CAP_KILL)");
+                    }
                 }
             }
         } catch (IOException | UncheckedIOException e) {
@@ -126,6 +146,15 @@ final class CgroupFreezer implements OnceKeeper.Freezer {
         }
         // In cgroups v1 a killed process exits only after a thaw.
         thaw(group);
+    }
+
+    private static boolean killProcess(long pid) {
+        return ProcessHandle.of(pid).map(process -> process.destroyForcibly() || !process.isAlive()).orElse(true);
+    }
+
+    @Override
+    public void cancelEarlierAgent() {
+        watchdog.endOrphans();
     }
 
     private static void thaw(Path group) {

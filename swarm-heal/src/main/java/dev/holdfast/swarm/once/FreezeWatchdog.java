@@ -1,5 +1,6 @@
 package dev.holdfast.swarm.once;
 
+import java.util.Optional;
 import java.io.File;
 import java.io.IOException;
 import java.io.Writer;
@@ -20,7 +21,7 @@ final class FreezeWatchdog implements AutoCloseable {
             set -f
             trap '' HUP INT TERM PIPE
             if [[ $INVOCATION_ID ]]; then
-              # systemd kills what a service leaves behind, and this must outlive the agent.
+              # systemd kills what a service leaves behind, and this must outlive the agent. The unit creates these groups.
               for tree in /sys/fs/cgroup /sys/fs/cgroup/systemd /sys/fs/cgroup/unified; do
                 [[ -e $tree/cgroup.procs ]] && mkdir -p $tree/holdfast-once && echo $$ >$tree/holdfast-once/cgroup.procs
               done
@@ -50,8 +51,39 @@ final class FreezeWatchdog implements AutoCloseable {
             done
             """;
 
+    private static final String NAME = "holdfast-once";
+
+    private final String owner;
+    private final String script;
     private @Nullable Process process;
     private @Nullable Writer stdin;
+    private boolean failed;
+    private boolean orphansEnded;
+
+    /** @param owner identifies this agent, also after a restart */
+    FreezeWatchdog(String owner, String script) {
+        this.owner = owner;
+        this.script = script;
+    }
+
+    /** {@return whether the process did not start, or had ended, when the last deadline was set} */
+    boolean hasFailed() {
+        return failed;
+    }
+
+    /** Ends the watchdog of an agent that has crashed, once this one has taken over. Its old deadline would freeze healthy tasks. */
+    void endOrphans() {
+        Process own = process;
+        if (orphansEnded || failed || own == null) {
+            return;
+        }
+        orphansEnded = true;
+        List<String> arguments = List.of(NAME, owner);
+        ProcessHandle.allProcesses()
+                .filter(other -> other.pid() != own.pid() && !other.parent().equals(Optional.of(own.toHandle())))
+                .filter(other -> other.info().arguments().map(List::of).orElse(List.of()).containsAll(arguments))
+                .forEach(ProcessHandle::destroyForcibly);
+    }
 
     /**
      * Sets the deadline, replacing the previous one.
@@ -63,10 +95,11 @@ final class FreezeWatchdog implements AutoCloseable {
         if (groups.isEmpty() && process == null) {
             return;
         }
+        failed = process != null && !process.isAlive();
         try {
-            if (process == null || !process.isAlive()) {
+            if (process == null || failed) {
                 // Use a new session, so that signals to the agent's session do not reach it.
-                process = new ProcessBuilder("setsid", "bash", "-c", SCRIPT, "holdfast-once")
+                process = new ProcessBuilder("setsid", "bash", "-c", script, NAME, owner)
                         .directory(new File("/"))
                         .redirectOutput(ProcessBuilder.Redirect.DISCARD)
                         .redirectError(ProcessBuilder.Redirect.DISCARD)
@@ -75,6 +108,7 @@ final class FreezeWatchdog implements AutoCloseable {
             }
             writeLine(untilMillis / 10 + groups.stream().map(group -> " " + group).collect(Collectors.joining()));
         } catch (IOException e) {
+            failed = true;
             LOG.warn("Cannot guard the tasks that must not run twice: {}", e.toString());
         }
     }

@@ -119,7 +119,7 @@ public final class OnceKeeper implements PeerRequestHandler, AutoCloseable {
      * @param peers the other agents, which a worker needs
      */
     public OnceKeeper(OnceEngine engine, Supplier<String> nodeId, Peers peers, StateFolder folder) {
-        this(engine, nodeId, peers, folder, HostUptime.ofThisHost(), new CgroupFreezer(Path.of("/sys/fs/cgroup")));
+        this(engine, nodeId, peers, folder, HostUptime.ofThisHost(), new CgroupFreezer(folder.pathOf(FILE)));
     }
 
     /** For simulations, with their own clock and freezer. */
@@ -258,6 +258,9 @@ public final class OnceKeeper implements PeerRequestHandler, AutoCloseable {
                 policy.next(askedAt, assignments, running, task -> !task.paused() && frozenAtLastPoll.contains(task.container()));
         List<TaskContainer> guarded = answered ? step.guarded() : List.of();
         freezer.freezeAt(step.until(), containers(guarded));
+        if (assignments != null && assignments.isReady() && !guarded.isEmpty()) {
+            freezer.cancelEarlierAgent();
+        }
         for (TaskContainer task : step.end()) {
             if (!freezer.exists(task.container())) {
                 // An engine that hangs still lists it.
@@ -357,7 +360,7 @@ public final class OnceKeeper implements PeerRequestHandler, AutoCloseable {
     public PeerReply answer(String from, PeerRequest request) {
         TaskAssignments assignments = request instanceof PeerRequest.Word(String nodeId) ? engine.ask(nodeId) : null;
         return assignments == null
-                ? new PeerReply.Refused(Reason.NO_LEADER.label(), Reason.NO_LEADER.text())
+                ? PeerReply.refused(Reason.NO_LEADER, "")
                 : new PeerReply.Word(assignments);
     }
 
@@ -414,6 +417,9 @@ public final class OnceKeeper implements PeerRequestHandler, AutoCloseable {
          * @param millis since the host booted; at once if that has passed
          */
         void freezeAt(long millis, List<String> containers);
+
+        /** Cancels the freeze that an agent left pending when it crashed. */
+        default void cancelEarlierAgent() {}
 
         /** Resumes the container. */
         void thaw(String container);

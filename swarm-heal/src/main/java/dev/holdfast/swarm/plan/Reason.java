@@ -195,7 +195,7 @@ public enum Reason implements LabelledEnum {
     ONCE_CUT_OFF("it is frozen: this host has lost contact with the leader, which may start it elsewhere"),
     ONCE_NOBODY_TO_ASK("no agent on a manager answers, so this worker cannot ask the leader"),
     /** The agent cannot access the task's cgroup, as is usual inside a container. */
-    ONCE_NOT_PERMITTED("this process may not freeze it");
+    ONCE_NOT_PERMITTED("this process may not freeze it, or can't run bash and setsid");
 
     /** What the metric {@code holdfast_swarm_heal_refusals_total{reason}} counts. */
     public static final Set<Reason> HEAL_REFUSALS =

@@ -55,6 +55,14 @@ public interface ManagerProbe {
     }
 
     /**
+     * {@return whether an ingress port of this host leads into the mesh} The engine holds the port with a socket that never reads. If the
+     * firewall's rule for the port is gone, the kernel accepts connections on that socket.
+     */
+    default boolean isForwarded(Endpoint own) {
+        return answers(own);
+    }
+
+    /**
      * A plain TCP connection to the raft port: a manager listens there whether or not it has a leader.
      *
      * @param hosts whether a host answers in any other way, such as ARP or ICMP, within about two seconds
@@ -118,8 +126,21 @@ public interface ManagerProbe {
 
         @Override
         public boolean listensHere(Endpoint own) {
-            String sockets = ProcNet.read("tcp", "tcp6");
-            return sockets.isEmpty() ? answers(own) : ProcNet.isListening(sockets, own.port());
+            // Columns: number, local address, remote address, state (0A is listening).
+            String port = ProcNet.portSuffix(own.port());
+            return ProcNet.exists("tcp") ? ProcNet.anySocket(c -> c[1].endsWith(port) && c[3].equals("0A")) : answers(own);
+        }
+
+        @Override
+        public boolean isForwarded(Endpoint own) {
+            try (Socket socket = new Socket()) {
+                socket.connect(new InetSocketAddress(own.host(), own.port()), (int) TIMEOUT.toMillis());
+                String server = ProcNet.portSuffix(own.port());
+                String client = ProcNet.portSuffix(socket.getLocalPort());
+                return !ProcNet.anySocket(c -> c[1].endsWith(server) && c[2].endsWith(client));
+            } catch (IOException e) {
+                return false;
+            }
         }
 
         static boolean accepts(Endpoint endpoint, Duration timeout) {

@@ -77,8 +77,8 @@ public final class CurePolicy {
                         .thenComparing(fault -> cure(fault.check())))
                 .map(fault -> {
                     Plan plan = plan(fault, seen, health, mode, canRestart, begun, nowNanos);
-                    if (plan instanceof Plan.Act act && act.action() != Action.RESTART_ENGINE) {
-                        plan = ifSafe(act, fault.check().subject(), health, risk);
+                    if (plan instanceof Plan.Act act) {
+                        plan = ifSafe(act, fault.check().subject(), seen, health, risk);
                     }
                     // Last, so that a refusal stays in the status between two checks.
                     boolean stale = nowNanos - fault.seenNanos() > MAX_RESULT_AGE.toNanos();
@@ -93,12 +93,18 @@ public final class CurePolicy {
                 .orElse(plans.isEmpty() ? Plan.allWell() : plans.getFirst());
     }
 
-    private static Plan ifSafe(Plan.Act act, String serviceId, ServiceHealth health, UnaryOperator<String> risk) {
+    private static Plan ifSafe(
+            Plan.Act act, String serviceId, SwarmSnapshot seen, ServiceHealth health, UnaryOperator<String> risk) {
+        boolean engine = act.action() == Action.RESTART_ENGINE;
         boolean lacksTasks = health.faults().stream()
                 .map(ServiceHealth.Fault::check)
-                .anyMatch(check -> check.kind() == CheckResult.Kind.TASKS
-                        && check.subject().equals(serviceId));
-        String why = lacksTasks ? "not all of its tasks start" : risk.apply(serviceId);
+                .anyMatch(check -> check.kind() == CheckResult.Kind.TASKS && check.subject().equals(serviceId));
+        String why = seen.nodes().stream()
+                .filter(node -> node.isReady() && node.availability().equals("pause"))
+                .filter(node -> !engine || node.id().equals(seen.nodeId()))
+                .findFirst()
+                .map(node -> "the node " + node.hostname() + " is paused, and would start no new task")
+                .orElseGet(() -> engine ? "" : lacksTasks ? "not all of its tasks start" : risk.apply(serviceId));
         return why.isEmpty() ? act : new Plan.Refuse(Reason.RESTART_UNSAFE, act.detail() + "; " + why);
     }
 
@@ -128,7 +134,7 @@ public final class CurePolicy {
         if (until - nowNanos > 0) {
             return new Plan.Wait(Reason.SETTLING, check.text(), until);
         }
-        if (!fault.worked() || (action == Action.REFRESH_SERVICE && isRefreshUseless(health, begun))) {
+        if (!fault.worked() || (action == Action.REFRESH_SERVICE && isRefreshUseless(check, health, begun))) {
             return network
                     ? new Plan.Refuse(
                             Reason.NETWORK_DEAD, "restarting the engine did not help; see journalctl -u docker")
@@ -152,10 +158,11 @@ public final class CurePolicy {
                 action, task ? check.target() : check.subject(), reason, check.text(), mode == HealMode.OBSERVE);
     }
 
-    /** Gossip spreads the names, so a refresh does not help while a gossip port is blocked, or if an earlier one did not help. */
-    private static boolean isRefreshUseless(ServiceHealth health, ToIntFunction<Action> begun) {
+    /** A refresh does not help while gossip is blocked, which spreads the names, or VXLAN, which the mesh uses, or if an earlier one did not help. */
+    private static boolean isRefreshUseless(CheckResult check, ServiceHealth health, ToIntFunction<Action> begun) {
         return health.faults().stream().anyMatch(fault -> switch (fault.check().kind()) {
             case OVERLAY -> true;
+            case ADDRESS -> check.kind() == CheckResult.Kind.MESH;
             case NAME -> !fault.worked() && begun.applyAsInt(Action.REFRESH_SERVICE) > 0;
             default -> false;
         });

@@ -72,8 +72,10 @@ public final class ServiceCheck {
                             .anyMatch(task -> task.isRunning()
                                     && task.serviceId().equals(service.id())
                                     && (port.ingress() || task.nodeId().equals(node.id())));
-                    if (port.protocol().equals("tcp") && runs) {
-                        String what = service.name() + " at " + node.hostname() + ", port " + port.port();
+                    String what = service.name() + " at " + node.hostname() + ", port " + port.port();
+                    if (runs && port.ingress() && host.contains(":")) {
+                        checks.add(CheckResult.notChecked(what + ", because the ingress mesh has no IPv6"));
+                    } else if (runs && port.protocol().equals("tcp")) {
                         CheckResult.Kind kindOfPort = port.ingress() ? CheckResult.Kind.MESH : CheckResult.Kind.PORT;
                         ports.put(
                                 new CheckResult(kindOfPort, service.id(), node.id() + ":" + port.port(), true, what),
@@ -86,8 +88,13 @@ public final class ServiceCheck {
         ports.forEach((check, port) -> asked.put(
                 check,
                 CompletableFuture.supplyAsync(
-                        () -> check.kind() == CheckResult.Kind.NETWORK ? probe.listensHere(port) : probe.answers(port),
+                        () -> switch (check.kind()) {
+                            case NETWORK -> probe.listensHere(port);
+                            case MESH -> isOn(check, seen.nodeId()) ? probe.isForwarded(port) : probe.answers(port);
+                            default -> probe.answers(port);
+                        },
                         executor)));
+        checks.addAll(downButGossiping(seen, probe, executor));
         Set<String> reached = asked.entrySet().stream()
                 .filter(each -> each.getValue().exceptionally(_ -> false).join())
                 .map(each -> publishedPort(each.getKey()))
@@ -95,10 +102,12 @@ public final class ServiceCheck {
         asked.forEach((check, answer) -> {
             boolean good = answer.exceptionally(_ -> false).join();
             String text = check.text() + (good ? ": accepts connections" : ": does not answer");
-            // If the port answers nowhere, the mesh is not the cause.
-            CheckResult.Kind kind = check.kind() == CheckResult.Kind.MESH && !reached.contains(publishedPort(check))
-                    ? CheckResult.Kind.PORT
-                    : check.kind();
+            // If the port answers nowhere, the mesh is not the cause. If a task on that node answers, it says nothing about the mesh.
+            boolean saysNothingOfMesh = good
+                    ? tasks.stream().anyMatch(task -> task.isRunning() && task.serviceId().equals(check.subject()) && isOn(check, task.nodeId()))
+                    : !reached.contains(publishedPort(check));
+            CheckResult.Kind kind =
+                    check.kind() == CheckResult.Kind.MESH && saysNothingOfMesh ? CheckResult.Kind.PORT : check.kind();
             checks.add(new CheckResult(kind, check.subject(), check.target(), good, text));
         });
         for (SwarmService service : services) {
@@ -107,9 +116,33 @@ public final class ServiceCheck {
                     .forEach(port -> checks.add(CheckResult.notChecked("port " + port.port() + "/" + port.protocol()
                             + " of " + service.name() + ", because only TCP ports can be tried")));
         }
+        if (!gateway.listsEndedTasks()) {
+            checks.add(CheckResult.notChecked("tasks that have ended or fail again and again, because the Swarm keeps too many;"
+                    + " lower --task-history-limit, and restart the agent"));
+        }
         checks.addAll(InContainerCheck.run(gateway, services, tasks));
         checks.addAll(gateway.standaloneContainers());
         return checks;
+    }
+
+    private static boolean isOn(CheckResult portCheck, String nodeId) {
+        return portCheck.target().startsWith(nodeId + ":");
+    }
+
+    /** One failed check for each node that has lost only its managers. Its old tasks stay in the names of their services. */
+    private static List<CheckResult> downButGossiping(SwarmSnapshot seen, ManagerProbe probe, Executor executor) {
+        // A host that has joined again is also listed under its old id.
+        Set<String> ready = seen.nodes().stream().filter(SwarmNode::isReady).map(SwarmNode::hostAddress).collect(Collectors.toSet());
+        Map<SwarmNode, CompletableFuture<Boolean>> asked = new LinkedHashMap<>();
+        seen.nodes().stream()
+                .filter(node -> !node.hostAddress().isEmpty() && !ready.contains(node.hostAddress()))
+                .forEach(node -> asked.put(node, CompletableFuture.supplyAsync(
+                        () -> probe.answers(new Endpoint(node.hostAddress(), ServiceWatcher.NETWORK_PORT)), executor)));
+        return asked.keySet().stream()
+                .filter(node -> asked.get(node).exceptionally(_ -> false).join())
+                .map(node -> CheckResult.of(CheckResult.Kind.OVERLAY, node.id(), false,
+                        "the engine of " + node.hostname() + " runs, but the leader does not hear it; its old tasks may still get traffic"))
+                .toList();
     }
 
     /** {@return the service and the port of a check, without the node} */

@@ -185,7 +185,7 @@ class DockerOnceEngineTest {
             String port, String state, String timer, String retries, boolean works) {
         String line = "  0: 0D004D0A:9C4E 0B004D0A:%s %s 00000057:00000000 %s:000001F4 %s 0 0 1"
                 .formatted(port, state, timer, retries);
-        assertThat(DockerOnceEngine.isConnected(List.of(new Endpoint("m1", 2377)), line))
+        assertThat(DockerOnceEngine.isConnected(List.of(new Endpoint("m1", 2377)), line.strip().split("\\s+", -1)))
                 .isEqualTo(works);
     }
 }

@@ -26,6 +26,9 @@ class DockerServiceGatewayTest {
             Replicated    | "MaxAttempts":0          | "Type":"bind","ReadOnly":true | node.role==manager | ^$
             Global        | "MaxAttempts":0          | "Source":"d"                 | node.role==manager | ^$
             Global        | "MaxAttempts":0          | "Type":"volume"              | node.role==manager | data
+            Global        | "MaxAttempts":0          | "Source":"{{.Task.ID}}"      | node.role==manager | data
+            Global        | "MaxAttempts":0          | "Source":"{{.Task.Slot}}"    | node.role==manager | ^$
+            Global        | "Delay":3600000000000    | "Type":"tmpfs"               | node.role==manager | delay
             """)
     void whatARestartPutsAtRisk(String mode, String restart, String mount, String constraint, String risk)
             throws Exception {

@@ -35,7 +35,12 @@ class CgroupFreezerTest {
                 .resolve("cgroup.freeze");
         Files.writeString(first, "THAWED\n");
         Files.writeString(second, "0\n");
-        freezer = new CgroupFreezer(root);
+        freezer = freezer(FreezeWatchdog.SCRIPT);
+    }
+
+    /** Process 1 can't be killed. */
+    private CgroupFreezer freezer(String script) {
+        return new CgroupFreezer(root, new FreezeWatchdog(root.toString(), script), pid -> pid != 1);
     }
 
     @AfterEach
@@ -99,5 +104,47 @@ class CgroupFreezerTest {
         assertThat(freezer.canFreeze(FIRST)).isTrue();
         assertThat(freezer.canFreeze("unknown")).isFalse();
         assertThat(freezer.isFrozen("unknown")).isFalse();
+    }
+
+    @Test
+    void aTaskThatCannotBeKilledStaysFrozen() throws IOException {
+        Files.writeString(second, "1");
+        Files.writeString(second.resolveSibling("cgroup.procs"), "2\n1\n");
+        freezer.kill(SECOND);
+        assertThat(freezer.isFrozen(SECOND)).isTrue();
+        Files.writeString(second.resolveSibling("cgroup.procs"), "2\n");
+        freezer.kill(SECOND);
+        assertThat(freezer.isFrozen(SECOND)).isFalse();
+    }
+
+    @Test
+    void nothingIsGuardedWithoutAWatchdog() {
+        try (CgroupFreezer broken = freezer("exit 127")) {
+            Awaitility.await().atMost(Duration.ofSeconds(30)).until(() -> {
+                broken.freezeAt(now() + 60_000, List.of(FIRST));
+                return !broken.canFreeze(FIRST);
+            });
+        }
+    }
+
+    @Test
+    void onlyTheWatchdogOfThisAgentsPredecessorIsEnded() throws Exception {
+        Process orphan = watchdogOf(root.toString());
+        Process foreign = watchdogOf("another agent");
+        try {
+            freezer.freezeAt(now() + 60_000, List.of(FIRST));
+            freezer.cancelEarlierAgent();
+            assertThat(orphan.waitFor(Duration.ofSeconds(30))).isTrue();
+            freezer.freezeAt(now() + 60_000, List.of(FIRST));
+            assertThat(freezer.canFreeze(FIRST)).isTrue();
+            assertThat(foreign.isAlive()).isTrue();
+        } finally {
+            orphan.destroyForcibly();
+            foreign.destroyForcibly();
+        }
+    }
+
+    private static Process watchdogOf(String owner) throws IOException {
+        return new ProcessBuilder("bash", "-c", FreezeWatchdog.SCRIPT, "holdfast-once", owner).start();
     }
 }

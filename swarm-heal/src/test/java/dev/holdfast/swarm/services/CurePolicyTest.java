@@ -1,5 +1,6 @@
 package dev.holdfast.swarm.services;
 
+import dev.holdfast.swarm.cluster.SwarmNode;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.holdfast.swarm.cluster.CheckResult;
@@ -84,6 +85,8 @@ class CurePolicyTest {
             # fault,      beside, worked, begun, plan or reason
             NAME,        OVERLAY,   true,     0, no-cure
             MESH@m1:80,  OVERLAY,   true,     0, no-cure
+            MESH@m1:80,  ADDRESS,   true,     0, no-cure
+            NAME,        ADDRESS,   true,     0, not-reached
             NAME,           NAME,  false,     1, no-cure
             NAME,           NAME,  false,     0, not-reached
             LOCAL_TASK@c1, OVERLAY, true,     0, not-reached
@@ -116,6 +119,21 @@ class CurePolicyTest {
                 health, managers("reachable"), HealMode.GUARDED, true, _ -> 0, id -> id + " is a job", NOW);
         assertThat(plan.reasonLabel()).isEqualTo("restart-unsafe");
         assertThat(plan.detail()).endsWith("web is a job");
+    }
+
+    /** A paused node keeps its tasks, but starts no new ones. */
+    @ParameterizedTest
+    @CsvSource({
+        "NAME, m2, restart-unsafe",
+        "LOCAL_TASK@c1, m1, restart-unsafe",
+        "NETWORK, m1, restart-unsafe",
+        "NETWORK, m2, network-dead"
+    })
+    void noTaskIsStoppedThatAPausedNodeWouldNotReplace(String kind, String paused, String reason) {
+        SwarmNode node = new SwarmNode(paused, paused, "manager", "pause", "ready", "", 1, Set.of(), null);
+        SwarmSnapshot seen = new SwarmSnapshot(
+                SwarmState.HAS_LEADER, "", null, "m1", "10.0.0.1", managers("reachable").managers(), List.of(node), null, 0);
+        assertThat(decide(HealMode.GUARDED, true, 0, seen, fault(kind, 90, true)).reasonLabel()).isEqualTo(reason);
     }
 
     @Test

@@ -1,5 +1,7 @@
 package dev.holdfast.swarm.services;
 
+import java.net.InetAddress;
+import java.net.ServerSocket;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.holdfast.swarm.FakeClock;
@@ -507,6 +509,54 @@ class ServiceWatcherTest {
                 .filteredOn(check -> !check.good())
                 .extracting(CheckResult::key)
                 .containsExactly("MESH web n1:80");
+    }
+
+    /** A refresh does not open UDP 4789, but it may move the task back, so that the port seems cured. */
+    @Test
+    void aMeshPortThatOnlyEverReachedALocalTaskHasNotWorked() {
+        FaultTracker tracker = new FaultTracker(StateFolder.in(folder));
+        Set<CheckResult.Kind> all = Set.of(CheckResult.Kind.values());
+        ManagerProbe deadHere = to -> to.port() != 80 || !to.host().equals("10.0.0.1");
+        tracker.update(all, checkPort("tcp", _ -> true), services, 0);
+        tasks.removeFirst();
+        tracker.update(all, checkPort("tcp", deadHere), services, 1);
+        assertThat(tracker.faults()).extracting(ServiceHealth.Fault::worked).containsExactly(false);
+
+        tracker.update(all, checkPort("tcp", _ -> true), services, 2);
+        tracker.update(all, checkPort("tcp", deadHere), services, 3);
+        assertThat(tracker.faults()).extracting(ServiceHealth.Fault::worked).containsExactly(true);
+    }
+
+    /** Its old tasks stay in the names, and no refresh removes them. */
+    @Test
+    void aNodeThatIsDownButStillGossipsIsAFaultOfTheOverlayNetwork() {
+        SwarmNode down = new SwarmNode("n2", "n2", "worker", "active", "down", "10.0.0.2", 1, Set.of(), null);
+        SwarmSnapshot seen =
+                new SwarmSnapshot(SwarmState.HAS_LEADER, "", null, "n1", "10.0.0.1", List.of(), List.of(down), null, 0);
+        ServiceList list = new ServiceList(services, tasks, Set.of(), List.of());
+        assertThat(ServiceCheck.run(new FakeServices(), seen, list, _ -> true, Runnable::run))
+                .filteredOn(check -> !check.good())
+                .extracting(CheckResult::key)
+                .containsExactly("OVERLAY n2");
+        assertThat(ServiceCheck.run(new FakeServices(), seen, list, _ -> false, Runnable::run))
+                .allMatch(CheckResult::good);
+    }
+
+    /** The engine holds each ingress port with a socket that never accepts. It answers if the rule that forwards the port is gone. */
+    @Test
+    void anIngressPortThatEndsOnThisHostIsDead() throws IOException {
+        try (ServerSocket placeholder = new ServerSocket(0, 8, InetAddress.ofLiteral("127.0.0.1"))) {
+            var ports = List.of(new SwarmService.PublishedPort("tcp", placeholder.getLocalPort(), true));
+            services.set(0, new SwarmService("web", "web", 2, Map.of(), ports, 1, false, false, false));
+            SwarmNode here = new SwarmNode("n1", "n1", "worker", "active", "ready", "127.0.0.1", 1, Set.of(), null);
+            SwarmSnapshot seen =
+                    new SwarmSnapshot(SwarmState.HAS_LEADER, "", null, "n1", "", List.of(), List.of(here), null, 0);
+            ServiceList list = new ServiceList(services, tasks, Set.of(), List.of());
+            assertThat(ServiceCheck.run(new FakeServices(), seen, list, new ManagerProbe.TcpManagerProbe(), Runnable::run))
+                    .filteredOn(check -> check.subject().equals("web"))
+                    .extracting(CheckResult::good)
+                    .containsExactly(false);
+        }
     }
 
     @Test
