@@ -92,7 +92,7 @@ public final class Agent {
     private final NotifyHooks notifier = new NotifyHooks();
     private final EventPublisher events = new EventPublisher();
     private final Timeline timeline = new Timeline();
-    private final Mastership mastership = new Mastership(System::nanoTime);
+    private final MasterStateTracker mastership = new MasterStateTracker(System::nanoTime);
     private final TransitionLog transitions;
     private final PriorityLog priorityChanges;
     private final Trackers trackers;
@@ -102,7 +102,7 @@ public final class Agent {
     private final LatestSwarmSnapshot swarmPolls = new LatestSwarmSnapshot(this::canLeaveHealingToOthers);
     private final StatusViews views;
     private final FirewallProbes probes;
-    private final HttpGoodbyes goodbyes = new HttpGoodbyes(this::managers, System::nanoTime);
+    private final HttpShutdownNotices goodbyes = new HttpShutdownNotices(this::managers, System::nanoTime);
     private final StatusPageFeed statusFeed;
     private final ServerSentEvents streams;
     private final Lazy<HttpPages> pages;
@@ -143,7 +143,7 @@ public final class Agent {
         this.swarm = new SwarmSupervisor(
                 stateDir,
                 mastership,
-                new SwarmTimeline(swarmPolls, timeline),
+                new HealEventForwarder(swarmPolls, timeline),
                 this::otherAgents,
                 new Peers.PublicStatusProbe() {
                     @Override
@@ -256,7 +256,8 @@ public final class Agent {
     private void applyRealTime(boolean realTime) {
         // An event loop is an ordinary thread at first.
         if (realTime || applied) {
-            // Before the first advert: on a busy host, a garbage collection without real-time scheduling stopped the event loop for 150 ms.
+            // Before the first advert: on a busy host, a garbage collection without real-time scheduling stopped the
+            // event loop for 150 ms.
             await(
                     engine.realTime(realTime)
                             .thenAccept(refused -> refused.ifPresent(reason ->
@@ -274,7 +275,8 @@ public final class Agent {
             hostWarnings.forEach(warning -> LOG.warn("{}", warning.message()));
             configuration = new AgentStatus.Configuration(
                     file,
-                    Stream.concat(loaded.warnings().stream(), hostWarnings.stream()).toList(),
+                    Stream.concat(loaded.warnings().stream(), hostWarnings.stream())
+                            .toList(),
                     configuration.refused());
         });
     }
@@ -387,7 +389,7 @@ public final class Agent {
         }
         applied = false;
         views.close();
-        sendGoodbye(HttpGoodbyes.SHUTDOWN, managers);
+        sendGoodbye(HttpShutdownNotices.SHUTDOWN, managers);
         try {
             notifier.close(STOP_HOOKS_TIMEOUT);
         } catch (InterruptedException e) {
@@ -432,13 +434,13 @@ public final class Agent {
 
     private void onHandedOver() {
         peers.announceHandOver();
-        sendGoodbye(HttpGoodbyes.HANDOVER, managers());
+        sendGoodbye(HttpShutdownNotices.HANDOVER, managers());
     }
 
     /** Sends the goodbye over HTTP. Does nothing if the channel is on, because the channel sends its own. */
     private void sendGoodbye(String kind, List<Manager> managers) {
         if (!config.peers().isOn() && managers.size() > 1) {
-            HttpGoodbyes.send(kind, managers, config.http().listen().getPort());
+            HttpShutdownNotices.send(kind, managers, config.http().listen().getPort());
         }
     }
 

@@ -92,8 +92,10 @@ final class AgentDiscovery {
         Set<InetAddress> virtual = virtualAddresses(status);
         return local.get().stream()
                 .filter(address -> !virtual.contains(address) && !isUnusableForPeers(address))
-                // Docker gives each of its bridges an address that ends in .1. Other agents remember only the first few.
-                .sorted(Comparator.comparing((InetAddress address) -> address.getHostAddress().endsWith(".1"))
+                // Docker gives each of its bridges an address that ends in .1. Other agents remember only the first
+                // few.
+                .sorted(Comparator.comparing((InetAddress address) ->
+                                address.getHostAddress().endsWith(".1"))
                         .thenComparing(InetAddress::getHostAddress))
                 .toList();
     }

@@ -71,7 +71,9 @@ final class AgentHttpClient {
 
     /** {@return the host name, made safe for a shell command; a valid name does not change} */
     static String hostName(String name) {
-        return name.substring(0, Math.min(name.length(), MAX_NAME_LENGTH)).strip().replaceAll("[^A-Za-z0-9._-]", "_");
+        return name.substring(0, Math.min(name.length(), MAX_NAME_LENGTH))
+                .strip()
+                .replaceAll("[^A-Za-z0-9._-]", "_");
     }
 
     /** Asks by HTTP/1.0, so that the answer has no chunks and ends with the connection. */
@@ -138,8 +140,8 @@ final class AgentHttpClient {
     }
 
     private static Answer parse(byte[] answer, Instant at) throws IOException {
-        Matcher head =
-                HEAD.matcher(new String(answer, 0, Math.min(answer.length, MAX_HEAD_BYTES), StandardCharsets.ISO_8859_1));
+        Matcher head = HEAD.matcher(
+                new String(answer, 0, Math.min(answer.length, MAX_HEAD_BYTES), StandardCharsets.ISO_8859_1));
         if (!head.lookingAt()) {
             throw new IOException(NO_AGENT);
         }

@@ -28,7 +28,8 @@ import java.util.function.Supplier;
 /** {@code holdfast heal …}, on the agent's side. */
 final class HealCommandHandler {
     /** The policies that a command may set. Only the configuration can set {@code eager}. */
-    private static final List<HealMode> SETTABLE_POLICIES = List.of(HealMode.OBSERVE, HealMode.GUARDED, HealMode.QUORUM);
+    private static final List<HealMode> SETTABLE_POLICIES =
+            List.of(HealMode.OBSERVE, HealMode.GUARDED, HealMode.QUORUM);
 
     private static final int JOURNAL_LINES = 8;
     /** Polling a Docker engine that hangs takes up to 30 s, and two other polls may come first. */
@@ -81,7 +82,9 @@ final class HealCommandHandler {
                 LabelledEnum.parse(HealMode.class, request.path("policy").asText());
         if (mode == null || !SETTABLE_POLICIES.contains(mode)) {
             throw new ControlException("the policy must be one of "
-                    + String.join(", ", SETTABLE_POLICIES.stream().map(HealMode::label).toList())
+                    + String.join(
+                            ", ",
+                            SETTABLE_POLICIES.stream().map(HealMode::label).toList())
                     + "; eager can only be set in the configuration");
         }
         return HealJson.swarm(Optional.of(requireHealer().setPolicy(mode)));

@@ -18,7 +18,7 @@ final class HttpPages implements Pages {
     private final StatusViews views;
     private final StatusPageFeed statusFeed;
     private final FirewallProbes probes;
-    private final HttpGoodbyes goodbyes;
+    private final HttpShutdownNotices goodbyes;
     private final Supplier<HoldfastConfig> config;
     private final BooleanSupplier ready;
     private final Lazy<AgentMetrics> metrics;
@@ -28,7 +28,7 @@ final class HttpPages implements Pages {
             StatusViews views,
             StatusPageFeed statusFeed,
             FirewallProbes probes,
-            HttpGoodbyes goodbyes,
+            HttpShutdownNotices goodbyes,
             Supplier<HoldfastConfig> config,
             BooleanSupplier ready) {
         this.views = views;
@@ -39,7 +39,7 @@ final class HttpPages implements Pages {
         this.ready = ready;
         this.metrics = new Lazy<>(() -> new AgentMetrics(
                 views::snapshot,
-                new RecentProblems(() -> views.all().orElseThrow()),
+                new ClusterProblemsCache(() -> views.all().orElseThrow()),
                 () -> config.get().http().keepalivedMetrics()));
     }
 
@@ -51,7 +51,9 @@ final class HttpPages implements Pages {
 
     @Override
     public Page health() {
-        return views.snapshot().isPresent() ? new Page(200, TEXT, "ok\n") : new Page(503, TEXT, EVENT_LOOP_UNRESPONSIVE + "\n");
+        return views.snapshot().isPresent()
+                ? new Page(200, TEXT, "ok\n")
+                : new Page(503, TEXT, EVENT_LOOP_UNRESPONSIVE + "\n");
     }
 
     @Override
@@ -66,7 +68,10 @@ final class HttpPages implements Pages {
 
     @Override
     public Page minimalStatus() {
-        return views.own().map(StatusJson::minimal).map(HttpPages::json).orElseGet(() -> unavailable(EVENT_LOOP_UNRESPONSIVE));
+        return views.own()
+                .map(StatusJson::minimal)
+                .map(HttpPages::json)
+                .orElseGet(() -> unavailable(EVENT_LOOP_UNRESPONSIVE));
     }
 
     @Override
@@ -93,7 +98,8 @@ final class HttpPages implements Pages {
     @Override
     public Page cluster() {
         try {
-            return statusFeed.complete(StatusViews.PEER_TIMEOUT.multipliedBy(2))
+            return statusFeed
+                    .complete(StatusViews.PEER_TIMEOUT.multipliedBy(2))
                     .map(version -> json(version.json()))
                     .orElseGet(() -> unavailable("not known yet"));
         } catch (InterruptedException e) {

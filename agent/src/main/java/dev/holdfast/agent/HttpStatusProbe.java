@@ -81,24 +81,30 @@ final class HttpStatusProbe implements PublicStatusProbe {
                 extraAddresses.add(address);
             }
         }
-        Set<String> managerAddresses = extraAddresses.stream().map(InetAddress::getHostAddress).collect(Collectors.toSet());
+        Set<String> managerAddresses =
+                extraAddresses.stream().map(InetAddress::getHostAddress).collect(Collectors.toSet());
         // Only for current managers. Otherwise one forged answer could block healing forever.
         managerAddresses.forEach(agentAddress -> extraAddresses.addAll(addressesReportedBy(agentAddress)));
         try {
             List<AgentReport> reports = new ArrayList<>();
-            source.ask(List.copyOf(extraAddresses)).path("agents").valueStream().skip(1).forEach(agent -> {
-                JsonNode status = agent.path("status");
-                if (status.isObject()) {
-                    String address = agent.path("address").asText();
-                    // Only a host at a manager's address may add addresses to ask.
-                    if (managerAddresses.contains(address)) {
-                        remember(address, status);
-                    }
-                    String nodeId = status.at("/swarm/nodeId").asText();
-                    boolean own = managers.stream().anyMatch(one -> one.id().equals(nodeId) && isAddressOf(one, address));
-                    reports.add(report(status, own ? address : ""));
-                }
-            });
+            source.ask(List.copyOf(extraAddresses))
+                    .path("agents")
+                    .valueStream()
+                    .skip(1)
+                    .forEach(agent -> {
+                        JsonNode status = agent.path("status");
+                        if (status.isObject()) {
+                            String address = agent.path("address").asText();
+                            // Only a host at a manager's address may add addresses to ask.
+                            if (managerAddresses.contains(address)) {
+                                remember(address, status);
+                            }
+                            String nodeId = status.at("/swarm/nodeId").asText();
+                            boolean own = managers.stream()
+                                    .anyMatch(one -> one.id().equals(nodeId) && isAddressOf(one, address));
+                            reports.add(report(status, own ? address : ""));
+                        }
+                    });
             return List.copyOf(reports);
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();

@@ -110,7 +110,11 @@ final class KnownHosts {
         String name = AgentHttpClient.hostName(node);
         // A scope names an interface, which may be gone tomorrow and means nothing to other hosts.
         boolean isLocal = address.isLoopbackAddress() || address.isLinkLocalAddress() || addressText.contains("%");
-        if (name.isEmpty() || isLocal || hosts.containsKey(addressText) || hosts.size() >= MAX_HOSTS || !isOnLocalNetwork.test(address)) {
+        if (name.isEmpty()
+                || isLocal
+                || hosts.containsKey(addressText)
+                || hosts.size() >= MAX_HOSTS
+                || !isOnLocalNetwork.test(address)) {
             return false;
         }
         hosts.put(addressText, name);
@@ -124,10 +128,12 @@ final class KnownHosts {
             Optional<InetAddress> address = address(host.path("address"));
             if (address.isPresent() && !forgotten.contains(address.get().getHostAddress())) {
                 changed |= add(address.get(), host.path("node").asText());
-                markAlive(address.get().getHostAddress(), host.path("secondsAgo").asInt(-1));
+                markAlive(
+                        address.get().getHostAddress(), host.path("secondsAgo").asInt(-1));
             }
         }
-        for (JsonNode gone : json.path("forgotten").valueStream().limit(MAX_HOSTS).toList()) {
+        for (JsonNode gone :
+                json.path("forgotten").valueStream().limit(MAX_HOSTS).toList()) {
             String address = address(gone).map(InetAddress::getHostAddress).orElse("");
             if (hosts.containsKey(address) && !hasRecentContact(address)) {
                 changed |= forget(address);
@@ -302,8 +308,8 @@ final class KnownHosts {
         try {
             return NetworkInterface.networkInterfaces()
                     .flatMap(networkInterface -> networkInterface.getInterfaceAddresses().stream())
-                    .map(own ->
-                            IpPrefix.containing(IpAddress.of(own.getAddress().getAddress()), own.getNetworkPrefixLength()))
+                    .map(own -> IpPrefix.containing(
+                            IpAddress.of(own.getAddress().getAddress()), own.getNetworkPrefixLength()))
                     .anyMatch(network -> network.contains(IpAddress.of(address.getAddress())));
         } catch (SocketException e) {
             return false;

@@ -184,7 +184,8 @@ final class StatusPageFeed implements Feed, AutoCloseable {
         } else {
             self.put("error", "its event loop does not answer");
         }
-        lastAnswers.keySet()
+        lastAnswers
+                .keySet()
                 .retainAll(answers.stream()
                         .map(other -> other.path("address").asText())
                         .toList());

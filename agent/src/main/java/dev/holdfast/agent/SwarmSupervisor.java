@@ -17,7 +17,7 @@ import dev.holdfast.swarm.docker.DockerOnceEngine;
 import dev.holdfast.swarm.docker.DockerServiceGateway;
 import dev.holdfast.swarm.docker.DockerSwarmAdministration;
 import dev.holdfast.swarm.docker.DockerSwarmGateway;
-import dev.holdfast.swarm.docker.RaftHeartbeats;
+import dev.holdfast.swarm.docker.StaleLeaderDetector;
 import dev.holdfast.swarm.host.HealClock;
 import dev.holdfast.swarm.host.HostUptime;
 import dev.holdfast.swarm.host.LocalAddresses;
@@ -70,7 +70,7 @@ final class SwarmSupervisor implements AutoCloseable {
     private static final Duration COMMAND_TIMEOUT = Duration.ofMinutes(2);
 
     private final Path stateDir;
-    private final Mastership mastership;
+    private final MasterStateTracker mastership;
     private final HealListener listener;
     private final Supplier<Peers> peers;
     private final PublicStatusProbe statusProbe;
@@ -89,7 +89,7 @@ final class SwarmSupervisor implements AutoCloseable {
      */
     SwarmSupervisor(
             Path stateDir,
-            Mastership mastership,
+            MasterStateTracker mastership,
             HealListener listener,
             Supplier<Peers> peers,
             PublicStatusProbe statusProbe) {
@@ -102,7 +102,10 @@ final class SwarmSupervisor implements AutoCloseable {
 
     /** Starts, reconfigures or stops the healer to match the configuration. */
     synchronized void apply(SwarmConfig wanted, ManagersConfig managers) {
-        if (healer != null && runningConfig != null && runningConfig.dockerHost().equals(wanted.dockerHost()) && wanted.enabled()) {
+        if (healer != null
+                && runningConfig != null
+                && runningConfig.dockerHost().equals(wanted.dockerHost())
+                && wanted.enabled()) {
             runningConfig = wanted;
             healer.reconfigure(wanted);
             if (keepers != null) {
@@ -115,13 +118,20 @@ final class SwarmSupervisor implements AutoCloseable {
             AtomicReference<SwarmHealer> healerRef = new AtomicReference<>();
             Journal journal = new Journal(StateFolder.in(stateDir), HealClock.system());
             Supplier<Optional<SwarmHealer>> healerIfCreated = () -> Optional.ofNullable(healerRef.get());
-            RaftHeartbeats heartbeats = new RaftHeartbeats(SwarmSupervisor::connectionIdleTimes, System::nanoTime);
+            StaleLeaderDetector heartbeats =
+                    new StaleLeaderDetector(SwarmSupervisor::connectionIdleTimes, System::nanoTime);
             OnceKeeper newOnceKeeper = new OnceKeeper(
                     new DockerOnceEngine(
                             wanted.dockerHost(),
-                            () -> healerIfCreated.get().map(SwarmHealer::lastNodeId).orElse(""),
+                            () -> healerIfCreated
+                                    .get()
+                                    .map(SwarmHealer::lastNodeId)
+                                    .orElse(""),
                             heartbeats),
-                    () -> healerIfCreated.get().map(one -> one.status().nodeId()).orElse(""),
+                    () -> healerIfCreated
+                            .get()
+                            .map(one -> one.status().nodeId())
+                            .orElse(""),
                     peers.get(),
                     journal.folder());
             onceKeeper = newOnceKeeper;
@@ -132,7 +142,10 @@ final class SwarmSupervisor implements AutoCloseable {
                     new KeeperDependencies(
                             new DockerSwarmAdministration(wanted.dockerHost(), engine, journal.folder()),
                             peers.get(),
-                            () -> healerIfCreated.get().map(SwarmHealer::stateVersion).orElse(StateVersion.NONE),
+                            () -> healerIfCreated
+                                    .get()
+                                    .map(SwarmHealer::stateVersion)
+                                    .orElse(StateVersion.NONE),
                             new TcpManagerProbe(),
                             LocalAddresses.ofThisHost(),
                             HealClock.system()),
@@ -250,7 +263,8 @@ final class SwarmSupervisor implements AutoCloseable {
         AtomicReference<ScriptResult> result =
                 new AtomicReference<>(new ScriptResult.TimedOut(COMMAND_TIMEOUT, "interrupted"));
         try {
-            ScriptRunner.run(new Command(command), Optional.empty(), ScriptWritePolicy.GROUP, COMMAND_TIMEOUT, result::set);
+            ScriptRunner.run(
+                    new Command(command), Optional.empty(), ScriptWritePolicy.GROUP, COMMAND_TIMEOUT, result::set);
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
         }
@@ -259,7 +273,8 @@ final class SwarmSupervisor implements AutoCloseable {
         return outcome.success()
                 ? new ApiReply.Ok<>(command + " succeeded")
                 : new ApiReply.Failed<>(
-                        ran ? ConnectionFault.NO_ANSWER : ConnectionFault.NOT_RUNNING, command + ": " + outcome.explain());
+                        ran ? ConnectionFault.NO_ANSWER : ConnectionFault.NOT_RUNNING,
+                        command + ": " + outcome.explain());
     }
 
     private static final class KernelConnections

@@ -55,7 +55,11 @@ final class TestCommandHandler {
      *     {@code checked}, {@code from} and {@code text}
      */
     static ObjectNode run(
-            Cluster cluster, Optional<SwarmSnapshot> snapshot, URI dockerHost, Peers peers, @Nullable StoppedTasks stopped)
+            Cluster cluster,
+            Optional<SwarmSnapshot> snapshot,
+            URI dockerHost,
+            Peers peers,
+            @Nullable StoppedTasks stopped)
             throws InterruptedException {
         long deadline = System.nanoTime() + RECHECK_TIMEOUT.toNanos();
         ObjectNode answer = JsonNodeFactory.instance.objectNode();
@@ -200,7 +204,8 @@ final class TestCommandHandler {
                             checks,
                             hasLeader && services.path("faults").isEmpty(),
                             name(agent) + (fresh ? "" : ", " + age(agent)),
-                            (hasLeader ? "" : "no leader; ") + services.path("text").asText())
+                            (hasLeader ? "" : "no leader; ")
+                                    + services.path("text").asText())
                     .put(
                             "checked",
                             services.path("notChecked").isEmpty()

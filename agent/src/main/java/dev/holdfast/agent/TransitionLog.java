@@ -28,12 +28,12 @@ final class TransitionLog implements EngineListener {
     private final Map<RouterId, VrrpState> states = new ConcurrentHashMap<>();
     private final Map<String, VrrpState> groups = new ConcurrentHashMap<>();
     private final Timeline timeline;
-    private final Mastership mastership;
+    private final MasterStateTracker mastership;
     private final Trackers trackers;
     private final Consumer<NotifyEvent> next;
 
     /** @param next takes each transition of an instance or a sync group. It runs on the event loop and must not block */
-    TransitionLog(Timeline timeline, Mastership mastership, Trackers trackers, Consumer<NotifyEvent> next) {
+    TransitionLog(Timeline timeline, MasterStateTracker mastership, Trackers trackers, Consumer<NotifyEvent> next) {
         this.timeline = timeline;
         this.mastership = mastership;
         this.trackers = trackers;

@@ -70,10 +70,12 @@ final class WhatIfFacts {
                 AdvertiseAddress.literal(status.at("/healing/address").asText());
         ObjectNode interfaces = status.putObject("interfaces");
         try {
-            for (NetworkInterface networkInterface : NetworkInterface.networkInterfaces().toList()) {
+            for (NetworkInterface networkInterface :
+                    NetworkInterface.networkInterfaces().toList()) {
                 for (InterfaceAddress each : networkInterface.getInterfaceAddresses()) {
                     InetAddress address = each.getAddress();
-                    if (own.contains(address) && (used.contains(networkInterface.getName()) || address.equals(swarmAddress))) {
+                    if (own.contains(address)
+                            && (used.contains(networkInterface.getName()) || address.equals(swarmAddress))) {
                         interfaces
                                 .withArrayProperty(networkInterface.getName())
                                 .add(IpAddress.of(address.getAddress()) + "/" + each.getNetworkPrefixLength());
@@ -107,7 +109,8 @@ final class WhatIfFacts {
         ArrayNode witnesses = json.putArray("witnesses");
         for (Witness witness : heal.effectiveWitnesses()) {
             WitnessProbe.Answer answer = probe.ask(witness, AdvertiseAddress.literal(snapshot.nodeAddress()));
-            InetAddress address = NetworkWitnessProbe.addressOf(witness, AdvertiseAddress.literal(snapshot.nodeAddress()));
+            InetAddress address =
+                    NetworkWitnessProbe.addressOf(witness, AdvertiseAddress.literal(snapshot.nodeAddress()));
             witnesses
                     .addObject()
                     .put("name", witness.toString())

@@ -108,7 +108,9 @@ class AgentDiscoveryTest {
     @Test
     void theAddressesOfDockersBridgesComeLast() {
         AgentDiscovery discovery = new AgentDiscovery(
-                () -> Set.of(ip("172.17.0.1"), ip("172.18.0.1"), ip("192.168.1.5"), ip("10.8.0.2")), Optional::empty, List::of);
+                () -> Set.of(ip("172.17.0.1"), ip("172.18.0.1"), ip("192.168.1.5"), ip("10.8.0.2")),
+                Optional::empty,
+                List::of);
         assertThat(discovery.own(status("10.0.0.8"))).startsWith(ip("10.8.0.2"), ip("192.168.1.5"));
     }
 }

@@ -80,7 +80,8 @@ final class AddressSection {
 
     /** Removes duplicates, and addresses that are already advertised. */
     void removeDuplicates(AddressSection advertised) {
-        Set<String> held = advertised.entries.stream().map(Entry::addressAndDevice).collect(Collectors.toCollection(HashSet::new));
+        Set<String> held =
+                advertised.entries.stream().map(Entry::addressAndDevice).collect(Collectors.toCollection(HashSet::new));
         entries.removeIf(entry -> !held.add(entry.addressAndDevice()));
     }
 
@@ -94,7 +95,8 @@ final class AddressSection {
             List<String> words = line.words();
             Optional<String> fault = whySkipped(line.keyword(), words);
             if (fault.isPresent()) {
-                diagnostics.warnSurprise(source, "nobody holds " + line.keyword() + ", as in keepalived: " + fault.get());
+                diagnostics.warnSurprise(
+                        source, "nobody holds " + line.keyword() + ", as in keepalived: " + fault.get());
                 continue;
             }
             Map<String, String> options = new LinkedHashMap<>();

@@ -106,7 +106,10 @@ final class Converter implements TrackerAndRuleLookup {
                 case "track_file", "vrrp_track_file" ->
                     addSection(files, statement, name -> new TrackFileSection(diagnostics, values, name, statement));
                 case "vrrp_track_process" ->
-                    addSection(processes, statement, name -> new TrackProcessSection(diagnostics, values, name, statement));
+                    addSection(
+                            processes,
+                            statement,
+                            name -> new TrackProcessSection(diagnostics, values, name, statement));
                 case "vrrp_instance" ->
                     addSection(
                             instances,
@@ -354,7 +357,8 @@ final class Converter implements TrackerAndRuleLookup {
         priorityChanges.ifPresent(flag -> writer.put("notify-priority-changes", flag));
         garp.write(writer);
         String globalVersion = version.map(Item::rendered).orElse("2");
-        writer.putSections("instances", instances, section -> section.write(writer, globalVersion, protocol, garpGroups));
+        writer.putSections(
+                "instances", instances, section -> section.write(writer, globalVersion, protocol, garpGroups));
         writer.putSections("groups", groups, section -> section.write(writer));
         writer.putSections("scripts", scripts, section -> section.write(writer));
         writer.putSections("files", files, section -> section.write(writer));

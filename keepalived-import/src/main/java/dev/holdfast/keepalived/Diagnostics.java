@@ -1,12 +1,12 @@
 package dev.holdfast.keepalived;
 
-import java.nio.file.Path;
 import dev.holdfast.config.report.ConfigFault;
 import dev.holdfast.config.report.ConfigFault.FaultReason;
 import dev.holdfast.config.report.ConfigWarning;
 import dev.holdfast.config.report.ConfigWarning.WarningReason;
 import dev.holdfast.config.report.Position;
 import dev.holdfast.keepalived.HoconWriter.Item;
+import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;

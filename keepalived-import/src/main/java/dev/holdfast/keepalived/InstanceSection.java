@@ -298,7 +298,8 @@ final class InstanceSection {
         addresses.overflowInto(excluded);
         writer.putList("addresses", addresses.items());
         if (addresses.isEmpty() && excluded.isEmpty()) {
-            diagnostics.warnSurprise(new Source(at, label()), "holds no address, as in keepalived; a hook may move one");
+            diagnostics.warnSurprise(
+                    new Source(at, label()), "holds no address, as in keepalived; a hook may move one");
         }
         if (!excluded.isEmpty()) {
             writer.putList("excluded-addresses", excluded.items());

@@ -225,10 +225,7 @@ final class KeepalivedParser {
         if (Keywords.blockOf(outer.keyword).isPresent()
                 && !outer.keyword.equals("global_defs")
                 && !Keywords.opensBlock(outer.keyword, owner.keyword)) {
-            warn(
-                    owner.at,
-                    outer.keyword + ": " + owner.keyword,
-                    "takes no block; the { is ignored, as in keepalived");
+            warn(owner.at, outer.keyword + ": " + owner.keyword, "takes no block; the { is ignored, as in keepalived");
             return;
         }
         owner.openBlock();

@@ -175,7 +175,11 @@ public final class Keywords {
                 "full_command");
         carried(all, GARP_GROUP, "announce.arp-interval, announce.na-interval", "garp_interval", "gna_interval");
         carried(all, GARP_GROUP, "the instances on it", "interface");
-        partlyCarried(all, GARP_GROUP, "the instances on them; the intervals apply to each interface separately", "interfaces");
+        partlyCarried(
+                all,
+                GARP_GROUP,
+                "the instances on them; the intervals apply to each interface separately",
+                "interfaces");
         leftOut(all, TRACK_GROUP, NO_STATIC, "group");
         return List.copyOf(all);
     }
@@ -184,7 +188,8 @@ public final class Keywords {
         carried(all, VRRP_SYNC_GROUP, "members", "group");
         carried(all, VRRP_SYNC_GROUP, "track.scripts, with weight and reverse", "track_script");
         carried(all, VRRP_SYNC_GROUP, "track.interfaces, with weight and reverse", "track_interface");
-        partlyCarried(all, VRRP_SYNC_GROUP, HOOKS, "notify", "notify_master", "notify_backup", "notify_fault", "notify_stop");
+        partlyCarried(
+                all, VRRP_SYNC_GROUP, HOOKS, "notify", "notify_master", "notify_backup", "notify_fault", "notify_stop");
         carried(all, VRRP_SYNC_GROUP, PRIORITY_CHANGES, "notify_priority_changes");
         carried(
                 all,
@@ -201,7 +206,11 @@ public final class Keywords {
 
     private static void globals(List<Keyword> all) {
         carried(all, GLOBAL_DEFS, "version", "vrrp_version");
-        partlyCarried(all, GLOBAL_DEFS, "a comment, because it is often the same on all nodes; set holdfast.node", "router_id");
+        partlyCarried(
+                all,
+                GLOBAL_DEFS,
+                "a comment, because it is often the same on all nodes; set holdfast.node",
+                "router_id");
         partlyCarried(
                 all,
                 GLOBAL_DEFS,
@@ -218,7 +227,11 @@ public final class Keywords {
         carried(all, GLOBAL_DEFS, PEERS_ONLY, "vrrp_check_unicast_src");
         partlyCarried(all, GLOBAL_DEFS, STRICT, "vrrp_strict");
         carried(all, GLOBAL_DEFS, "down-timer-adverts", "vrrp_down_timer_adverts");
-        leftOut(all, GLOBAL_DEFS, "adverts of an equal owner are handled as RFC 9568 says", "vrrp_owner_ignore_adverts");
+        leftOut(
+                all,
+                GLOBAL_DEFS,
+                "adverts of an equal owner are handled as RFC 9568 says",
+                "vrrp_owner_ignore_adverts");
         carried(all, GLOBAL_DEFS, SAME, "v3_checksum_as_v2");
         leftOut(
                 all,
@@ -402,7 +415,8 @@ public final class Keywords {
         carried(all, VRRP_INSTANCE, "authentication", "authentication");
         carried(all, VRRP_INSTANCE, "track.scripts, with weight and reverse", "track_script");
         carried(all, VRRP_INSTANCE, "track.interfaces, with weight and reverse", "track_interface");
-        partlyCarried(all, VRRP_INSTANCE, HOOKS, "notify", "notify_master", "notify_backup", "notify_fault", "notify_stop");
+        partlyCarried(
+                all, VRRP_INSTANCE, HOOKS, "notify", "notify_master", "notify_backup", "notify_fault", "notify_stop");
         leftOut(all, VRRP_INSTANCE, "an instance that is removed runs the stop hook", "notify_deleted");
         carried(all, VRRP_INSTANCE, SAME, "lower_prio_no_advert", "higher_prio_send_advert", "skip_check_adv_addr");
         leftOut(all, VRRP_INSTANCE, "there is no such hook", "notify_master_rx_lower_pri");

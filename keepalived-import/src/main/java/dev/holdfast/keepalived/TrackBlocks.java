@@ -123,7 +123,8 @@ final class TrackBlocks {
                     && (words.size() == 1 || !words.getFirst().equals("weight"))) {
                 ignored.add(new Ignored(name, "\"" + String.join(" ", words) + "\" after it is not a weight", source));
             } else if (into.stream().anyMatch(other -> other.name().equals(name))) {
-                diagnostics.warnSurprise(source, name + " is listed twice, and the first line is used, as in keepalived");
+                diagnostics.warnSurprise(
+                        source, name + " is listed twice, and the first line is used, as in keepalived");
             } else {
                 into.add(new Reference(
                         name,
@@ -139,7 +140,8 @@ final class TrackBlocks {
         for (Ignored reference : ignored) {
             diagnostics.warnSurprise(
                     reference.source(),
-                    reference.name() + " can't take " + addressesText + " from this host, as in keepalived: " + reference.why());
+                    reference.name() + " can't take " + addressesText + " from this host, as in keepalived: "
+                            + reference.why());
         }
         if (isEmpty()) {
             return;

@@ -93,7 +93,8 @@ abstract sealed class TrackerSection permits ScriptSection, TrackFileSection, Tr
     }
 
     final Optional<Item> time(Statement statement, String statementLabel) {
-        return values.seconds(statement, statementLabel).map(time -> ValueParser.time(time, new Source(statement.at(), statementLabel)));
+        return values.seconds(statement, statementLabel)
+                .map(time -> ValueParser.time(time, new Source(statement.at(), statementLabel)));
     }
 
     final void write(HoconWriter writer) {

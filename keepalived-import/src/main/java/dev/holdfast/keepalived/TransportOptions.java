@@ -75,8 +75,9 @@ final class TransportOptions {
     private Optional<Item> source(Statement statement, String label) {
         return values.string(statement, label)
                 .map(item -> new Item(
-                        HoconWriter.string(
-                                ADDRESS_SUFFIX.matcher(item.rendered().replace("\"", "")).replaceFirst("")),
+                        HoconWriter.string(ADDRESS_SUFFIX
+                                .matcher(item.rendered().replace("\"", ""))
+                                .replaceFirst("")),
                         item.source()));
     }
 
@@ -100,7 +101,8 @@ final class TransportOptions {
                 }
                 limits.put(word, values.withoutComma(words.get(i + 1).text(), entry.at(), label));
             }
-            peers.add(new Peer(ADDRESS_SUFFIX.matcher(entry.keyword()).replaceFirst(""), limits, new Source(entry.at(), label)));
+            peers.add(new Peer(
+                    ADDRESS_SUFFIX.matcher(entry.keyword()).replaceFirst(""), limits, new Source(entry.at(), label)));
         }
     }
 

@@ -205,7 +205,8 @@ final class ValueParser {
     }
 
     Optional<Item> number(Statement statement, String label) {
-        return effectiveNumber(statement, label, WHOLE).map(text -> new Item(number(text), new Source(statement.at(), label)));
+        return effectiveNumber(statement, label, WHOLE)
+                .map(text -> new Item(number(text), new Source(statement.at(), label)));
     }
 
     /** Returns a whole number as it is. Quotes anything else, so that the loader refuses it and names the key. */
@@ -257,7 +258,8 @@ final class ValueParser {
                 : statement.arguments().getFirst().text();
         Optional<String> problem = whyHookCannotRun(line);
         if (problem.isPresent()) {
-            diagnostics.warnSurprise(new Source(statement.at(), label), "does not run, as in keepalived: " + problem.get());
+            diagnostics.warnSurprise(
+                    new Source(statement.at(), label), "does not run, as in keepalived: " + problem.get());
             return Optional.empty();
         }
         Optional<Item> command = ShellCommandConverter.convert(line, statement.at(), label, diagnostics);

@@ -3,7 +3,7 @@ package dev.holdfast.lab;
 import dev.holdfast.peer.Insider;
 import dev.holdfast.vrrp.engine.ffi.Layouts;
 import dev.holdfast.vrrp.engine.ffi.Libc;
-import dev.holdfast.vrrp.engine.neighbours.ArpSocket;
+import dev.holdfast.vrrp.engine.neighbours.NeighbourSendSocket;
 import dev.holdfast.vrrp.engine.raw.RawSocket;
 import dev.holdfast.vrrp.net.IpAddress;
 import dev.holdfast.vrrp.net.IpFamily;
@@ -139,7 +139,7 @@ final class Attacker implements AutoCloseable {
     void arpFlood(String address) {
         Thread flood = new Thread(() -> host.call(() -> {
             try (Arena arena = Arena.ofConfined();
-                    ArpSocket socket = new ArpSocket(new Libc(arena), arena)) {
+                    NeighbourSendSocket socket = new NeighbourSendSocket(new Libc(arena), arena)) {
                 int ifindex = NetworkInterface.getByName(host.interfaceName()).getIndex();
                 IpAddress vip = IpAddress.parse(address);
                 ByteBuffer mac = ByteBuffer.allocate(6).put((byte) 2);

@@ -43,7 +43,13 @@ enum NoSwarmToHeal implements SwarmTrial.Story {
             leavesAlone(trial, survivor, "NO_LEADER", "autolock");
             // As if the agent were installed only now.
             trial.agent(survivor).terminate();
-            survivor.host().exec("rm", survivor.host().folder().resolve("state/known-managers.json").toString());
+            survivor.host()
+                    .exec(
+                            "rm",
+                            survivor.host()
+                                    .folder()
+                                    .resolve("state/known-managers.json")
+                                    .toString());
             trial.agent(survivor).restart();
             leavesAlone(trial, survivor, "NO_LEADER", "autolock");
             Instant mended = Instant.now();

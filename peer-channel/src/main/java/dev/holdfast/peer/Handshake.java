@@ -49,7 +49,9 @@ record Handshake(TlsIdentity identity, PinnedAgentKeys keys, SocketDeadlines dea
             PeerConnection link = tlsHandshake(raw, tls, parameters);
             boolean pinnedToOtherKey = keys.isPinnedToOtherKey(link.peer());
             // Tell the client why it is refused.
-            link.write(new Frames.Frame(GREETING, pinnedToOtherKey ? PeerRefusal.KEY_CHANGED.label() : ""), limits.handshake());
+            link.write(
+                    new Frames.Frame(GREETING, pinnedToOtherKey ? PeerRefusal.KEY_CHANGED.label() : ""),
+                    limits.handshake());
             if (pinnedToOtherKey) {
                 throw keyChanged(link.peer());
             }
@@ -102,7 +104,8 @@ record Handshake(TlsIdentity identity, PinnedAgentKeys keys, SocketDeadlines dea
         parameters.setNeedClientAuth(true);
         tls.setSSLParameters(parameters);
         tls.startHandshake();
-        PeerTrustManager.AuthenticatedPeer peer = identity.trust().authenticate(tls.getSession().getPeerCertificates());
+        PeerTrustManager.AuthenticatedPeer peer =
+                identity.trust().authenticate(tls.getSession().getPeerCertificates());
         if (identity.isSelf(peer)) {
             throw new RefusedException(PeerRefusal.SELF, "");
         }

@@ -22,7 +22,11 @@ final class PeerConnection implements AutoCloseable {
     private volatile long lastByteNanos = System.nanoTime();
 
     PeerConnection(
-            Socket raw, SSLSocket tls, PeerTrustManager.AuthenticatedPeer peer, SocketDeadlines deadlines, PeerLimits limits)
+            Socket raw,
+            SSLSocket tls,
+            PeerTrustManager.AuthenticatedPeer peer,
+            SocketDeadlines deadlines,
+            PeerLimits limits)
             throws IOException {
         this.raw = raw;
         this.peer = peer;

@@ -53,7 +53,9 @@ final class PeerConnectionLimiter {
     }
 
     private int authenticatedCount() {
-        return authenticatedByAddress.values().stream().mapToInt(Integer::intValue).sum();
+        return authenticatedByAddress.values().stream()
+                .mapToInt(Integer::intValue)
+                .sum();
     }
 
     /** A connection that counts until it is closed. */

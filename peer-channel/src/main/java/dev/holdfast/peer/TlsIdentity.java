@@ -63,7 +63,8 @@ final class TlsIdentity {
     }
 
     /** Never expires, because clocks may be wrong. Each process creates a new one. */
-    private X509Certificate certificate(PinnedAgentKeys.OwnKey own, PrivateKey authority) throws GeneralSecurityException {
+    private X509Certificate certificate(PinnedAgentKeys.OwnKey own, PrivateKey authority)
+            throws GeneralSecurityException {
         try {
             var holder = new JcaX509v3CertificateBuilder(
                             new X500Name(own.kept() ? PERSISTENT_KEY_ISSUER : ISSUER),

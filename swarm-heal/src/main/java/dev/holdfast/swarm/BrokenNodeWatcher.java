@@ -81,7 +81,8 @@ final class BrokenNodeWatcher {
         }
     }
 
-    private BrokenNodeDiagnosis.NodeFacts nodeFacts(SwarmSnapshot snapshot, Set<InetAddress> vips, ForceAttempts attempts) {
+    private BrokenNodeDiagnosis.NodeFacts nodeFacts(
+            SwarmSnapshot snapshot, Set<InetAddress> vips, ForceAttempts attempts) {
         List<Manager> managers = engine.managers();
         String id = engine.nodeId();
         Manager self =

@@ -89,12 +89,17 @@ final class CureRunner {
         startAttempts.keySet().retainAll(stopped.stream().map(SwarmService::id).toList());
         // Swarm may start the new task on any node that is not down, also on one without the data.
         boolean alone = snapshot.nodes().stream()
-                .allMatch(
-                        node -> node.id().equals(snapshot.nodeId()) || node.state().equals("down"));
+                .allMatch(node ->
+                        node.id().equals(snapshot.nodeId()) || node.state().equals("down"));
         boolean called = false;
         for (SwarmService service : stopped) {
             if (heal.mode() != HealMode.OBSERVE
-                    && (alone || dependencies.services().dataRisk(service.id()).text().isEmpty())
+                    && (alone
+                            || dependencies
+                                    .services()
+                                    .dataRisk(service.id())
+                                    .text()
+                                    .isEmpty())
                     && configUnchanged.getAsBoolean()
                     && startAttempts.merge(service.id(), 1, Integer::sum) <= MAX_START_ATTEMPTS) {
                 Plan.Act act = new Plan.Act(

@@ -42,7 +42,8 @@ final class EngineHistory {
      */
     void update(SwarmSnapshot snapshot, String folder) {
         String updated = snapshot.nodeId() + "\n" + folder + "\n";
-        if (updated.equals(saved) || (snapshot.nodeId().isEmpty() && (everInSwarm || snapshot.state() != SwarmState.LOCKED))) {
+        if (updated.equals(saved)
+                || (snapshot.nodeId().isEmpty() && (everInSwarm || snapshot.state() != SwarmState.LOCKED))) {
             return;
         }
         everInSwarm = true;

@@ -63,7 +63,8 @@ final class EngineWatcher {
     private @Nullable Long pendingSince;
     private boolean wasStopped;
 
-    EngineWatcher(HealDependencies dependencies, StateFolder store, StateVersionTracker versions, HealListener listener) {
+    EngineWatcher(
+            HealDependencies dependencies, StateFolder store, StateVersionTracker versions, HealListener listener) {
         this.dependencies = dependencies;
         this.clock = dependencies.clock();
         this.store = store;
@@ -95,7 +96,8 @@ final class EngineWatcher {
         SwarmSnapshot before = snapshot;
         boolean changed = before == null || before.state() != current.state() || before.fault() != current.fault();
         Instant wall = clock.now();
-        // A gap in polling also restarts the timer: a leader may have come and gone. The monotonic clock stops during a suspend.
+        // A gap in polling also restarts the timer: a leader may have come and gone. The monotonic clock stops during a
+        // suspend.
         boolean restartsTimer = before == null
                 || changed
                 || before.isStale(current.observedNanos())
@@ -235,11 +237,14 @@ final class EngineWatcher {
 
     /** {@return whether a stopped engine's state may only seem newer, because its agent polled later or this agent has restarted} */
     boolean mayBeAsNewAs(AgentReport stopped) {
-        Duration leaderlessBeforeStop = Duration.ofNanos(clock.nanos() - leaderlessSince).minusMillis(stopped.stateMillis());
+        Duration leaderlessBeforeStop =
+                Duration.ofNanos(clock.nanos() - leaderlessSince).minusMillis(stopped.stateMillis());
         // A node's version is the index of the entry before the one that changed it. A leader's log may end with
         // entries that nobody else has.
         return (leaderSeen && leaderlessBeforeStop.compareTo(SAME_LOSS_TOLERANCE) <= 0)
-                || (!wasLastLeader && dependencies.gateway().lastIndex() > stopped.lineage().index());
+                || (!wasLastLeader
+                        && dependencies.gateway().lastIndex()
+                                > stopped.lineage().index());
     }
 
     /** {@return where the engine keeps its data, also while it is down} */

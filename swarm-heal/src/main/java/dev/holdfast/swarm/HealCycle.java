@@ -1,10 +1,10 @@
 package dev.holdfast.swarm;
 
-import dev.holdfast.swarm.cluster.ClusterFacts;
 import dev.holdfast.swarm.SwarmHealer.HealOutcome;
 import dev.holdfast.swarm.api.ApiReply;
 import dev.holdfast.swarm.api.SwarmGateway;
 import dev.holdfast.swarm.cluster.AdvertiseAddress;
+import dev.holdfast.swarm.cluster.ClusterFacts;
 import dev.holdfast.swarm.cluster.Endpoint;
 import dev.holdfast.swarm.cluster.KnownManagers;
 import dev.holdfast.swarm.cluster.Manager;
@@ -120,7 +120,8 @@ final class HealCycle {
         this.peers = peers;
         this.promises = promises;
         this.proposer = new Proposer(dependencies.peers(), promises, clock, dependencies.random(), executor);
-        this.services = new ServiceWatcher(dependencies.services(), dependencies.peers(), dependencies.managers(), folder, clock, executor);
+        this.services = new ServiceWatcher(
+                dependencies.services(), dependencies.peers(), dependencies.managers(), folder, clock, executor);
         this.diagnoses = new BrokenNodeWatcher(dependencies, engine, folder, executor);
         this.overlayRecovery = new OverlayNetworkRecovery(dependencies, engine, folder, journal);
         this.journal = journal;
@@ -250,7 +251,8 @@ final class HealCycle {
         Map<String, String> expected = new HashMap<>();
         for (Manager manager : engine.membership().others()) {
             Endpoint endpoint = manager.endpoint();
-            String why = endpoint == null ? null : agents.get(dependencies.peers().agentAt(endpoint));
+            String why =
+                    endpoint == null ? null : agents.get(dependencies.peers().agentAt(endpoint));
             why = why != null ? why : dependencies.statuses().expectedBack(manager, lostNanos);
             if (why != null) {
                 expected.put(manager.id(), why);
@@ -263,10 +265,13 @@ final class HealCycle {
     Situation situation(Authority authority) {
         SwarmConfig config = authority.config();
         SwarmSnapshot snapshot = engine.snapshot();
-        Set<InetAddress> local =
-                engine.state() == SwarmState.NO_LEADER ? dependencies.addresses().current() : Set.of();
+        Set<InetAddress> local = engine.state() == SwarmState.NO_LEADER
+                ? dependencies.addresses().current()
+                : Set.of();
         ClusterFacts cluster = engine.cluster();
-        if (cluster == null && engine.state() == SwarmState.NO_LEADER && dependencies.gateway().isKeyEncrypted()) {
+        if (cluster == null
+                && engine.state() == SwarmState.NO_LEADER
+                && dependencies.gateway().isKeyEncrypted()) {
             // The agent has never seen a leader here, and only a leader tells the settings.
             cluster = new ClusterFacts("", true, 0, null);
         }
@@ -284,7 +289,10 @@ final class HealCycle {
                 peers.latest(),
                 outage,
                 AdvertiseAddress.choose(
-                        config.advertiseAddress(), snapshot == null ? "" : snapshot.nodeAddress(), local, config.vips()),
+                        config.advertiseAddress(),
+                        snapshot == null ? "" : snapshot.nodeAddress(),
+                        local,
+                        config.vips()),
                 recorder.attempts(),
                 clock.nanos());
     }
@@ -322,7 +330,8 @@ final class HealCycle {
         try {
             engine.poll();
             undoStoppedTasks = services.beforeStoppingAll();
-            cancelReason = finalPoll(authority, snapshot.nodeId(), ordered ? Conditions::order : Conditions::decide, needsPromises);
+            cancelReason = finalPoll(
+                    authority, snapshot.nodeId(), ordered ? Conditions::order : Conditions::decide, needsPromises);
         } catch (CancellationException e) {
             cancelReason = new Plan.Refuse(Reason.MASTERSHIP_LOST, "the agent stops");
         }
@@ -413,7 +422,8 @@ final class HealCycle {
         long pause = result == ForceResult.FAILURE
                 ? recorder.attempts().backoff(authority.config().heal(), dependencies.random())
                 : 0;
-        String detail = answer + "; afterwards: " + (snapshot == null ? "unknown" : snapshot.state() + ", " + snapshot.detail());
+        String detail = answer + "; afterwards: "
+                + (snapshot == null ? "unknown" : snapshot.state() + ", " + snapshot.detail());
         recorder.forced(id, result, pause, detail);
         evidence.expire();
         return new HealOutcome(decided, result, detail);

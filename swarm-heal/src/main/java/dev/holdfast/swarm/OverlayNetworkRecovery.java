@@ -56,7 +56,8 @@ final class OverlayNetworkRecovery {
      * @param answer the engine's answer to the call
      * @param index the last raft index on disk; 0 if unknown
      */
-    private record StoppedNode(String id, SwarmGateway.ForceRequest request, String answer, long index, long untilNanos) {}
+    private record StoppedNode(
+            String id, SwarmGateway.ForceRequest request, String answer, long index, long untilNanos) {}
 
     private final HealDependencies dependencies;
     private final HealClock clock;
@@ -108,7 +109,11 @@ final class OverlayNetworkRecovery {
         }
         String answer = dependencies.gateway().reviveNetwork(request).text();
         stoppedNode = new StoppedNode(
-                id, request, answer, index, clock.nanos() + recoveryTimeout(index).toNanos());
+                id,
+                request,
+                answer,
+                index,
+                clock.nanos() + recoveryTimeout(index).toNanos());
         boolean finished = clock.await(
                 () -> {
                     engine.poll();
@@ -180,7 +185,10 @@ final class OverlayNetworkRecovery {
             if (!hasLeaderElsewhere()) {
                 journal.note("retry", "the node was stopped to revive its network; forcing again to start it");
                 if (engine.poll().state() == SwarmState.INACTIVE) {
-                    answer = dependencies.gateway().forceNewCluster(node.request()).text();
+                    answer = dependencies
+                            .gateway()
+                            .forceNewCluster(node.request())
+                            .text();
                 }
                 leads = engine.isLeaderNow();
             }

@@ -48,7 +48,8 @@ final class PeerCoordinator {
     private PeerEvidence latest = PeerEvidence.NONE;
     private ReportedServices services = ReportedServices.NONE;
 
-    PeerCoordinator(HealDependencies dependencies, EngineWatcher engine, StateVersionTracker versions, PromiseStore promises) {
+    PeerCoordinator(
+            HealDependencies dependencies, EngineWatcher engine, StateVersionTracker versions, PromiseStore promises) {
         this.dependencies = dependencies;
         this.engine = engine;
         this.versions = versions;
@@ -106,7 +107,8 @@ final class PeerCoordinator {
 
     /** Drops the reports of the other agents. */
     void forget() {
-        latest = new PeerEvidence(dependencies.peers().configured(), null, "", versions.stateVersion(), List.of(), Set.of());
+        latest = new PeerEvidence(
+                dependencies.peers().configured(), null, "", versions.stateVersion(), List.of(), Set.of());
     }
 
     /** {@return the known manager that an agent claims to run on, if any} */
@@ -120,7 +122,8 @@ final class PeerCoordinator {
     private boolean isAtClaimedAddress(AgentReport report) {
         Manager manager = claimedManager(report).orElse(null);
         Endpoint endpoint = manager == null ? null : manager.endpoint();
-        return manager == null || (endpoint != null && dependencies.peers().agentAt(endpoint).equals(report.agent()));
+        return manager == null
+                || (endpoint != null && dependencies.peers().agentAt(endpoint).equals(report.agent()));
     }
 
     /**
@@ -162,7 +165,8 @@ final class PeerCoordinator {
     private PeerEvidence.@Nullable BetterCandidate bestCandidate(HealConfig config, boolean requestHeal) {
         long now = dependencies.clock().nanos();
         // An agent that is silent for the hold time counts as gone.
-        long goneAfterNanos = Math.max(SwarmSnapshot.MAX_AGE.toNanos(), config.hold().toNanos());
+        long goneAfterNanos =
+                Math.max(SwarmSnapshot.MAX_AGE.toNanos(), config.hold().toNanos());
         Peers.Heard best = dependencies.peers().heard().stream()
                 .filter(heard -> now - heard.atNanos() <= goneAfterNanos && engine.isSameCluster(heard.report()))
                 .filter(heard -> isNewer(heard.report(), versions.stateVersion()))
@@ -212,7 +216,8 @@ final class PeerCoordinator {
     private PeerEvidence.BetterCandidate ask(String agent) {
         PeerReply reply = dependencies.peers().ask(agent, new PeerRequest.Heal(), HEAL_WITHIN);
         return reply instanceof PeerReply.Done(String detail)
-                ? new PeerEvidence.BetterCandidate(agent, detail, dependencies.clock().nanos())
+                ? new PeerEvidence.BetterCandidate(
+                        agent, detail, dependencies.clock().nanos())
                 : new PeerEvidence.BetterCandidate(agent, reply.objection(), null);
     }
 
@@ -220,7 +225,8 @@ final class PeerCoordinator {
     LocalSwarmView view(String nodeId) {
         SwarmHealer.Poll poll = engine.latest();
         SwarmSnapshot snapshot = poll == null ? null : poll.snapshot();
-        SwarmState state = snapshot == null || snapshot.isStale(dependencies.clock().nanos()) ? null : snapshot.state();
+        SwarmState state =
+                snapshot == null || snapshot.isStale(dependencies.clock().nanos()) ? null : snapshot.state();
         return new LocalSwarmView(state, nodeId, versions.clusterId(), versions.stateVersion());
     }
 }

@@ -1,6 +1,5 @@
 package dev.holdfast.swarm;
 
-import org.jspecify.annotations.Nullable;
 import com.fasterxml.jackson.annotation.JsonUnwrapped;
 import dev.holdfast.swarm.cluster.Endpoint;
 import dev.holdfast.swarm.cluster.Manager;
@@ -14,6 +13,7 @@ import dev.holdfast.swarm.peer.StateVersion;
 import dev.holdfast.swarm.promise.PromiseStore;
 import java.time.Duration;
 import java.util.Objects;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Tracks how new this node's copy of the cluster state is. Saved in {@value #FILE}.
@@ -102,16 +102,18 @@ final class StateVersionTracker {
     }
 
     private Copy withLeader(SwarmSnapshot snapshot, long startedNanos, Peers peers) {
-        String cluster =
-                snapshot.cluster() == null ? copy.clusterId() : snapshot.cluster().id();
-        boolean same =
-                snapshot.nodeId().equals(copy.nodeId()) && (copy.clusterId().isEmpty() || cluster.equals(copy.clusterId()));
+        String cluster = snapshot.cluster() == null
+                ? copy.clusterId()
+                : snapshot.cluster().id();
+        boolean same = snapshot.nodeId().equals(copy.nodeId())
+                && (copy.clusterId().isEmpty() || cluster.equals(copy.clusterId()));
         StateVersion known = same ? copy.lineage() : StateVersion.NONE;
         long epoch = Math.max(known.epoch(), epoch(snapshot, cluster, startedNanos, peers));
         return new Copy(
                 snapshot.nodeId(),
                 cluster,
-                new StateVersion(epoch, epoch > known.epoch() ? snapshot.index() : Math.max(known.index(), snapshot.index())));
+                new StateVersion(
+                        epoch, epoch > known.epoch() ? snapshot.index() : Math.max(known.index(), snapshot.index())));
     }
 
     private long epoch(SwarmSnapshot snapshot, String cluster, long startedNanos, Peers peers) {
@@ -120,8 +122,10 @@ final class StateVersionTracker {
             return called.nodeId().equals(snapshot.nodeId()) ? called.epoch() : 0;
         }
         Manager leader = snapshot.leader().orElse(null);
-        boolean member =
-                snapshot.self().map(SwarmNode::manager).filter(Manager::isReached).isPresent();
+        boolean member = snapshot.self()
+                .map(SwarmNode::manager)
+                .filter(Manager::isReached)
+                .isPresent();
         Endpoint leaderEndpoint = leader == null ? null : leader.endpoint();
         if (leader == null || leaderEndpoint == null || !member) {
             return 0;

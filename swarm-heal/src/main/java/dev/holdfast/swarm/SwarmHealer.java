@@ -144,8 +144,8 @@ public final class SwarmHealer implements AutoCloseable {
         this.versions = new StateVersionTracker(folder, promises, clock.nanos());
         this.engine = new EngineWatcher(dependencies, folder, versions, listener);
         this.peers = new PeerCoordinator(dependencies, engine, versions, promises);
-        this.cycle =
-                new HealCycle(dependencies, journal, recorder, engine, peers, promises, probes, () -> status = buildStatus());
+        this.cycle = new HealCycle(
+                dependencies, journal, recorder, engine, peers, promises, probes, () -> status = buildStatus());
         this.maintenance = maintenance;
         this.status = buildStatus();
     }
@@ -164,8 +164,8 @@ public final class SwarmHealer implements AutoCloseable {
             DownNodeReconnector.Connections incoming,
             StaleVxlanCleaner.Links links) {
         Supplier<HealMode> policy = () -> closed ? HealMode.OBSERVE : settings.mode();
-        var reconnector =
-                new StalledConnectionResetter(connections, dependencies.managers(), dependencies.statuses(), journal, clock, policy);
+        var reconnector = new StalledConnectionResetter(
+                connections, dependencies.managers(), dependencies.statuses(), journal, clock, policy);
         var downNodes = new DownNodeReconnector(incoming, dependencies.managers(), journal, policy);
         var cleaner = new StaleVxlanCleaner(links, journal, clock, policy);
         Thread.ofPlatform().daemon().name("network-repairs").start(() -> {
@@ -250,7 +250,11 @@ public final class SwarmHealer implements AutoCloseable {
         Poll poll = engine.latest();
         if (snapshot != null && poll != null) {
             HealRecorder.runSafely(() -> maintenance.maintain(new Maintenance.Round(
-                    snapshot, term != null, clock.nanos(), poll.everInSwarm(), () -> settings.mode() == HealMode.OBSERVE)));
+                    snapshot,
+                    term != null,
+                    clock.nanos(),
+                    poll.everInSwarm(),
+                    () -> settings.mode() == HealMode.OBSERVE)));
         }
     }
 
@@ -356,7 +360,10 @@ public final class SwarmHealer implements AutoCloseable {
     private @Nullable MasterTerm healingTerm() {
         MasterTerm activeTerm = term;
         HealRequest given = healRequest;
-        return activeTerm != null || given == null || given.untilNanos() - clock.nanos() <= 0 || !peers.isNewerThanMasters()
+        return activeTerm != null
+                        || given == null
+                        || given.untilNanos() - clock.nanos() <= 0
+                        || !peers.isNewerThanMasters()
                 ? activeTerm
                 : given.term();
     }
@@ -366,9 +373,10 @@ public final class SwarmHealer implements AutoCloseable {
         SwarmConfig now = settings.config();
         MasterTerm activeTerm = ordered ? term : healingTerm();
         BooleanSupplier configUnchanged = () -> !closed && now.equals(settings.config());
-        BooleanSupplier stillValid =
-                () -> configUnchanged.getAsBoolean() && (ordered || (activeTerm != null && activeTerm.equals(healingTerm())));
-        return new HealCycle.Authority(now, activeTerm == null ? null : activeTerm.sinceNanos(), configUnchanged, stillValid);
+        BooleanSupplier stillValid = () ->
+                configUnchanged.getAsBoolean() && (ordered || (activeTerm != null && activeTerm.equals(healingTerm())));
+        return new HealCycle.Authority(
+                now, activeTerm == null ? null : activeTerm.sinceNanos(), configUnchanged, stillValid);
     }
 
     /**

@@ -61,7 +61,15 @@ class StateVersionTrackerTest {
         Peers peers = heard(besideTheLeader("b", 1));
         tracker.polled(
                 new SwarmSnapshot(
-                        SwarmState.HAS_LEADER, "", null, "m1", "10.0.0.1", managers, Swarms.nodes(managers), Swarms.CLUSTER, 1),
+                        SwarmState.HAS_LEADER,
+                        "",
+                        null,
+                        "m1",
+                        "10.0.0.1",
+                        managers,
+                        Swarms.nodes(managers),
+                        Swarms.CLUSTER,
+                        1),
                 1,
                 peers);
         StateVersion known = tracker.stateVersion();

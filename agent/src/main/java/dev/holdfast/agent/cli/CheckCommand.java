@@ -44,8 +44,9 @@ record CheckCommand(Output output) implements Subcommand {
         if (parsed.hasMatchedPositional(0) && ConfigFileOptions.isNamed(parsed)) {
             throw new ParameterException(parsed.commandSpec().commandLine(), "one file at a time");
         }
-        LoadedConfig loaded =
-                parsed.hasMatchedPositional(0) ? ConfigLoader.loadForCheck(file) : ConfigFileOptions.loadForCheck(parsed);
+        LoadedConfig loaded = parsed.hasMatchedPositional(0)
+                ? ConfigLoader.loadForCheck(file)
+                : ConfigFileOptions.loadForCheck(parsed);
         List<ConfigWarning> warnings = loaded.warningsOnThisHost();
         output.warnings(warnings);
         List<Problem> risks = risks(CommonOptions.runDir(parsed), file);

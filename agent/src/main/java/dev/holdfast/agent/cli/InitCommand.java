@@ -16,7 +16,7 @@ import dev.holdfast.config.report.ConfigWarning;
 import dev.holdfast.swarm.config.SwarmConfig;
 import dev.holdfast.swarm.host.DefaultGateway;
 import dev.holdfast.vrrp.engine.advert.ObservedAdvert;
-import dev.holdfast.vrrp.engine.host.NetworkCard;
+import dev.holdfast.vrrp.engine.host.InterfaceInfo;
 import dev.holdfast.vrrp.engine.spec.VipAddress;
 import dev.holdfast.vrrp.engine.status.EngineException;
 import dev.holdfast.vrrp.net.IpAddress;
@@ -95,7 +95,10 @@ record InitCommand(Output output, Path keepalivedConf) implements Subcommand {
                 return output.failed(
                         file + " is a configuration already; --force replaces it, --output writes another one");
             }
-            if (isInteractive(parsed) && !parsed.hasMatchedOption("--vip") && Files.isReadable(keepalivedConf) && userConfirmsImport()) {
+            if (isInteractive(parsed)
+                    && !parsed.hasMatchedOption("--vip")
+                    && Files.isReadable(keepalivedConf)
+                    && userConfirmsImport()) {
                 return importKeepalived(file);
             }
             HostSurvey host = HostSurvey.collect(URI.create(SwarmConfig.dockerHostOf(System.getenv())));
@@ -157,7 +160,7 @@ record InitCommand(Output output, Path keepalivedConf) implements Subcommand {
      */
     private record VipLocation(
             VipAddress vip,
-            NetworkCard card,
+            InterfaceInfo card,
             Set<ObservedAdvert> heard,
             Optional<ObservedAdvert> master,
             List<OtherHost> known) {}
@@ -174,12 +177,12 @@ record InitCommand(Output output, Path keepalivedConf) implements Subcommand {
                     "The virtual address, in this host's network: a free one, or the one that other hosts have already",
                     "",
                     text -> InitDefaults.vip(text, host));
-            NetworkCard card = answer(
+            InterfaceInfo card = answer(
                     parsed,
                     "--interface",
                     "The network interface",
                     InitDefaults.card(vip.address(), host)
-                            .map(NetworkCard::name)
+                            .map(InterfaceInfo::name)
                             .orElse(""),
                     name -> card(name, host));
             if (isInteractive(parsed)) {
@@ -326,14 +329,14 @@ record InitCommand(Output output, Path keepalivedConf) implements Subcommand {
         return found;
     }
 
-    private static NetworkCard card(String name, HostSurvey host) {
+    private static InterfaceInfo card(String name, HostSurvey host) {
         return host.cards().stream()
                 .filter(card -> card.name().equals(name))
                 .findFirst()
                 .orElseThrow(() -> new IllegalArgumentException(
                         (name.isEmpty() ? "--interface NAME is missing" : "this host has no interface " + name)
                                 + "; it has "
-                                + host.cards().stream().map(NetworkCard::name).collect(Collectors.joining(", "))));
+                                + host.cards().stream().map(InterfaceInfo::name).collect(Collectors.joining(", "))));
     }
 
     private int virtualRouterId(ParseResult parsed, VipLocation place) {
@@ -402,7 +405,8 @@ record InitCommand(Output output, Path keepalivedConf) implements Subcommand {
      * @param printedWarnings warnings that were printed already
      * @param nextSteps the message to print after writing
      */
-    private ExitCode write(String text, boolean secret, List<ConfigWarning> printedWarnings, Path file, String nextSteps)
+    private ExitCode write(
+            String text, boolean secret, List<ConfigWarning> printedWarnings, Path file, String nextSteps)
             throws IOException {
         boolean print = file.equals(STDOUT);
         Path folder = print ? null : file.toAbsolutePath().getParent();
@@ -418,7 +422,8 @@ record InitCommand(Output output, Path keepalivedConf) implements Subcommand {
             LoadedConfig loaded = ConfigLoader.loadForCheck(draft);
             // Warnings show the final file name.
             String name = print ? "the configuration" : file.toString();
-            Set<String> known = printedWarnings.stream().map(ConfigWarning::text).collect(Collectors.toSet());
+            Set<String> known =
+                    printedWarnings.stream().map(ConfigWarning::text).collect(Collectors.toSet());
             loaded.warningsOnThisHost().stream()
                     .filter(warning -> !known.contains(warning.text()))
                     .forEach(warning ->

@@ -165,8 +165,8 @@ final class AuthenticationReader {
         }
         String key = file.isPresent() ? "file" : credential.isPresent() ? "credential" : "secret";
         try {
-            return secret.or(() ->
-                            secretFiles.text(SecretFileReader.location(section, file, credential), Optional.of(PLACEHOLDER_KEY)))
+            return secret.or(() -> secretFiles.text(
+                            SecretFileReader.location(section, file, credential), Optional.of(PLACEHOLDER_KEY)))
                     .map(text -> HmacKey.parse(id, text))
                     .orElse(null);
         } catch (IllegalArgumentException e) {

@@ -1,6 +1,5 @@
 package dev.holdfast.agent.config;
 
-import java.util.regex.Pattern;
 import dev.holdfast.agent.config.NotifyConfig.Hook;
 import dev.holdfast.agent.config.TrackConfig.TrackerReference;
 import dev.holdfast.agent.config.TrackerConfig.ScriptConfig;
@@ -23,6 +22,7 @@ import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
+import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
 /**
@@ -127,7 +127,8 @@ public final class ConfigHostChecks {
         }
     }
 
-    private void checkUserAndPermissions(String key, Command command, Optional<String> user, ScriptWritePolicy writers) {
+    private void checkUserAndPermissions(
+            String key, Command command, Optional<String> user, ScriptWritePolicy writers) {
         user.filter(name -> !host.hasUser(name))
                 .ifPresent(name -> warn(WarningReason.USER_MISSING, key + ".user", "this host has no user " + name));
         if (user.map(host::countsAsRoot).orElse(true)) {
@@ -224,7 +225,9 @@ public final class ConfigHostChecks {
         default boolean countsAsRoot(String user) {
             Pattern entry = Pattern.compile("(?m)^" + Pattern.quote(user) + ":[^:]*:(0:|\\d+:0:)");
             return user.equals("root")
-                    || beginningOf(Path.of("/etc/passwd")).filter(entry.asPredicate()).isPresent();
+                    || beginningOf(Path.of("/etc/passwd"))
+                            .filter(entry.asPredicate())
+                            .isPresent();
         }
 
         /** Whether the path leads to something that is not a directory. */

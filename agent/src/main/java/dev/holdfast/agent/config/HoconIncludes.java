@@ -46,7 +46,8 @@ final class HoconIncludes implements ConfigIncluder, ConfigIncluderFile, ConfigI
     private final Map<String, String> texts;
     private final int[] fileCount;
 
-    private HoconIncludes(String includer, Optional<Path> folder, int depth, Map<String, String> texts, int[] fileCount) {
+    private HoconIncludes(
+            String includer, Optional<Path> folder, int depth, Map<String, String> texts, int[] fileCount) {
         this.includer = includer;
         this.folder = folder;
         this.depth = depth;

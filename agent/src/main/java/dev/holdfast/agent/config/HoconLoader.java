@@ -172,7 +172,8 @@ public final class HoconLoader {
         SwarmReader swarmReader = new SwarmReader(report, secretFiles, environment);
         ManagersConfig managers = swarmReader.managers(swarmSection, healSection);
         SwarmConfig swarm = swarmReader.swarm(swarmSection, healSection, reader.virtualAddresses());
-        PeersConfig peers = new PeersReader(report, secretFiles).read(holdfast.section("peers"), reader.virtualAddresses());
+        PeersConfig peers =
+                new PeersReader(report, secretFiles).read(holdfast.section("peers"), reader.virtualAddresses());
         holdfast.finish();
         if (!swarm.enabled() && vrrpConfig.tracksSwarm()) {
             report.fault(

@@ -300,9 +300,7 @@ final class InstanceReader {
                     case "off", "false", "no" -> Duration.ZERO;
                     default -> {
                         Duration lifetime = Durations.parse(text);
-                        if (lifetime.isZero()
-                                || lifetime.toNanosPart() != 0
-                                || lifetime.compareTo(MAX_LIFETIME) > 0) {
+                        if (lifetime.isZero() || lifetime.toNanosPart() != 0 || lifetime.compareTo(MAX_LIFETIME) > 0) {
                             throw new HoconSection.OutOfRangeException(LIFETIME_FORM);
                         }
                         yield lifetime;

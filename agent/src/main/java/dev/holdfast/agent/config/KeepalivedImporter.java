@@ -54,7 +54,8 @@ public final class KeepalivedImporter {
         Set<ConfigWarning> warnings = new LinkedHashSet<>();
         // The result may be for another host, so keep the scripts that this host can't run.
         Imported imported = imported(convert(file, configId, (program, user) -> {
-            ScriptPermissionCheck.whyCannotRun(program, user).ifPresent(why -> warnings.add(keptScriptWarning(file, why)));
+            ScriptPermissionCheck.whyCannotRun(program, user)
+                    .ifPresent(why -> warnings.add(keptScriptWarning(file, why)));
             return Optional.empty();
         }));
         warnings.addAll(imported.warnings());

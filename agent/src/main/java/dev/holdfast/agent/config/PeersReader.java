@@ -97,7 +97,8 @@ final class PeersReader {
             return Optional.empty();
         }
         try {
-            return secretFiles.text(at, Optional.of("hex:" + "00".repeat(ClusterSecret.MIN_LENGTH)))
+            return secretFiles
+                    .text(at, Optional.of("hex:" + "00".repeat(ClusterSecret.MIN_LENGTH)))
                     .map(ClusterSecret::parse);
         } catch (IllegalArgumentException e) {
             report.fault(FaultReason.OUT_OF_RANGE, at.key(), "", ClusterSecret.ACCEPTED);

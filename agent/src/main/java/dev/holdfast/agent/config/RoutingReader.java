@@ -15,7 +15,8 @@ final class RoutingReader {
     private RoutingReader() {}
 
     static Routing read(HoconSection instance) {
-        List<Placed<VirtualRoute>> routes = instance.list("routes", ROUTES, withParserReason("a route", VirtualRoute::parse));
+        List<Placed<VirtualRoute>> routes =
+                instance.list("routes", ROUTES, withParserReason("a route", VirtualRoute::parse));
         List<Placed<VirtualRule>> rules = instance.list("rules", RULES, withParserReason("a rule", VirtualRule::parse));
         return new Routing(Placed.values(routes), Placed.values(rules));
     }

@@ -52,8 +52,7 @@ final class SwarmReader {
             target = defaults.target();
         }
         MaintenanceMode mode = managers.choice("mode", List.of(MaintenanceMode.values()), defaults.mode());
-        Duration deadAfter =
-                managers.duration("dead-after", ManagersConfig.MIN_DEAD_AFTER, DAY, defaults.deadAfter());
+        Duration deadAfter = managers.duration("dead-after", ManagersConfig.MIN_DEAD_AFTER, DAY, defaults.deadAfter());
         managers.finish();
         RejoinMode rejoin = heal.choice("rejoin", List.of(RejoinMode.values()), defaults.rejoin());
         boolean bootstrap = swarm.bool("bootstrap", defaults.bootstrap());

@@ -78,7 +78,8 @@ public record UnsafeScriptPath(Path path, ScriptWritePolicy who, String text, St
         boolean searchesPath = command.program().endsWith("env");
         List<Path> programs = new ArrayList<>(List.of(command.program()));
         programs.addAll(programsInDirectory(command.program()));
-        boolean isInterpreterInput = INTERPRETER.matcher(command.program().toString()).find();
+        boolean isInterpreterInput =
+                INTERPRETER.matcher(command.program().toString()).find();
         for (String word : command.argv().stream()
                 .skip(1)
                 // The target of a redirection is not run.
@@ -92,7 +93,8 @@ public record UnsafeScriptPath(Path path, ScriptWritePolicy who, String text, St
                 programs.add(path);
             }
             // The options "-c", "-e" and "-m" take code or a module name, not a file.
-            isInterpreterInput = INTERPRETER.matcher(word).find() || (isInterpreterInput && word.startsWith("-") && !word.matches("-\\w*[cem]"));
+            isInterpreterInput = INTERPRETER.matcher(word).find()
+                    || (isInterpreterInput && word.startsWith("-") && !word.matches("-\\w*[cem]"));
         }
         return programs.stream();
     }

@@ -13,7 +13,7 @@ import dev.holdfast.agent.status.ProblemKind;
 import dev.holdfast.config.report.ConfigWarning;
 import dev.holdfast.vrrp.engine.advert.NetworkScan;
 import dev.holdfast.vrrp.engine.advert.ObservedAdvert;
-import dev.holdfast.vrrp.engine.host.NetworkCard;
+import dev.holdfast.vrrp.engine.host.InterfaceInfo;
 import dev.holdfast.vrrp.engine.spec.InstanceSpec;
 import dev.holdfast.vrrp.engine.spec.Transport;
 import dev.holdfast.vrrp.engine.spec.VipAddress;
@@ -47,7 +47,7 @@ public final class Doctor {
     private static final Set<PosixFilePermission> READ = Set.of(PosixFilePermission.OTHERS_READ);
 
     private final HoldfastConfig config;
-    private final FixCommand fix;
+    private final ConfigFix fix;
     private final List<Problem> findings = new ArrayList<>();
     private final List<String> unseen = new ArrayList<>();
     private final HostFacts host = new HostFacts(unseen);
@@ -55,7 +55,7 @@ public final class Doctor {
 
     private final Consumer<String> progress;
 
-    private Doctor(HoldfastConfig config, FixCommand fix, Consumer<String> progress) {
+    private Doctor(HoldfastConfig config, ConfigFix fix, Consumer<String> progress) {
         this.config = config;
         this.fix = fix;
         this.progress = progress;
@@ -118,24 +118,22 @@ public final class Doctor {
             Consumer<String> progress)
             throws InterruptedException {
         HoldfastConfig config = loaded.config();
-        Doctor doctor = new Doctor(config, new FixCommand(file, hocon), progress);
+        Doctor doctor = new Doctor(config, new ConfigFix(file, hocon), progress);
         progress.accept("the configuration " + file);
         doctor.file(file);
         ScriptCheck.all(config, doctor::add);
         doctor.warnings(loaded);
         if (agents.isEmpty()) {
             // A running agent has its capabilities, even if this user does not.
-            doctor
-                    .host
+            doctor.host
                     .capabilities()
                     .ifPresent(set -> doctor.add(
                             SystemSettingsCheck.capabilities(set, config.vrrp().realTime())));
         }
         doctor.docker(agents.isPresent());
         doctor.network();
-        List<String> unmeasured = agents.isPresent()
-                ? doctor.packets(agent)
-                : List.of("packets between the hosts: no agent runs here");
+        List<String> unmeasured =
+                agents.isPresent() ? doctor.packets(agent) : List.of("packets between the hosts: no agent runs here");
         if (agents.isPresent()) {
             progress.accept("the status of the agents");
             doctor.add(ofAgents(agents.get()).stream()
@@ -277,7 +275,7 @@ public final class Doctor {
     }
 
     private void network() throws InterruptedException {
-        List<NetworkCard> cards;
+        List<InterfaceInfo> cards;
         try {
             cards = NetworkScan.networkCards();
         } catch (EngineException e) {
@@ -300,11 +298,11 @@ public final class Doctor {
             }
             add(SystemSettingsCheck.kernel(spec, HostFacts::sysctl));
             add(OtherRoutersCheck.keepalived(spec, ofKeepalived));
-            for (NetworkCard card : cards) {
+            for (InterfaceInfo card : cards) {
                 if (card.name().equals(spec.interfaceName())) {
                     host.networkd(card.index())
-                            .ifPresent(networkd ->
-                                    add(SystemSettingsCheck.networkd(card.name(), networkd.link(), networkd.network())));
+                            .ifPresent(networkd -> add(
+                                    SystemSettingsCheck.networkd(card.name(), networkd.link(), networkd.network())));
                     if (card.up() && spec.transport() instanceof Transport.Multicast) {
                         segments.computeIfAbsent(new Segment(card.index(), spec.family()), _ -> new ArrayList<>())
                                 .add(spec);

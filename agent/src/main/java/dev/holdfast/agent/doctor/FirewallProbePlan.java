@@ -7,7 +7,7 @@ import dev.holdfast.swarm.cluster.Manager;
 import dev.holdfast.swarm.cluster.SwarmNode;
 import dev.holdfast.swarm.cluster.SwarmSnapshot;
 import dev.holdfast.vrrp.engine.ffi.Linux;
-import dev.holdfast.vrrp.engine.host.NetworkCard;
+import dev.holdfast.vrrp.engine.host.InterfaceInfo;
 import dev.holdfast.vrrp.engine.raw.ProbePacket;
 import dev.holdfast.vrrp.engine.spec.InstanceSpec;
 import dev.holdfast.vrrp.engine.spec.Transport;
@@ -28,7 +28,7 @@ import java.util.Optional;
 import java.util.stream.Stream;
 
 /** Decides which test packets this host exchanges with another. Only this host's own settings count, never a request. */
-record FirewallProbePlan(HoldfastConfig config, Optional<SwarmSnapshot> swarm, List<NetworkCard> cards) {
+record FirewallProbePlan(HoldfastConfig config, Optional<SwarmSnapshot> swarm, List<InterfaceInfo> cards) {
     /** The largest packet of an overlay network with Docker's default MTU. */
     private static final int MAX_PACKET_BYTES = 1500;
 
@@ -119,7 +119,7 @@ record FirewallProbePlan(HoldfastConfig config, Optional<SwarmSnapshot> swarm, L
     int ifindex(InstanceSpec spec) {
         return cards.stream()
                 .filter(card -> card.name().equals(spec.interfaceName()))
-                .mapToInt(NetworkCard::index)
+                .mapToInt(InterfaceInfo::index)
                 .findAny()
                 .orElse(0);
     }
@@ -130,7 +130,7 @@ record FirewallProbePlan(HoldfastConfig config, Optional<SwarmSnapshot> swarm, L
                 : List.of();
     }
 
-    private static boolean isOn(NetworkCard card, InetAddress remote) {
+    private static boolean isOn(InterfaceInfo card, InetAddress remote) {
         return (remote instanceof Inet6Address ipv6 && ipv6.isLinkLocalAddress())
                 ? ipv6.getScopeId() == card.index()
                 : card.addresses().stream().anyMatch(own -> own.networkContains(ip(remote)));

@@ -1,6 +1,5 @@
 package dev.holdfast.agent.doctor;
 
-import java.util.stream.Collectors;
 import dev.holdfast.agent.config.ConfigLoader;
 import dev.holdfast.agent.config.KeepalivedImporter;
 import dev.holdfast.config.report.ConfigException;
@@ -18,6 +17,7 @@ import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /** Reads facts about this host from files, processes and tools. Changes nothing. */
@@ -54,7 +54,8 @@ final class HostFacts {
     /** A kernel setting, by its sysctl(8) name. */
     static Optional<String> sysctl(String name) {
         // The path has a slash for each dot of the name, and a dot for each slash.
-        String path = Stream.of(name.split("\\.")).map(part -> part.replace('/', '.')).collect(Collectors.joining("/"));
+        String path =
+                Stream.of(name.split("\\.")).map(part -> part.replace('/', '.')).collect(Collectors.joining("/"));
         return text(Path.of("/proc/sys", path)).map(String::strip);
     }
 
@@ -124,7 +125,8 @@ final class HostFacts {
                     .filter(process -> text(process.resolve("comm"))
                             .filter(comm -> comm.strip().equals("keepalived"))
                             .isPresent())
-                    .filter(process -> isInOwnNetworkNamespace(process.getFileName().toString()))
+                    .filter(process ->
+                            isInOwnNetworkNamespace(process.getFileName().toString()))
                     .forEach(process -> files.add(
                             configuration(text(process.resolve("cmdline")).orElse(""))));
         } catch (IOException e) {

@@ -2,7 +2,7 @@ package dev.holdfast.agent.doctor;
 
 import dev.holdfast.agent.status.Problem;
 import dev.holdfast.agent.status.ProblemKind;
-import dev.holdfast.vrrp.engine.host.NetworkCard;
+import dev.holdfast.vrrp.engine.host.InterfaceInfo;
 import dev.holdfast.vrrp.engine.spec.InstanceSpec;
 import dev.holdfast.vrrp.engine.spec.Transport;
 import dev.holdfast.vrrp.engine.spec.VipAddress;
@@ -25,19 +25,19 @@ final class InterfaceCheck {
      *
      * @param virtual the virtual addresses of all instances; they do not count as the host's own
      */
-    static List<Problem> card(InstanceSpec spec, List<NetworkCard> cards, Set<IpAddress> virtual, FixCommand fix) {
+    static List<Problem> card(InstanceSpec spec, List<InterfaceInfo> cards, Set<IpAddress> virtual, ConfigFix fix) {
         String name = spec.interfaceName();
-        Optional<NetworkCard> found =
+        Optional<InterfaceInfo> found =
                 cards.stream().filter(card -> card.name().equals(name)).findFirst();
         if (found.isEmpty()) {
-            String others = cards.stream().map(NetworkCard::name).collect(Collectors.joining(", "));
+            String others = cards.stream().map(InterfaceInfo::name).collect(Collectors.joining(", "));
             return List.of(new Problem(
                     ProblemKind.INTERFACE_MISSING,
                     name,
                     spec.name() + ": this host has no interface " + name + "; it has " + others,
                     "ip link show   # then set the key interface of " + spec.name()));
         }
-        NetworkCard card = found.get();
+        InterfaceInfo card = found.get();
         if (!card.up()) {
             return List.of(new Problem(
                     ProblemKind.INTERFACE_DOWN,
@@ -62,7 +62,7 @@ final class InterfaceCheck {
     }
 
     private static Optional<Problem> prefix(
-            InstanceSpec spec, VipAddress vip, NetworkCard card, Set<IpAddress> virtual, FixCommand fix) {
+            InstanceSpec spec, VipAddress vip, InterfaceInfo card, Set<IpAddress> virtual, ConfigFix fix) {
         List<VipAddress> sameSubnet = card.addresses().stream()
                 .filter(address -> !virtual.contains(address.address()))
                 .filter(address -> address.networkContains(vip.address()))
@@ -95,7 +95,7 @@ final class InterfaceCheck {
      *
      * @param masterOf the bridge or bond that an interface is a port of
      */
-    static List<Problem> port(InstanceSpec spec, Function<String, Optional<String>> masterOf, FixCommand fix) {
+    static List<Problem> port(InstanceSpec spec, Function<String, Optional<String>> masterOf, ConfigFix fix) {
         String name = spec.interfaceName();
         return masterOf.apply(name).stream()
                 .map(master -> new Problem(
@@ -107,7 +107,7 @@ final class InterfaceCheck {
     }
 
     /** Access points send multicast only once, and drop frames that have a second MAC address. */
-    static List<Problem> wireless(InstanceSpec spec, FixCommand fix) {
+    static List<Problem> wireless(InstanceSpec spec, ConfigFix fix) {
         String start = spec.name() + ": " + spec.interfaceName() + " is Wi-Fi, ";
         if (spec.virtualMac().isPresent()) {
             return List.of(new Problem(

@@ -20,7 +20,7 @@ final class OtherRoutersCheck {
     private OtherRoutersCheck() {}
 
     /** Whether others use the instance's id for other addresses, or two hosts are MASTER of it. */
-    static List<Problem> adverts(InstanceSpec spec, Collection<ObservedAdvert> heard, FixCommand fix) {
+    static List<Problem> adverts(InstanceSpec spec, Collection<ObservedAdvert> heard, ConfigFix fix) {
         int id = spec.virtualRouterId();
         Set<IpAddress> own = spec.addresses().stream().map(VipAddress::address).collect(Collectors.toUnmodifiableSet());
         List<Problem> findings = new ArrayList<>();

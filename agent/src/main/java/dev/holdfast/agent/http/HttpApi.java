@@ -150,13 +150,21 @@ public final class HttpApi implements AutoCloseable {
             case "/healthz" -> send(exchange, health.get());
             case "/readyz" -> send(exchange, pages.readiness());
             case "/api/v1/status" ->
-                send(exchange, (exchange.requestHeader("Prefer").equals("return=minimal") ? minimalStatus : status).get());
+                send(
+                        exchange,
+                        (exchange.requestHeader("Prefer").equals("return=minimal") ? minimalStatus : status).get());
             case "/api/v1/cluster" -> send(exchange, cluster.get());
-            case "/api/v1/hosts" -> send(exchange, pages.hosts(exchange.remoteAddress(), exchange.requestHeader("Holdfast-Node")));
+            case "/api/v1/hosts" ->
+                send(exchange, pages.hosts(exchange.remoteAddress(), exchange.requestHeader("Holdfast-Node")));
             case "/api/v1/goodbye" ->
                 send(exchange, pages.goodbye(exchange.remoteAddress(), exchange.requestHeader("Holdfast-Goodbye")));
             case "/api/v1/probe" ->
-                send(exchange, pages.probe(exchange.localAddress(), exchange.remoteAddress(), exchange.requestHeader("Holdfast-Probe")));
+                send(
+                        exchange,
+                        pages.probe(
+                                exchange.localAddress(),
+                                exchange.remoteAddress(),
+                                exchange.requestHeader("Holdfast-Probe")));
             case "/api/v1/events" -> send(exchange, new Pages.Page(200, "text/event-stream", ""));
             case "/" -> {
                 StatusPage page = StatusPage.get();

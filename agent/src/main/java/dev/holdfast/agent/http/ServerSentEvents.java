@@ -50,7 +50,8 @@ public final class ServerSentEvents {
             exchange.part(BEGIN);
             long lastSent = 0;
             for (long left = STREAM_LIFETIME.toNanos(); left > 0; left = end - System.nanoTime()) {
-                Optional<Feed.Version> version = feed.next(lastSent, Duration.ofNanos(Math.min(left, HEARTBEAT_INTERVAL.toNanos())));
+                Optional<Feed.Version> version =
+                        feed.next(lastSent, Duration.ofNanos(Math.min(left, HEARTBEAT_INTERVAL.toNanos())));
                 if (version.isPresent()) {
                     lastSent = version.get().number();
                     exchange.part(encoded(version.get()));

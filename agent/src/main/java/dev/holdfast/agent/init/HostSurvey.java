@@ -11,7 +11,7 @@ import dev.holdfast.swarm.host.DefaultGateway;
 import dev.holdfast.vrrp.engine.advert.NetworkScan;
 import dev.holdfast.vrrp.engine.advert.ObservedAdvert;
 import dev.holdfast.vrrp.engine.ffi.SystemCallException;
-import dev.holdfast.vrrp.engine.host.NetworkCard;
+import dev.holdfast.vrrp.engine.host.InterfaceInfo;
 import dev.holdfast.vrrp.engine.neighbours.ArpPing;
 import dev.holdfast.vrrp.engine.spec.Transport;
 import dev.holdfast.vrrp.engine.status.EngineException;
@@ -43,7 +43,7 @@ import java.util.stream.Stream;
  */
 public record HostSurvey(
         String hostName,
-        List<NetworkCard> cards,
+        List<InterfaceInfo> cards,
         Optional<DefaultGateway.DefaultRoute> route,
         boolean docker,
         List<String> nodes,
@@ -126,7 +126,7 @@ public record HostSurvey(
      *
      * @throws InitRefusedException if this process may not listen
      */
-    public VipHolderToJoin find(IpAddress vip, NetworkCard card) throws InitRefusedException, InterruptedException {
+    public VipHolderToJoin find(IpAddress vip, InterfaceInfo card) throws InitRefusedException, InterruptedException {
         if (has(Set.of(vip))) {
             return new VipHolderToJoin(holder(vip), Set.of(), false);
         }
@@ -134,7 +134,8 @@ public record HostSurvey(
         if (heard.stream().anyMatch(router -> router.addresses().contains(vip)) || !answers(vip)) {
             return new VipHolderToJoin(VipHolderToJoin.Here.NOTHING, heard, false);
         }
-        return new VipHolderToJoin(VipHolderToJoin.Here.NOTHING, routersOn(card, vip.family(), EXTRA_LISTEN_TIME), true);
+        return new VipHolderToJoin(
+                VipHolderToJoin.Here.NOTHING, routersOn(card, vip.family(), EXTRA_LISTEN_TIME), true);
     }
 
     private static VipHolderToJoin.Here holder(IpAddress own) throws InterruptedException {
@@ -147,7 +148,7 @@ public record HostSurvey(
         return keepalived ? VipHolderToJoin.Here.KEEPALIVED : VipHolderToJoin.Here.HOST;
     }
 
-    private static Set<ObservedAdvert> routersOn(NetworkCard card, IpFamily family, Duration howLong)
+    private static Set<ObservedAdvert> routersOn(InterfaceInfo card, IpFamily family, Duration howLong)
             throws InitRefusedException, InterruptedException {
         Transport.Multicast defaultMulticast = new Transport.Multicast(Optional.empty());
         try {

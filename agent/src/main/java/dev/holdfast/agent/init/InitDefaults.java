@@ -1,7 +1,7 @@
 package dev.holdfast.agent.init;
 
 import dev.holdfast.vrrp.engine.advert.ObservedAdvert;
-import dev.holdfast.vrrp.engine.host.NetworkCard;
+import dev.holdfast.vrrp.engine.host.InterfaceInfo;
 import dev.holdfast.vrrp.engine.spec.VipAddress;
 import dev.holdfast.vrrp.net.IpAddress;
 import dev.holdfast.vrrp.net.IpFamily;
@@ -28,8 +28,8 @@ public final class InitDefaults {
     private InitDefaults() {}
 
     /** The interface whose network has the address; otherwise that of the default route, or the only one that is up. */
-    public static Optional<NetworkCard> card(IpAddress vip, HostSurvey host) {
-        List<NetworkCard> usable = usable(host);
+    public static Optional<InterfaceInfo> card(IpAddress vip, HostSurvey host) {
+        List<InterfaceInfo> usable = usable(host);
         return usable.stream()
                 .filter(card -> card.addresses().stream().anyMatch(own -> own.networkContains(vip)))
                 .findFirst()
@@ -40,7 +40,7 @@ public final class InitDefaults {
                 .or(() -> usable.size() == 1 ? Optional.of(usable.getFirst()) : Optional.empty());
     }
 
-    private static List<NetworkCard> usable(HostSurvey host) {
+    private static List<InterfaceInfo> usable(HostSurvey host) {
         return host.cards().stream()
                 .filter(card -> card.up()
                         && !card.name().equals("lo")
@@ -96,7 +96,7 @@ public final class InitDefaults {
      * A priority for a host that joins: below all that are known. BACKUPs are silent, so two hosts that join one after the
      * other may not know of each other; the last digit of their addresses tells them apart.
      */
-    public static int priorityBelow(ObservedAdvert master, List<OtherHost> known, NetworkCard card) {
+    public static int priorityBelow(ObservedAdvert master, List<OtherHost> known, InterfaceInfo card) {
         int lowest = known.stream()
                 .mapToInt(OtherHost::priority)
                 .filter(priority -> priority > 0)
@@ -116,12 +116,13 @@ public final class InitDefaults {
      * @param known the hosts that the MASTER's agent knows; empty if no agent answered
      * @return empty if the other hosts are not known
      */
-    public static List<IpAddress> peers(ObservedAdvert master, List<OtherHost> known, NetworkCard card) {
+    public static List<IpAddress> peers(ObservedAdvert master, List<OtherHost> known, InterfaceInfo card) {
         if (known.isEmpty()) {
             return List.of();
         }
         IpFamily family = master.source().family();
-        Predicate<IpAddress> inOwnSubnet = address -> card.addresses().stream().anyMatch(own -> own.networkContains(address));
+        Predicate<IpAddress> inOwnSubnet =
+                address -> card.addresses().stream().anyMatch(own -> own.networkContains(address));
         Stream<IpAddress> others = known.stream()
                 .map(OtherHost::addresses)
                 .filter(addresses -> !addresses.contains(master.source()))

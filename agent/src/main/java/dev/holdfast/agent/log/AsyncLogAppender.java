@@ -27,7 +27,7 @@ public final class AsyncLogAppender extends AppenderBase<ILoggingEvent> {
     private static final long MAX_WAIT_NANOS = TimeUnit.MINUTES.toNanos(1);
 
     private final BlockingQueue<LogLine> lines;
-    private final @Nullable LogLimit limit;
+    private final @Nullable LogRateLimiter limit;
     private final PrintStream out;
     private final Function<LogLine, String> formatter;
     private final Thread writer;
@@ -40,7 +40,8 @@ public final class AsyncLogAppender extends AppenderBase<ILoggingEvent> {
      * @param limit the rate limit; null for none
      * @param formatter how a line is written
      */
-    AsyncLogAppender(PrintStream out, int capacity, @Nullable LogLimit limit, Function<LogLine, String> formatter) {
+    AsyncLogAppender(
+            PrintStream out, int capacity, @Nullable LogRateLimiter limit, Function<LogLine, String> formatter) {
         this.out = out;
         this.formatter = formatter;
         this.lines = new ArrayBlockingQueue<>(capacity);
@@ -105,9 +106,7 @@ public final class AsyncLogAppender extends AppenderBase<ILoggingEvent> {
     }
 
     private long untilNextReport() {
-        return limit == null
-                ? MAX_WAIT_NANOS
-                : Math.min(MAX_WAIT_NANOS, limit.untilNextReport(System.nanoTime()));
+        return limit == null ? MAX_WAIT_NANOS : Math.min(MAX_WAIT_NANOS, limit.untilNextReport(System.nanoTime()));
     }
 
     private void emit(LogLine line) {

@@ -27,7 +27,7 @@ public final class LogSetup extends ContextAwareBase implements Configurator {
         AsyncLogAppender appender = new AsyncLogAppender(
                 System.err,
                 QUEUE_CAPACITY,
-                new LogLimit(),
+                new LogRateLimiter(),
                 journalReads(System.getenv("JOURNAL_STREAM")) ? LogLine::forJournal : LogLine::withTimestamp);
         appender.setContext(context);
         appender.start();

@@ -28,7 +28,8 @@ import org.slf4j.LoggerFactory;
 final class HookQueue {
     private static final Logger LOG = LoggerFactory.getLogger(HookQueue.class);
 
-    private static final Pattern IGNORED_FILE = Pattern.compile("^\\.|~$|\\.(?:bak|dpkg-\\w+|rpm(?:new|orig|save)|swp)$");
+    private static final Pattern IGNORED_FILE =
+            Pattern.compile("^\\.|~$|\\.(?:bak|dpkg-\\w+|rpm(?:new|orig|save)|swp)$");
 
     /** In effect, no timeout. */
     private static final Duration NO_TIMEOUT = Duration.ofDays(36_500);
@@ -87,7 +88,13 @@ final class HookQueue {
         }
     }
 
-    private void awaitPreviousAndRun(Progress progress, Progress previous, long startDeadline, NotifyEvent event, Hook hook, List<String> arguments) {
+    private void awaitPreviousAndRun(
+            Progress progress,
+            Progress previous,
+            long startDeadline,
+            NotifyEvent event,
+            Hook hook,
+            List<String> arguments) {
         try {
             previous.begun().await();
             if (!previous.ended().await(startDeadline - System.nanoTime(), TimeUnit.NANOSECONDS)) {

@@ -196,8 +196,8 @@ public final class PeerMessenger implements Peers, AutoCloseable {
                 current.config(),
                 current.unicastPeers(),
                 others,
-                address ->
-                        ownAddresses.contains(address) || (address.getPort() == port && localAddresses.contains(address.getAddress())));
+                address -> ownAddresses.contains(address)
+                        || (address.getPort() == port && localAddresses.contains(address.getAddress())));
         configuredPeers = next;
         open.connect(next.all());
         states.stream()
@@ -239,11 +239,12 @@ public final class PeerMessenger implements Peers, AutoCloseable {
         if (open == null || current == null) {
             return Roster.NONE;
         }
-        List<String> silent = PeerStatusRows.of(open.peers(), known.counting(), reports.all(), System.nanoTime()).stream()
-                .filter(peer -> peer.counts() && !hasRecentReport(peer))
-                .map(peer -> (peer.name().isEmpty() ? peer.address() : peer.name())
-                        + (peer.reason().isEmpty() ? "" : " (" + peer.reason() + ")"))
-                .toList();
+        List<String> silent =
+                PeerStatusRows.of(open.peers(), known.counting(), reports.all(), System.nanoTime()).stream()
+                        .filter(peer -> peer.counts() && !hasRecentReport(peer))
+                        .map(peer -> (peer.name().isEmpty() ? peer.address() : peer.name())
+                                + (peer.reason().isEmpty() ? "" : " (" + peer.reason() + ")"))
+                        .toList();
         return new Roster(
                 current.node(),
                 known.own().map(own -> own.getAddress().getHostAddress()).orElse(""),

@@ -167,7 +167,8 @@ public final class HealJson {
                 .put("reason", order.reasonLabel())
                 .put("explanation", order.explanation());
         ArrayNode managers = node.putArray("managers");
-        situation.membership()
+        situation
+                .membership()
                 .others()
                 .forEach(manager -> managers.addObject()
                         .put("name", manager.displayName())

@@ -84,6 +84,8 @@ record FileProbe(FileConfig config) implements Probe.Configured {
         long product = (long) value * tracked.weight() * (tracked.reverse() ? -1 : 1);
         int clamped = Math.clamp(product, FAULT, -FAULT - 1);
         // A weight counts while up if positive, while down if negative; a weight of 0 is a fault while down.
-        return clamped == FAULT ? new TrackerState(name, 0, false, false) : new TrackerState(name, clamped, false, clamped >= 0);
+        return clamped == FAULT
+                ? new TrackerState(name, 0, false, false)
+                : new TrackerState(name, clamped, false, clamped >= 0);
     }
 }

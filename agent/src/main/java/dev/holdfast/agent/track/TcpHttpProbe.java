@@ -104,7 +104,8 @@ record TcpHttpProbe(CheckConfig config) implements Probe.Configured {
             }
             boolean passed = status >= check.lowest() && status <= check.highest();
             return ProbeResult.of(
-                    passed, "status " + status + (passed ? "" : ", accepted: " + check.lowest() + ".." + check.highest()));
+                    passed,
+                    "status " + status + (passed ? "" : ", accepted: " + check.lowest() + ".." + check.highest()));
         } finally {
             http.disconnect();
         }

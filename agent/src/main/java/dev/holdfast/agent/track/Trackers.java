@@ -100,7 +100,9 @@ public final class Trackers implements AutoCloseable {
         });
         running = now;
         old.values().forEach(TrackerThread::close);
-        published.keySet().retainAll(instances.stream().map(InstanceConfig::name).toList());
+        published
+                .keySet()
+                .retainAll(instances.stream().map(InstanceConfig::name).toList());
         // Report to all instances: one that the reload recreated does not know its effective priority.
         publish(true);
         fresh.forEach(TrackerThread::start);

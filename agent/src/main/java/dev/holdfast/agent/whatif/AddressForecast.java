@@ -76,7 +76,11 @@ record AddressForecast(List<String> addresses, List<String> holders, long afterM
                 List.of(next.host()),
                 millis,
                 String.format(
-                        Locale.ROOT, "%smoves to %s within %.1f s.", subject, tiedHosts, Math.ceil(millis / 100.0) / 10));
+                        Locale.ROOT,
+                        "%smoves to %s within %.1f s.",
+                        subject,
+                        tiedHosts,
+                        Math.ceil(millis / 100.0) / 10));
     }
 
     /** A BACKUP that already has the higher priority is holding back for a reason, such as a hand-over. */

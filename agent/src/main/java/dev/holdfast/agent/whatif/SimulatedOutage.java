@@ -69,7 +69,15 @@ record SimulatedOutage(
                 config(status, witnesses),
                 0L,
                 new SwarmSnapshot(
-                        state(status), "", null, id, healingFacts.path("address").asText(), managers, List.of(), null, nanos),
+                        state(status),
+                        "",
+                        null,
+                        id,
+                        healingFacts.path("address").asText(),
+                        managers,
+                        List.of(),
+                        null,
+                        nanos),
                 null,
                 0,
                 null,
@@ -106,16 +114,19 @@ record SimulatedOutage(
         JsonNode healingFacts = status.path("healing");
         return new HealConfig(
                 mode(status),
-                Duration.ofMillis(healingFacts.path("holdMillis").asLong(defaults.hold().toMillis())),
+                Duration.ofMillis(
+                        healingFacts.path("holdMillis").asLong(defaults.hold().toMillis())),
                 witnesses.stream().map(WitnessProbe.Answer::witness).toList(),
                 defaults.backoffMin(),
                 defaults.backoffMax(),
                 healingFacts.path("maxAttempts").asInt(defaults.maxAttempts()),
-                Duration.ofMillis(
-                        healingFacts.path("cooldownMillis").asLong(defaults.cooldown().toMillis())),
+                Duration.ofMillis(healingFacts
+                        .path("cooldownMillis")
+                        .asLong(defaults.cooldown().toMillis())),
                 defaults.bootGrace(),
-                Duration.ofMillis(
-                        healingFacts.path("patienceMillis").asLong(defaults.patience().toMillis())),
+                Duration.ofMillis(healingFacts
+                        .path("patienceMillis")
+                        .asLong(defaults.patience().toMillis())),
                 List.of());
     }
 
@@ -208,7 +219,8 @@ record SimulatedOutage(
     }
 
     private static AdvertiseAddress advertiseAddress(JsonNode healingFacts) {
-        InetAddress address = AdvertiseAddress.literal(healingFacts.path("address").asText());
+        InetAddress address =
+                AdvertiseAddress.literal(healingFacts.path("address").asText());
         return address == null || healingFacts.has("addressRefused")
                 ? new AdvertiseAddress.Unusable(
                         parseEnum(healingFacts.path("addressRefused"), Reason.ADVERTISE_ADDRESS_UNKNOWN), "")

@@ -142,7 +142,8 @@ class ConfigHostChecksTest {
         LoadedConfig loaded =
                 new HoconLoader(Map.of(), () -> "h").load("test.conf", CONFIG.replace("/bin/sh", "/opt/open.sh"));
 
-        assertThat(ConfigHostChecks.of(loaded, host).stream().anyMatch(one -> one.text().contains("chown root it")))
+        assertThat(ConfigHostChecks.of(loaded, host).stream()
+                        .anyMatch(one -> one.text().contains("chown root it")))
                 .isEqualTo(warned);
     }
 

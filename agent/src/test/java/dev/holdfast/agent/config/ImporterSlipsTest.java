@@ -238,7 +238,8 @@ class ImporterSlipsTest {
     void aLineOfAnIncludedFileIsNamedWithItsFile(@TempDir Path folder) throws ConfigException, IOException {
         Path other = Files.writeString(folder.resolve("other.conf"), "smtp_alert\n");
         Path file = Files.writeString(
-                folder.resolve("k.conf"), "global_defs {\nsmtp_server 10.0.0.1\ninclude " + other + "\n}\n" + BEGIN + "}");
+                folder.resolve("k.conf"),
+                "global_defs {\nsmtp_server 10.0.0.1\ninclude " + other + "\n}\n" + BEGIN + "}");
         assertThat(ConfigLoader.loadForCheck(file).warnings())
                 .extracting(ConfigWarning::message)
                 .anyMatch(message -> message.endsWith("; also line 1 of other.conf"));

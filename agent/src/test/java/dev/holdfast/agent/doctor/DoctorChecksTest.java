@@ -7,7 +7,7 @@ import dev.holdfast.agent.config.UnsafeScriptPath;
 import dev.holdfast.agent.config.UnsafeScriptPath.ScriptWritePolicy;
 import dev.holdfast.agent.status.Problem;
 import dev.holdfast.vrrp.engine.advert.ObservedAdvert;
-import dev.holdfast.vrrp.engine.host.NetworkCard;
+import dev.holdfast.vrrp.engine.host.InterfaceInfo;
 import dev.holdfast.vrrp.engine.spec.InstanceSpec;
 import dev.holdfast.vrrp.engine.spec.VipAddress;
 import dev.holdfast.vrrp.net.IpAddress;
@@ -27,7 +27,7 @@ class DoctorChecksTest {
     /** Holds 10.0.0.70/24 on eth0 with id 51. */
     private static final InstanceSpec SPEC = Fixtures.spec("VI_1", 51, 100);
 
-    private static final FixCommand SETTING = new FixCommand(Path.of("/etc/holdfast/holdfast.conf"), true);
+    private static final ConfigFix SETTING = new ConfigFix(Path.of("/etc/holdfast/holdfast.conf"), true);
 
     private static List<String> labels(List<Problem> findings) {
         return findings.stream().map(each -> each.kind().label()).toList();
@@ -53,7 +53,7 @@ class DoctorChecksTest {
             eth0, true,  true,  10.0.0.60/24 10.0.0.70/24, ''
             """)
     void interfaces(String name, boolean up, boolean carrier, String addresses, String expected) {
-        NetworkCard card = new NetworkCard(
+        InterfaceInfo card = new InterfaceInfo(
                 2,
                 name,
                 up,
@@ -93,8 +93,8 @@ class DoctorChecksTest {
     @Test
     void twoWhoAdvertiseTheSameAddressesAreTwoMastersUnlessOneResigns() {
         ObservedAdvert one = advert("10.0.0.61", 51, 90, "10.0.0.70");
-        assertThat(labels(
-                        OtherRoutersCheck.adverts(SPEC, List.of(one, advert("10.0.0.62", 51, 80, "10.0.0.70")), SETTING)))
+        assertThat(labels(OtherRoutersCheck.adverts(
+                        SPEC, List.of(one, advert("10.0.0.62", 51, 80, "10.0.0.70")), SETTING)))
                 .containsExactly("two-masters");
         assertThat(OtherRoutersCheck.adverts(SPEC, List.of(one, advert("10.0.0.62", 51, 0, "10.0.0.70")), SETTING))
                 .isEmpty();
@@ -126,7 +126,9 @@ class DoctorChecksTest {
 
     @Test
     void theDotOfAVlanIsASlashForSysctl() {
-        InstanceSpec vlan = InstanceSpec.builder("VI_1", "eth0.100", 51).addresses(SPEC.addresses()).build();
+        InstanceSpec vlan = InstanceSpec.builder("VI_1", "eth0.100", 51)
+                .addresses(SPEC.addresses())
+                .build();
         assertThat(SystemSettingsCheck.kernel(vlan, _ -> Optional.of("8")))
                 .extracting(Problem::remedy)
                 .contains("sysctl -w net.ipv4.conf.eth0/100.arp_ignore=0");

@@ -8,7 +8,7 @@ import dev.holdfast.agent.config.ConfigLoader;
 import dev.holdfast.agent.config.HoldfastConfig;
 import dev.holdfast.swarm.host.DefaultGateway;
 import dev.holdfast.vrrp.engine.advert.ObservedAdvert;
-import dev.holdfast.vrrp.engine.host.NetworkCard;
+import dev.holdfast.vrrp.engine.host.InterfaceInfo;
 import dev.holdfast.vrrp.engine.spec.InstanceSpec;
 import dev.holdfast.vrrp.engine.spec.Transport;
 import dev.holdfast.vrrp.engine.spec.VipAddress;
@@ -33,10 +33,10 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /** What is proposed from what a host tells, and that the file which comes of it is a good one. */
 class InitConfigFileTest {
-    private static final NetworkCard LO = card("lo", true, "127.0.0.1/8");
-    private static final NetworkCard ETH0 = card("eth0", true, "10.0.0.60/22", "fd00::60/64");
-    private static final NetworkCard ETH1 = card("eth1", true, "192.168.7.60/24");
-    private static final NetworkCard DOWN = card("eth2", false, "172.16.0.1/12");
+    private static final InterfaceInfo LO = card("lo", true, "127.0.0.1/8");
+    private static final InterfaceInfo ETH0 = card("eth0", true, "10.0.0.60/22", "fd00::60/64");
+    private static final InterfaceInfo ETH1 = card("eth1", true, "192.168.7.60/24");
+    private static final InterfaceInfo DOWN = card("eth2", false, "172.16.0.1/12");
     private static final HostSurvey HOST = new HostSurvey(
             "cube01",
             List.of(LO, ETH0, ETH1, DOWN),
@@ -49,8 +49,8 @@ class InitConfigFileTest {
     @TempDir
     private Path folder;
 
-    private static NetworkCard card(String name, boolean up, String... addresses) {
-        return new NetworkCard(
+    private static InterfaceInfo card(String name, boolean up, String... addresses) {
+        return new InterfaceInfo(
                 1, name, up, up, Stream.of(addresses).map(VipAddress::parse).toList());
     }
 
@@ -68,7 +68,7 @@ class InitConfigFileTest {
         "127.0.0.70,    eth1", // nor loopback
     })
     void theInterfaceIsTheOneInWhoseNetworkTheAddressIs(String vip, String card) {
-        assertThat(InitDefaults.card(IpAddress.parse(vip), HOST).map(NetworkCard::name))
+        assertThat(InitDefaults.card(IpAddress.parse(vip), HOST).map(InterfaceInfo::name))
                 .contains(card);
     }
 
@@ -204,7 +204,12 @@ class InitConfigFileTest {
         assertThat(load(alone).vrrp().specs().getFirst().preemptDelay()).isZero();
         Path file = Files.writeString(
                 folder.resolve("edited.conf"), alone.text().replace("#preempt-delay", "preempt-delay"));
-        assertThat(ConfigLoader.loadForCheck(file).config().vrrp().specs().getFirst().preemptDelay())
+        assertThat(ConfigLoader.loadForCheck(file)
+                        .config()
+                        .vrrp()
+                        .specs()
+                        .getFirst()
+                        .preemptDelay())
                 .hasMinutes(1);
     }
 
@@ -299,7 +304,7 @@ class InitConfigFileTest {
     @ParameterizedTest
     @CsvSource({"100, 10.0.0.61, 89", "100, 10.0.0.62, 88", "255, 10.0.0.60, 245", "12, 10.0.0.65, 1"})
     void whoJoinsIsBelowTheMasterAndUnlikeTheNextOne(int master, String own, int priority) {
-        NetworkCard card = card("eth0", true, "fe80::1/64", own + "/24");
+        InterfaceInfo card = card("eth0", true, "fe80::1/64", own + "/24");
         assertThat(InitDefaults.priorityBelow(
                         new ObservedAdvert(IpAddress.parse("10.0.0.9"), 51, master, Set.of()), List.of(), card))
                 .isEqualTo(priority);

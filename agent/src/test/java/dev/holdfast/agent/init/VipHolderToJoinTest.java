@@ -6,7 +6,7 @@ import static org.assertj.core.api.Assertions.catchThrowableOfType;
 
 import dev.holdfast.swarm.host.DefaultGateway;
 import dev.holdfast.vrrp.engine.advert.ObservedAdvert;
-import dev.holdfast.vrrp.engine.host.NetworkCard;
+import dev.holdfast.vrrp.engine.host.InterfaceInfo;
 import dev.holdfast.vrrp.engine.spec.VipAddress;
 import dev.holdfast.vrrp.net.IpAddress;
 import dev.holdfast.vrrp.wire.Authentication;
@@ -86,7 +86,7 @@ class VipHolderToJoinTest {
     @ParameterizedTest
     @CsvSource({"1, gateway", "61, own address"})
     void anAdvertCanNotMakeTheGatewayOrTheOwnAddressVirtual(int last, String what) throws InitRefusedException {
-        NetworkCard card = new NetworkCard(2, "eth0", true, true, List.of(VipAddress.parse("10.0.0.61/24")));
+        InterfaceInfo card = new InterfaceInfo(2, "eth0", true, true, List.of(VipAddress.parse("10.0.0.61/24")));
         DefaultGateway.DefaultRoute route = new DefaultGateway.DefaultRoute("eth0", InetAddress.ofLiteral("10.0.0.1"));
         HostSurvey host = new HostSurvey("a", List.of(card), Optional.of(route), false, List.of(), List.of(), false);
 

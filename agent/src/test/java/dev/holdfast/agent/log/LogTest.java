@@ -92,7 +92,7 @@ class LogTest {
 
     @Test
     void ofTooManyLinesOfAKindTheNumberIsToldAndNoOtherKindIsLost() {
-        Logger logger = logger(written, 10_000, new LogLimit());
+        Logger logger = logger(written, 10_000, new LogRateLimiter());
         for (int i = 1; i <= 5_000; i++) {
             logger.warn("a stranger says {}", i);
             if (i % 500 == 0) {
@@ -104,29 +104,32 @@ class LogTest {
         }
         context.stop();
         assertThat(text().lines().filter(line -> line.matches(".*Z WARN  a stranger says \\d+")))
-                .hasSize(LogLimit.MAX_LINES);
+                .hasSize(LogRateLimiter.MAX_LINES);
         assertThat(text().lines().filter(line -> line.contains("another kind"))).hasSize(10);
         assertThat(text().lines().filter(line -> line.contains("Entering MASTER STATE")))
                 .hasSize(500);
         assertThat(text())
-                .contains("WARN  " + (5_000 - LogLimit.MAX_LINES)
+                .contains("WARN  " + (5_000 - LogRateLimiter.MAX_LINES)
                         + " more lines of this kind were left out, the last: a stranger says 5000\n");
     }
 
     @Test
     void aPeriodEndsWithItsNumberAndTheNextOneIsTwiceAsLong() {
-        LogLimit limit = new LogLimit();
+        LogRateLimiter limit = new LogRateLimiter();
         long start = System.nanoTime();
-        long second = start + LogLimit.FIRST_PERIOD_NANOS;
-        assertThat(admitted(limit, start, LogLimit.MAX_LINES + 7)).isEqualTo(LogLimit.MAX_LINES);
-        assertThat(limit.untilNextReport(start)).isEqualTo(LogLimit.FIRST_PERIOD_NANOS);
+        long second = start + LogRateLimiter.FIRST_PERIOD_NANOS;
+        assertThat(admitted(limit, start, LogRateLimiter.MAX_LINES + 7)).isEqualTo(LogRateLimiter.MAX_LINES);
+        assertThat(limit.untilNextReport(start)).isEqualTo(LogRateLimiter.FIRST_PERIOD_NANOS);
         assertThat(limit.suppressedSummaries(second - 1, false)).isEmpty();
-        assertThat(limit.suppressedSummaries(second, false)).singleElement().asString().contains("text=7 more lines");
-        assertThat(admitted(limit, second, LogLimit.MAX_LINES + 1)).isEqualTo(LogLimit.MAX_LINES);
-        assertThat(limit.untilNextReport(second)).isEqualTo(2 * LogLimit.FIRST_PERIOD_NANOS);
+        assertThat(limit.suppressedSummaries(second, false))
+                .singleElement()
+                .asString()
+                .contains("text=7 more lines");
+        assertThat(admitted(limit, second, LogRateLimiter.MAX_LINES + 1)).isEqualTo(LogRateLimiter.MAX_LINES);
+        assertThat(limit.untilNextReport(second)).isEqualTo(2 * LogRateLimiter.FIRST_PERIOD_NANOS);
     }
 
-    private long admitted(LogLimit limit, long now, int lines) {
+    private long admitted(LogRateLimiter limit, long now, int lines) {
         Logger logger = context.getLogger("test");
         return IntStream.range(0, lines)
                 .filter(i ->
@@ -145,11 +148,12 @@ class LogTest {
         return logger(to, capacity, null);
     }
 
-    private Logger logger(OutputStream to, int capacity, @Nullable LogLimit limit) {
+    private Logger logger(OutputStream to, int capacity, @Nullable LogRateLimiter limit) {
         return logger(to, capacity, limit, LogLine::withTimestamp);
     }
 
-    private Logger logger(OutputStream to, int capacity, @Nullable LogLimit limit, Function<LogLine, String> form) {
+    private Logger logger(
+            OutputStream to, int capacity, @Nullable LogRateLimiter limit, Function<LogLine, String> form) {
         AsyncLogAppender appender =
                 new AsyncLogAppender(new PrintStream(to, true, StandardCharsets.UTF_8), capacity, limit, form);
         appender.setContext(context);

@@ -16,7 +16,8 @@ public final class Suggestions {
             return Optional.empty();
         }
         return known.stream()
-                .filter(candidate -> distance(normalized, normalize(candidate)) <= maxDistance(normalized, normalize(candidate)))
+                .filter(candidate ->
+                        distance(normalized, normalize(candidate)) <= maxDistance(normalized, normalize(candidate)))
                 .min(Comparator.comparingInt(candidate -> distance(normalized, normalize(candidate))));
     }
 

@@ -61,6 +61,7 @@ public final class Durations {
     private static String decimal(long whole, long numerator, long denominator) {
         return numerator == 0
                 ? Long.toString(whole)
-                : whole + "." + Long.toString(denominator + numerator).substring(1).replaceFirst("0+$", "");
+                : whole + "."
+                        + Long.toString(denominator + numerator).substring(1).replaceFirst("0+$", "");
     }
 }

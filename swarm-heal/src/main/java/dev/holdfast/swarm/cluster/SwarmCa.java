@@ -44,7 +44,8 @@ public record SwarmCa(String clusterId, String trustRoot) {
     public boolean matchesToken(Secret token) {
         Matcher parts = TOKEN.matcher(token.reveal());
         return parts.matches()
-                && new BigInteger(parts.group(1), DIGEST_RADIX).equals(new BigInteger(StateFolder.checksum(trustRoot), 16));
+                && new BigInteger(parts.group(1), DIGEST_RADIX)
+                        .equals(new BigInteger(StateFolder.checksum(trustRoot), 16));
     }
 
     /**

@@ -71,7 +71,8 @@ public record BrokenNodeDiagnosis(Reason reason, String detail, List<String> ste
             String dataFolder) {
 
         /** Nothing, as on a fresh host. */
-        public static final NodeFacts NOTHING = new NodeFacts(null, List.of(), "", null, 0, false, false, "/var/lib/docker");
+        public static final NodeFacts NOTHING =
+                new NodeFacts(null, List.of(), "", null, 0, false, false, "/var/lib/docker");
     }
 
     /** {@return the diagnosis; null if no known problem matches} */
@@ -94,7 +95,10 @@ public record BrokenNodeDiagnosis(Reason reason, String detail, List<String> ste
                 if (known.moved() != null && message.contains("using its advertised address")) {
                     yield moved(known.moved(), known);
                 }
-                yield snapshot.state() == SwarmState.BROKEN && STUCK.matcher(message).find() ? restart() : null;
+                yield snapshot.state() == SwarmState.BROKEN
+                                && STUCK.matcher(message).find()
+                        ? restart()
+                        : null;
             }
             case WORKER ->
                 known.forcedInVain()

@@ -25,7 +25,7 @@ public final class Conditions {
 
     /** In the order in which they are checked. */
     private static final List<Condition> ALL = List.of(
-            new SwarmWatched(),
+            new HealingEnabled(),
             new HostIsMaster(),
             new NoManualRepairNeeded(),
             new LeaderLost(),
@@ -35,11 +35,11 @@ public final class Conditions {
             new AttemptsLeft(),
             new HoldElapsed(),
             new OthersHadTimeToBoot(),
-            new ManagersAsked(),
+            new ProbesAreFresh(),
             new NoQuorumAlive(),
             new NoManagerHidden(),
             new ManagersAreStable(),
-            new CopyIsCurrent(),
+            new NotRestoredFromBackup(),
             new NewestCopyHere(),
             new OnlyOneMasterHeals(),
             new WitnessesAnswer(),
@@ -69,7 +69,8 @@ public final class Conditions {
      */
     public static Plan order(Situation situation) {
         String overruled = overruled(situation).stream().map(Plan::reasonLabel).collect(Collectors.joining(", "));
-        String why = "an operator's order; " + evidence(situation) + (overruled.isEmpty() ? "" : "; overruled: " + overruled);
+        String why = "an operator's order; " + evidence(situation)
+                + (overruled.isEmpty() ? "" : "; overruled: " + overruled);
         return objections(situation, condition -> !(condition instanceof OverridableCondition))
                 .findFirst()
                 .orElseGet(() -> force(situation, false, why));

@@ -64,7 +64,8 @@ final class NoQuorumAlive implements Condition {
             int alive = alive(view, situation).size();
             if (alive + 1 >= quorum) {
                 return new Plan.Refuse(
-                        alive >= quorum ? Reason.QUORUM_WITHOUT_US : Reason.QUORUM_STILL_POSSIBLE, describeCounts(view, situation));
+                        alive >= quorum ? Reason.QUORUM_WITHOUT_US : Reason.QUORUM_STILL_POSSIBLE,
+                        describeCounts(view, situation));
             }
         }
         return null;

@@ -49,10 +49,10 @@ public final class DockerOnceEngine implements OnceEngine {
     private final DockerApi containerApi;
 
     private final Supplier<String> ownNodeId;
-    private final RaftHeartbeats heartbeats;
+    private final StaleLeaderDetector heartbeats;
 
     /** Connects at the first call; {@code DOCKER_TLS_VERIFY} and {@code DOCKER_CERT_PATH} are honoured. */
-    public DockerOnceEngine(URI dockerHost, Supplier<String> ownNodeId, RaftHeartbeats heartbeats) {
+    public DockerOnceEngine(URI dockerHost, Supplier<String> ownNodeId, StaleLeaderDetector heartbeats) {
         this.ownNodeId = ownNodeId;
         this.heartbeats = heartbeats;
         this.api = new DockerApi(dockerHost, TIMEOUT);

@@ -105,7 +105,8 @@ public final class DockerServiceGateway implements ServiceGateway {
             String slotKey = text(task, "ServiceID") + " " + (slot == 0 ? text(task, "NodeID") : slot);
             Instant at = earlier(
                     instant(text(task.path("Status"), "Timestamp")), replacedAt.getOrDefault(slotKey, Instant.MAX));
-            replacedAt.put(slotKey, earlier(at, instant(text(task, "CreatedAt"))).minusNanos(1));
+            replacedAt.put(
+                    slotKey, earlier(at, instant(text(task, "CreatedAt"))).minusNanos(1));
             tasks.add(new SwarmTask(
                     text(task, "ID"),
                     text(task, "ServiceID"),

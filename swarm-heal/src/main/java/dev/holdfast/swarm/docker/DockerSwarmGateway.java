@@ -1,8 +1,5 @@
 package dev.holdfast.swarm.docker;
 
-import java.io.UncheckedIOException;
-import java.nio.file.Files;
-import java.util.stream.Stream;
 import static dev.holdfast.swarm.docker.DockerApi.text;
 
 import com.fasterxml.jackson.databind.JsonNode;
@@ -18,9 +15,11 @@ import dev.holdfast.swarm.cluster.Manager;
 import dev.holdfast.swarm.cluster.SwarmNode;
 import java.io.File;
 import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.net.InetAddress;
 import java.net.ServerSocket;
 import java.net.URI;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
@@ -29,6 +28,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -47,9 +47,9 @@ public final class DockerSwarmGateway implements SwarmGateway {
 
     private final DockerApi pollApi;
     private final DockerApi forceApi;
-    private final EngineLog log = new EngineLog();
+    private final EngineCrashLog log = new EngineCrashLog();
     private final RaftLog raftLog = new RaftLog();
-    private final RaftHeartbeats heartbeats;
+    private final StaleLeaderDetector heartbeats;
     private final boolean localEngine;
     private volatile String dataFolder = "";
     private volatile NodeAddresses forcedWith = NodeAddresses.DEFAULTS;
@@ -58,15 +58,15 @@ public final class DockerSwarmGateway implements SwarmGateway {
      * A gateway that connects at the first poll; {@code DOCKER_TLS_VERIFY} and {@code DOCKER_CERT_PATH} are honoured.
      */
     public DockerSwarmGateway(URI dockerHost) {
-        this(dockerHost, RaftHeartbeats.unchecked());
+        this(dockerHost, StaleLeaderDetector.unchecked());
     }
 
     /** The same, but it does not believe an engine that claims to lead without a quorum. */
-    public DockerSwarmGateway(URI dockerHost, RaftHeartbeats heartbeats) {
+    public DockerSwarmGateway(URI dockerHost, StaleLeaderDetector heartbeats) {
         this(dockerHost, DockerApi.READ_TIMEOUT, heartbeats);
     }
 
-    DockerSwarmGateway(URI dockerHost, Duration readTimeout, RaftHeartbeats heartbeats) {
+    DockerSwarmGateway(URI dockerHost, Duration readTimeout, StaleLeaderDetector heartbeats) {
         this.heartbeats = heartbeats;
         this.pollApi = new DockerApi(dockerHost, readTimeout);
         this.forceApi = new DockerApi(dockerHost, FORCE_TIMEOUT);
@@ -83,7 +83,9 @@ public final class DockerSwarmGateway implements SwarmGateway {
         if (localEngine && info instanceof ApiReply.Failed<EngineInfo>(ConnectionFault fault, String detail)) {
             String crashCause = fault == ConnectionFault.NOT_RUNNING ? log.crashCause() : "";
             return new EngineReplies(
-                    crashCause.isEmpty() ? info : new ApiReply.Failed<>(fault, detail + "; its log ends with: " + crashCause),
+                    crashCause.isEmpty()
+                            ? info
+                            : new ApiReply.Failed<>(fault, detail + "; its log ends with: " + crashCause),
                     new ApiReply.NotAsked<>());
         }
         log.forget();
@@ -94,7 +96,7 @@ public final class DockerSwarmGateway implements SwarmGateway {
                 info,
                 pollApi.get("/nodes", DockerSwarmGateway::nodes)
                         .then(nodes -> heartbeats.isStuck(engine.nodeId(), nodes)
-                                ? new ApiReply.Failed<>(ConnectionFault.NO_ANSWER, RaftHeartbeats.STUCK)
+                                ? new ApiReply.Failed<>(ConnectionFault.NO_ANSWER, StaleLeaderDetector.STUCK)
                                 : new ApiReply.Ok<>(nodes)));
     }
 
@@ -112,7 +114,9 @@ public final class DockerSwarmGateway implements SwarmGateway {
     public long freeBytes() {
         // In a container the folder is usually missing, and both numbers are 0.
         File folder = new File(dataFolder);
-        return localEngine && !dataFolder.isEmpty() && folder.getTotalSpace() > 0 ? folder.getFreeSpace() : Long.MAX_VALUE;
+        return localEngine && !dataFolder.isEmpty() && folder.getTotalSpace() > 0
+                ? folder.getFreeSpace()
+                : Long.MAX_VALUE;
     }
 
     @Override

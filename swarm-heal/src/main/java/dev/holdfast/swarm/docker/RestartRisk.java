@@ -1,11 +1,11 @@
 package dev.holdfast.swarm.docker;
 
-import java.time.Duration;
 import static dev.holdfast.swarm.docker.DockerApi.text;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import dev.holdfast.swarm.api.ApiReply;
 import dev.holdfast.swarm.cluster.SwarmService;
+import java.time.Duration;
 import java.util.List;
 import java.util.function.Function;
 

@@ -67,7 +67,8 @@ public interface LocalAddresses {
                 try {
                     NetworkInterface ownInterface = NetworkInterface.getByInetAddress(own);
                     Source outgoing = sourceFor(other);
-                    return ownInterface != null && (outgoing == null || !outgoing.interfaceName().equals(ownInterface.getName()));
+                    return ownInterface != null
+                            && (outgoing == null || !outgoing.interfaceName().equals(ownInterface.getName()));
                 } catch (SocketException e) {
                     return true;
                 }

@@ -1,12 +1,12 @@
 package dev.holdfast.swarm.host;
 
-import java.io.UncheckedIOException;
-import java.util.regex.Pattern;
-import java.util.function.Predicate;
 import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.function.Predicate;
+import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
 /** Reads the kernel's text tables in {@code /proc/net}. See proc_net(5). */

@@ -75,7 +75,8 @@ public interface StateFolder {
      * @param disabledChecks checks to disable for this file
      * @throws IOException if it cannot be read or is invalid
      */
-    default <T> @Nullable T load(String name, Class<T> type, DeserializationFeature... disabledChecks) throws IOException {
+    default <T> @Nullable T load(String name, Class<T> type, DeserializationFeature... disabledChecks)
+            throws IOException {
         byte[] content = read(name);
         try {
             return content == null

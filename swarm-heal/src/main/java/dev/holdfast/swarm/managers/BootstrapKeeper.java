@@ -43,7 +43,8 @@ final class BootstrapKeeper implements Keeper {
     private final RepairRunner repairs;
     private final Function<String, AdvertiseAddress> addresses;
 
-    // Guarded by this. Request handlers and the healer's thread share them, so that an agent never both yields and begins.
+    // Guarded by this. Request handlers and the healer's thread share them, so that an agent never both yields and
+    // begins.
     private BootstrapClaim claim = BootstrapClaim.NOBODY;
     private boolean enabled;
     private @Nullable SwarmSnapshot latest;
@@ -129,7 +130,8 @@ final class BootstrapKeeper implements Keeper {
 
     /** Detects that somebody took this host out of its Swarm. */
     private void detectLeave(SwarmSnapshot seen, boolean bootstrap) throws IOException {
-        boolean justLeft = wasInSwarm(seen) && seen.isCleanlyInactive() && folder.size(RejoinKeeper.PendingJoin.FILE) == 0;
+        boolean justLeft =
+                wasInSwarm(seen) && seen.isCleanlyInactive() && folder.size(RejoinKeeper.PendingJoin.FILE) == 0;
         previousState = seen.state();
         boolean now = bootstrap && (leftOnPurpose || justLeft) && seen.nodeId().isEmpty();
         if (now && !leftOnPurpose) {

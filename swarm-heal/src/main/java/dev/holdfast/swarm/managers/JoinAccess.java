@@ -56,8 +56,10 @@ sealed interface JoinAccess {
                 List<Endpoint> answering = filterInParallel(managers, ports.managers()::answers);
                 List<Endpoint> verified = expectedCa == null
                         ? answering
-                        : filterInParallel(answering, one -> ports.managers().isManagerOf(expectedCa, one, formerNodeId));
-                if (expectedCa != null && (!expectedCa.matchesToken(token) || (verified.isEmpty() && !answering.isEmpty()))) {
+                        : filterInParallel(
+                                answering, one -> ports.managers().isManagerOf(expectedCa, one, formerNodeId));
+                if (expectedCa != null
+                        && (!expectedCa.matchesToken(token) || (verified.isEmpty() && !answering.isEmpty()))) {
                     refusal = new Plan.Refuse(Reason.ANOTHER_SWARM, "as " + member.agent() + " says");
                     continue;
                 }

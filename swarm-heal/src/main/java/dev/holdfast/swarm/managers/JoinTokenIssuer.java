@@ -120,7 +120,8 @@ final class JoinTokenIssuer {
         int reached = seen.reachedManagers().size();
         boolean stillMember =
                 seen.managers().stream().anyMatch(member -> member.id().equals(formerNodeId));
-        // Its old entry still counts in raft: if the newcomer failed at once, there must still be a quorum. So with three managers, the old
+        // Its old entry still counts in raft: if the newcomer failed at once, there must still be a quorum. So with
+        // three managers, the old
         // entry must leave raft first.
         if (manager && stillMember && reached < ManagerCountPolicy.quorum(members + 1)) {
             String numbers = "%d of %d managers reached".formatted(reached, members);
@@ -192,7 +193,8 @@ final class JoinTokenIssuer {
     /** Demotes an unreachable node, and records that it may return as a manager. */
     private boolean demoteForRejoin(String nodeId, String numbers) {
         Plan.Act demotion = new Plan.Act(Action.DEMOTE, nodeId, Reason.REJOINING, numbers, false);
-        return roles.markReturning(nodeId) && repairs.perform(demotion, swarm -> swarm.setRole(nodeId, "worker")) == null;
+        return roles.markReturning(nodeId)
+                && repairs.perform(demotion, swarm -> swarm.setRole(nodeId, "worker")) == null;
     }
 
     /** {@return the role in which the node may rejoin; empty if it is reachable or unknown} */

@@ -86,7 +86,8 @@ final class LeaderSearch {
     private List<RejoinPolicy.Survivor> ask(List<AgentReport> leading, RejoinPolicy.OwnNode own) {
         List<RejoinPolicy.Survivor> all = new ArrayList<>();
         for (AgentReport report : leading) {
-            PeerReply reply = ports.peers().ask(report.agent(), new PeerRequest.Standing(own.nodeId()), REQUEST_TIMEOUT);
+            PeerReply reply =
+                    ports.peers().ask(report.agent(), new PeerRequest.Standing(own.nodeId()), REQUEST_TIMEOUT);
             NodeStatus nodeStatus = reply instanceof PeerReply.Standing(String cluster, NodeStatus status)
                             && cluster.equals(own.clusterId())
                     ? status

@@ -200,7 +200,8 @@ final class RejoinKeeper implements Keeper {
         }
         Plan withInventory = RejoinPolicy.decide(inputs(round, config, survivor, objectsLostByLeaving(survivor)));
         // Cache only a refusal: leaving needs a fresh inventory.
-        cachedRefusal = withInventory instanceof Plan.Refuse ? repairs.pauseWith(withInventory, RepairRunner.PAUSE) : null;
+        cachedRefusal =
+                withInventory instanceof Plan.Refuse ? repairs.pauseWith(withInventory, RepairRunner.PAUSE) : null;
         return withInventory;
     }
 
@@ -275,7 +276,8 @@ final class RejoinKeeper implements Keeper {
             default ->
                 switch (findJoinAccess(join)) {
                     case JoinAccess.Closed(Plan plan) -> repairs.pauseWith(plan, RepairRunner.PAUSE);
-                    case JoinAccess.Open access -> startDeadline(repairs.perform(act, swarm -> swarm.join(access.request())));
+                    case JoinAccess.Open access ->
+                        startDeadline(repairs.perform(act, swarm -> swarm.join(access.request())));
                 };
         };
     }
@@ -328,7 +330,8 @@ final class RejoinKeeper implements Keeper {
         boolean late = pending != null && repairs.nanos() - leftNanos > NEWEST_COPY_ONLY_TIME.toNanos();
         List<AgentReport> members = leaderSearch.members(join.clusterId());
         List<AgentReport> newEnough = members.stream()
-                .filter(report -> report.lineage().epoch() >= join.epoch() || (late && hasSeveralManagers(report, members)))
+                .filter(report ->
+                        report.lineage().epoch() >= join.epoch() || (late && hasSeveralManagers(report, members)))
                 .collect(Collectors.toCollection(ArrayList::new));
         if (late) {
             // Each agent gets its turn, so that one with wrong answers can't keep this node out.

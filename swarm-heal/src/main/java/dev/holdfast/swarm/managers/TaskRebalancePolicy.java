@@ -31,8 +31,8 @@ final class TaskRebalancePolicy {
     static boolean isStable(ManagerCountPolicy.Inputs in) {
         return ManagerCountPolicy.whyNoChange(in) == null
                 && in.snapshot().nodes().stream()
-                        .allMatch(node ->
-                                node.isReady() && in.history().healthyFor(node, in.nowNanos()) >= MIN_HEALTHY_TIME.toNanos());
+                        .allMatch(node -> node.isReady()
+                                && in.history().healthyFor(node, in.nowNanos()) >= MIN_HEALTHY_TIME.toNanos());
     }
 
     /**

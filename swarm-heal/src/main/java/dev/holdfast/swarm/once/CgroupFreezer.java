@@ -1,6 +1,5 @@
 package dev.holdfast.swarm.once;
 
-import java.util.function.LongPredicate;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
@@ -10,6 +9,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
+import java.util.function.LongPredicate;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -105,7 +105,8 @@ final class CgroupFreezer implements OnceKeeper.Freezer {
         Path group = group(container);
         try {
             return group != null
-                    && !THAWED_VALUES.contains(Files.readString(freezeFile(group)).strip());
+                    && !THAWED_VALUES.contains(
+                            Files.readString(freezeFile(group)).strip());
         } catch (IOException e) {
             return false;
         }
@@ -136,7 +137,8 @@ final class CgroupFreezer implements OnceKeeper.Freezer {
             for (Path member : tree.filter(Files::isDirectory).toList()) {
                 for (String pid : Files.readAllLines(member.resolve("cgroup.procs"))) {
                     if (!killer.test(Long.parseLong(pid))) {
-                        throw new IOException("process " + pid + " stays frozen, because this agent may not kill it (CAP_KILL)");
+                        throw new IOException(
+                                "process " + pid + " stays frozen, because this agent may not kill it (CAP_KILL)");
                     }
                 }
             }
@@ -149,7 +151,9 @@ final class CgroupFreezer implements OnceKeeper.Freezer {
     }
 
     private static boolean killProcess(long pid) {
-        return ProcessHandle.of(pid).map(process -> process.destroyForcibly() || !process.isAlive()).orElse(true);
+        return ProcessHandle.of(pid)
+                .map(process -> process.destroyForcibly() || !process.isAlive())
+                .orElse(true);
     }
 
     @Override

@@ -1,12 +1,12 @@
 package dev.holdfast.swarm.once;
 
-import java.util.Optional;
 import java.io.File;
 import java.io.IOException;
 import java.io.Writer;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Optional;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -81,7 +81,8 @@ final class FreezeWatchdog implements AutoCloseable {
         List<String> arguments = List.of(NAME, owner);
         ProcessHandle.allProcesses()
                 .filter(other -> other.pid() != own.pid() && !other.parent().equals(Optional.of(own.toHandle())))
-                .filter(other -> other.info().arguments().map(List::of).orElse(List.of()).containsAll(arguments))
+                .filter(other ->
+                        other.info().arguments().map(List::of).orElse(List.of()).containsAll(arguments))
                 .forEach(ProcessHandle::destroyForcibly);
     }
 
@@ -106,7 +107,8 @@ final class FreezeWatchdog implements AutoCloseable {
                         .start();
                 stdin = process.outputWriter(StandardCharsets.UTF_8);
             }
-            writeLine(untilMillis / 10 + groups.stream().map(group -> " " + group).collect(Collectors.joining()));
+            writeLine(
+                    untilMillis / 10 + groups.stream().map(group -> " " + group).collect(Collectors.joining()));
         } catch (IOException e) {
             failed = true;
             LOG.warn("Cannot guard the tasks that must not run twice: {}", e.toString());

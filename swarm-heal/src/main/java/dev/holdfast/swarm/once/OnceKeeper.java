@@ -14,7 +14,6 @@ import dev.holdfast.swarm.peer.Peers;
 import dev.holdfast.swarm.peer.TaskAssignments;
 import dev.holdfast.swarm.plan.LabelledEnum;
 import dev.holdfast.swarm.plan.Reason;
-import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -136,8 +135,8 @@ public final class OnceKeeper implements PeerRequestHandler, AutoCloseable {
         this.folder = folder;
         this.clock = clock;
         this.freezer = freezer;
-        this.saved =
-                Objects.requireNonNullElse(folder.loadOrNull(FILE, Known.class), new Known(Set.of(), List.of(), 0, false));
+        this.saved = Objects.requireNonNullElse(
+                folder.loadOrNull(FILE, Known.class), new Known(Set.of(), List.of(), 0, false));
         this.running = saved.guarded();
         this.manager = Boolean.TRUE.equals(saved.manager());
         this.answered = manager || !saved.guarded().isEmpty();
@@ -156,7 +155,8 @@ public final class OnceKeeper implements PeerRequestHandler, AutoCloseable {
                 .start(() -> repeat(this::poll, () -> isInUse() ? POLL_INTERVAL : IDLE_INTERVAL));
         Thread.ofVirtual()
                 .name("swarm-once-new")
-                .start(() -> repeat(this::guardNewContainers, () -> isInUse() ? NEW_CONTAINERS_INTERVAL : IDLE_INTERVAL));
+                .start(() ->
+                        repeat(this::guardNewContainers, () -> isInUse() ? NEW_CONTAINERS_INTERVAL : IDLE_INTERVAL));
     }
 
     private void save(Known now) {
@@ -204,7 +204,8 @@ public final class OnceKeeper implements PeerRequestHandler, AutoCloseable {
             // A worker's engine takes a second to refuse, which must not shorten the answer's validity.
             askedAt = managers.isEmpty() ? askedAt : clock.sinceBoot().toMillis();
             assignments = askOthers(node, managers);
-            askedAt = assignments == null || !assignments.isReady() ? askedAt : validFrom(askedAt, assignments, managers);
+            askedAt =
+                    assignments == null || !assignments.isReady() ? askedAt : validFrom(askedAt, assignments, managers);
             if (manager && !managers.isEmpty()) {
                 // It was demoted. Its engine will never answer again, and there may be no agent to ask.
                 manager = false;
@@ -223,7 +224,9 @@ public final class OnceKeeper implements PeerRequestHandler, AutoCloseable {
         if ((isInUse() || !assignments.services().isEmpty()) && engine.isConnected(managers)) {
             connectedAt = askedAt;
         }
-        return connectedAt == null || askedAt - connectedAt > MAX_STUCK_HEARTBEATS * assignments.heartbeatMillis() ? askedAt : connectedAt;
+        return connectedAt == null || askedAt - connectedAt > MAX_STUCK_HEARTBEATS * assignments.heartbeatMillis()
+                ? askedAt
+                : connectedAt;
     }
 
     private synchronized boolean exists(TaskContainer task) {
@@ -254,8 +257,8 @@ public final class OnceKeeper implements PeerRequestHandler, AutoCloseable {
     private synchronized Known apply(long askedAt, @Nullable TaskAssignments assignments) {
         answered |= assignments != null;
         nodeLost = assignments == null ? nodeLost : assignments.isLost();
-        OncePolicy.Step step =
-                policy.next(askedAt, assignments, running, task -> !task.paused() && frozenAtLastPoll.contains(task.container()));
+        OncePolicy.Step step = policy.next(
+                askedAt, assignments, running, task -> !task.paused() && frozenAtLastPoll.contains(task.container()));
         List<TaskContainer> guarded = answered ? step.guarded() : List.of();
         freezer.freezeAt(step.until(), containers(guarded));
         if (assignments != null && assignments.isReady() && !guarded.isEmpty()) {
@@ -359,9 +362,7 @@ public final class OnceKeeper implements PeerRequestHandler, AutoCloseable {
     @Override
     public PeerReply answer(String from, PeerRequest request) {
         TaskAssignments assignments = request instanceof PeerRequest.Word(String nodeId) ? engine.ask(nodeId) : null;
-        return assignments == null
-                ? PeerReply.refused(Reason.NO_LEADER, "")
-                : new PeerReply.Word(assignments);
+        return assignments == null ? PeerReply.refused(Reason.NO_LEADER, "") : new PeerReply.Word(assignments);
     }
 
     /** {@return the tasks here that must not run twice} */

@@ -87,7 +87,10 @@ final class OncePolicy {
      * @param frozen whether one is frozen, and nobody paused it
      */
     Step next(
-            long askedAt, @Nullable TaskAssignments assignments, List<TaskContainer> running, Predicate<TaskContainer> frozen) {
+            long askedAt,
+            @Nullable TaskAssignments assignments,
+            List<TaskContainer> running,
+            Predicate<TaskContainer> frozen) {
         readyAnswers = assignments != null && assignments.isReady() ? readyAnswers + 1 : 0;
         if (assignments != null) {
             // The task of a removed service stays guarded while it ends: the service may be created again at once.
@@ -98,13 +101,19 @@ final class OncePolicy {
                                     .map(TaskContainer::serviceId))
                     .collect(Collectors.toSet());
             killDeadlines.keySet().retainAll(assignments.followed().keySet());
-            assignments.followed().forEach((id, millis) -> killDeadlines.putIfAbsent(id, lastAnsweredAt + millis - KILL_MARGIN_MILLIS));
+            assignments
+                    .followed()
+                    .forEach((id, millis) ->
+                            killDeadlines.putIfAbsent(id, lastAnsweredAt + millis - KILL_MARGIN_MILLIS));
             lastAnsweredAt = askedAt;
             if (assignments.isReady()) {
                 until = askedAt
                         + (askedAt < unsureUntil
                                 ? MIN_LEASE_MILLIS
-                                : Math.clamp(2 * assignments.heartbeatMillis() - MARGIN_MILLIS, MIN_LEASE_MILLIS, MAX_LEASE_MILLIS));
+                                : Math.clamp(
+                                        2 * assignments.heartbeatMillis() - MARGIN_MILLIS,
+                                        MIN_LEASE_MILLIS,
+                                        MAX_LEASE_MILLIS));
             } else if (assignments.isLost()) {
                 until = 0;
             }
@@ -118,7 +127,9 @@ final class OncePolicy {
                 deadline(running),
                 guarded,
                 running.stream()
-                        .filter(task -> readyAnswers >= READY_ANSWERS_TO_THAW && isWanted(task, assignments) && frozen.test(task))
+                        .filter(task -> readyAnswers >= READY_ANSWERS_TO_THAW
+                                && isWanted(task, assignments)
+                                && frozen.test(task))
                         .toList(),
                 assignments == null
                         ? List.of()

@@ -128,7 +128,9 @@ public interface ManagerProbe {
         public boolean listensHere(Endpoint own) {
             // Columns: number, local address, remote address, state (0A is listening).
             String port = ProcNet.portSuffix(own.port());
-            return ProcNet.exists("tcp") ? ProcNet.anySocket(c -> c[1].endsWith(port) && c[3].equals("0A")) : answers(own);
+            return ProcNet.exists("tcp")
+                    ? ProcNet.anySocket(c -> c[1].endsWith(port) && c[3].equals("0A"))
+                    : answers(own);
         }
 
         @Override

@@ -1,7 +1,5 @@
 package dev.holdfast.swarm.probe;
 
-import java.net.UnknownHostException;
-import java.util.List;
 import dev.holdfast.swarm.cluster.Endpoint;
 import dev.holdfast.swarm.config.Witness;
 import dev.holdfast.swarm.host.DefaultGateway;
@@ -11,7 +9,9 @@ import java.net.Inet6Address;
 import java.net.InetAddress;
 import java.net.NetworkInterface;
 import java.net.SocketException;
+import java.net.UnknownHostException;
 import java.time.Duration;
+import java.util.List;
 import java.util.function.BiPredicate;
 import org.jspecify.annotations.Nullable;
 
@@ -161,7 +161,9 @@ public interface WitnessProbe {
             LocalAddresses.Source source = LocalAddresses.ofThisHost().sourceFor(target);
             try {
                 NetworkInterface ownInterface = NetworkInterface.getByInetAddress(own);
-                return source != null && ownInterface != null && ownInterface.getName().equals(source.interfaceName());
+                return source != null
+                        && ownInterface != null
+                        && ownInterface.getName().equals(source.interfaceName());
             } catch (SocketException e) {
                 return false;
             }

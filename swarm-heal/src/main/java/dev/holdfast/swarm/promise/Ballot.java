@@ -62,8 +62,9 @@ record Ballot(PeerRequest.Promise request, RaftMembership members) {
                 return;
             }
             why.add(agent + ": " + reply.objection());
-            Reason reason =
-                    reply instanceof PeerReply.NotPromised notPromised ? LabelledEnum.parse(Reason.class, notPromised.reason()) : null;
+            Reason reason = reply instanceof PeerReply.NotPromised notPromised
+                    ? LabelledEnum.parse(Reason.class, notPromised.reason())
+                    : null;
             if (reason != null) {
                 reasons.add(reason);
             }

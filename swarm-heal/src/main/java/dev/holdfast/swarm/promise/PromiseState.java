@@ -95,7 +95,8 @@ public record PromiseState(
         // The release applies even if the request is refused. The claimed epoch of the copy is not recorded: it may be
         // false.
         PromiseState known = released(request.identity(), request.called(), request.epoch() - 1);
-        Answer localRefusal = mayBeSameCluster(own.clusterId(), request.clusterId()) ? known.checkLocalView(request, own) : null;
+        Answer localRefusal =
+                mayBeSameCluster(own.clusterId(), request.clusterId()) ? known.checkLocalView(request, own) : null;
         if (localRefusal != null) {
             return localRefusal;
         }

@@ -100,8 +100,12 @@ public final class PromiseStore {
             return refused(Reason.STATE_NOT_SAVED, FILE);
         }
         if (answer.refusal() != null) {
-            boolean namedByOther = answer.refusal() == Reason.EPOCH_PASSED && !highestEpochFrom.isEmpty() && !highestEpochFrom.equals(from);
-            return refused(answer.refusal(), answer.detail() + (namedByOther ? ", which " + highestEpochFrom + " has named" : ""));
+            boolean namedByOther = answer.refusal() == Reason.EPOCH_PASSED
+                    && !highestEpochFrom.isEmpty()
+                    && !highestEpochFrom.equals(from);
+            return refused(
+                    answer.refusal(),
+                    answer.detail() + (namedByOther ? ", which " + highestEpochFrom + " has named" : ""));
         }
         lastGrantNanos = clock.nanos();
         LOG.warn("Swarm: promised {} not to force, epoch {}", from, request.epoch());
@@ -193,7 +197,8 @@ public final class PromiseStore {
     /** Records an epoch, so that the next proposal is greater. */
     synchronized void heardOf(long epoch) {
         if (state != null && epoch <= PeerRequest.Promise.MAX_EPOCH) {
-            // Not saved: no promise depends on it. The cap keeps the next proposal within the jump that the others accept.
+            // Not saved: no promise depends on it. The cap keeps the next proposal within the jump that the others
+            // accept.
             state = state.heardOf(Math.min(epoch, state.highest() + PromiseState.MAX_EPOCH_JUMP / 2));
         }
     }

@@ -92,7 +92,8 @@ public final class DownNodeReconnector {
         InetAddress address = AdvertiseAddress.literal(node.hostAddress());
         if (address == null
                 || (before != null
-                        && (before.resets() >= MAX_RESETS || nowNanos - before.checkedNanos() < CONFIRM_TIME.toNanos()))) {
+                        && (before.resets() >= MAX_RESETS
+                                || nowNanos - before.checkedNanos() < CONFIRM_TIME.toNanos()))) {
             return;
         }
         // The connections of a dead host stay for minutes.

@@ -110,6 +110,7 @@ public final class StalledConnectionResetter {
                 .filter(reset -> reset.manager().equals(manager))
                 .toList();
         return resets.isEmpty()
-                || (resets.size() < MAX_RESETS_PER_HOUR && clock.nanos() - resets.getLast().atNanos() >= PAUSE.toNanos());
+                || (resets.size() < MAX_RESETS_PER_HOUR
+                        && clock.nanos() - resets.getLast().atNanos() >= PAUSE.toNanos());
     }
 }

@@ -98,7 +98,8 @@ public final class CurePolicy {
         boolean engine = act.action() == Action.RESTART_ENGINE;
         boolean lacksTasks = health.faults().stream()
                 .map(ServiceHealth.Fault::check)
-                .anyMatch(check -> check.kind() == CheckResult.Kind.TASKS && check.subject().equals(serviceId));
+                .anyMatch(check -> check.kind() == CheckResult.Kind.TASKS
+                        && check.subject().equals(serviceId));
         String why = seen.nodes().stream()
                 .filter(node -> node.isReady() && node.availability().equals("pause"))
                 .filter(node -> !engine || node.id().equals(seen.nodeId()))

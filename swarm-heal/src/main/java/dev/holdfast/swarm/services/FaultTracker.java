@@ -67,8 +67,9 @@ final class FaultTracker {
             if (!check.good()) {
                 ServiceHealth.Fault known = before.get(check.key());
                 long since = known == null || !known.check().target().equals(check.target()) ? now : known.sinceNanos();
-                boolean passed =
-                        network ? !restart.inVain() : curable.contains(check.subject()) && passedKeys.contains(check.key());
+                boolean passed = network
+                        ? !restart.inVain()
+                        : curable.contains(check.subject()) && passedKeys.contains(check.key());
                 faults.put(check.key(), new ServiceHealth.Fault(check, since, now, passed));
             } else if (network && restart.inVain()) {
                 saveRestart(new Restart(false));

@@ -197,7 +197,8 @@ final class InContainerCheck {
                         answer.addresses().contains(address) && !answer.silent().contains(address));
     }
 
-    private static List<CheckResult> checkLocalTasks(LocalTask asked, String network, List<LocalTask> localTasks, Answer answer) {
+    private static List<CheckResult> checkLocalTasks(
+            LocalTask asked, String network, List<LocalTask> localTasks, Answer answer) {
         List<CheckResult> checks = new ArrayList<>();
         for (LocalTask local : localTasks) {
             String address = local.addresses().getOrDefault(network, "");
@@ -214,7 +215,8 @@ final class InContainerCheck {
         return checks;
     }
 
-    private static List<String> scriptArguments(LocalTask localTask, List<SwarmService> services, List<SwarmTask> tasks) {
+    private static List<String> scriptArguments(
+            LocalTask localTask, List<SwarmService> services, List<SwarmTask> tasks) {
         // Resolve the container's own service first.
         Set<String> names = new TreeSet<>(Comparator.comparing(
                         (String name) -> !name.equals(localTask.container().service()))
@@ -226,7 +228,8 @@ final class InContainerCheck {
                 addresses.addAll(each);
             }
         }
-        List<String> arguments = new ArrayList<>(names.stream().limit(MAX_TARGETS).toList());
+        List<String> arguments =
+                new ArrayList<>(names.stream().limit(MAX_TARGETS).toList());
         arguments.addAll(addresses.stream().limit(MAX_TARGETS).toList());
         return arguments;
     }

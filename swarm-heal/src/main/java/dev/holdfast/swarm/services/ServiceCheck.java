@@ -102,9 +102,13 @@ public final class ServiceCheck {
         asked.forEach((check, answer) -> {
             boolean good = answer.exceptionally(_ -> false).join();
             String text = check.text() + (good ? ": accepts connections" : ": does not answer");
-            // If the port answers nowhere, the mesh is not the cause. If a task on that node answers, it says nothing about the mesh.
+            // If the port answers nowhere, the mesh is not the cause. If a task on that node answers, it says nothing
+            // about the mesh.
             boolean saysNothingOfMesh = good
-                    ? tasks.stream().anyMatch(task -> task.isRunning() && task.serviceId().equals(check.subject()) && isOn(check, task.nodeId()))
+                    ? tasks.stream()
+                            .anyMatch(task -> task.isRunning()
+                                    && task.serviceId().equals(check.subject())
+                                    && isOn(check, task.nodeId()))
                     : !reached.contains(publishedPort(check));
             CheckResult.Kind kind =
                     check.kind() == CheckResult.Kind.MESH && saysNothingOfMesh ? CheckResult.Kind.PORT : check.kind();
@@ -117,8 +121,9 @@ public final class ServiceCheck {
                             + " of " + service.name() + ", because only TCP ports can be tried")));
         }
         if (!gateway.listsEndedTasks()) {
-            checks.add(CheckResult.notChecked("tasks that have ended or fail again and again, because the Swarm keeps too many;"
-                    + " lower --task-history-limit, and restart the agent"));
+            checks.add(CheckResult.notChecked(
+                    "tasks that have ended or fail again and again, because the Swarm keeps too many;"
+                            + " lower --task-history-limit, and restart the agent"));
         }
         checks.addAll(InContainerCheck.run(gateway, services, tasks));
         checks.addAll(gateway.standaloneContainers());
@@ -132,16 +137,26 @@ public final class ServiceCheck {
     /** One failed check for each node that has lost only its managers. Its old tasks stay in the names of their services. */
     private static List<CheckResult> downButGossiping(SwarmSnapshot seen, ManagerProbe probe, Executor executor) {
         // A host that has joined again is also listed under its old id.
-        Set<String> ready = seen.nodes().stream().filter(SwarmNode::isReady).map(SwarmNode::hostAddress).collect(Collectors.toSet());
+        Set<String> ready = seen.nodes().stream()
+                .filter(SwarmNode::isReady)
+                .map(SwarmNode::hostAddress)
+                .collect(Collectors.toSet());
         Map<SwarmNode, CompletableFuture<Boolean>> asked = new LinkedHashMap<>();
         seen.nodes().stream()
                 .filter(node -> !node.hostAddress().isEmpty() && !ready.contains(node.hostAddress()))
-                .forEach(node -> asked.put(node, CompletableFuture.supplyAsync(
-                        () -> probe.answers(new Endpoint(node.hostAddress(), ServiceWatcher.NETWORK_PORT)), executor)));
+                .forEach(node -> asked.put(
+                        node,
+                        CompletableFuture.supplyAsync(
+                                () -> probe.answers(new Endpoint(node.hostAddress(), ServiceWatcher.NETWORK_PORT)),
+                                executor)));
         return asked.keySet().stream()
                 .filter(node -> asked.get(node).exceptionally(_ -> false).join())
-                .map(node -> CheckResult.of(CheckResult.Kind.OVERLAY, node.id(), false,
-                        "the engine of " + node.hostname() + " runs, but the leader does not hear it; its old tasks may still get traffic"))
+                .map(node -> CheckResult.of(
+                        CheckResult.Kind.OVERLAY,
+                        node.id(),
+                        false,
+                        "the engine of " + node.hostname()
+                                + " runs, but the leader does not hear it; its old tasks may still get traffic"))
                 .toList();
     }
 

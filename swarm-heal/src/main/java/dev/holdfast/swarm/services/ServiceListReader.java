@@ -38,8 +38,8 @@ public final class ServiceListReader {
             return null;
         }
         List<SwarmTask> marked = stopped == null ? tasks : stopped.marked(services, tasks);
-        List<CheckResult> checks =
-                new ArrayList<>(ServiceCheck.tasks(services, SwarmTask.markUnknownOnUnreadyNodes(marked, seen.nodes()), now));
+        List<CheckResult> checks = new ArrayList<>(
+                ServiceCheck.tasks(services, SwarmTask.markUnknownOnUnreadyNodes(marked, seen.nodes()), now));
         checks.addAll(ServiceCheck.nodes(seen));
         return new ServiceList(services, tasks, seen.readyNodes(), checks);
     }

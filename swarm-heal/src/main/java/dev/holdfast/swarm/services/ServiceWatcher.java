@@ -350,8 +350,8 @@ public final class ServiceWatcher {
     private void reportUnreached() {
         List<String> before = unreached;
         unreached = tracker.faults().stream()
-                .filter(fault ->
-                        !CHECKED_EVERY_POLL.contains(fault.check().kind()) && fault.seenNanos() - fault.sinceNanos() > 0)
+                .filter(fault -> !CHECKED_EVERY_POLL.contains(fault.check().kind())
+                        && fault.seenNanos() - fault.sinceNanos() > 0)
                 .map(fault -> fault.check().text())
                 .toList();
         unreached.stream()

@@ -53,8 +53,8 @@ public final class StoppedTasks {
     StoppedTasks(StateFolder folder) {
         this.folder = folder;
         this.stopped = Objects.requireNonNullElse(folder.loadOrNull(FILE, Stopped.class), new Stopped(Map.of()));
-        this.running =
-                Objects.requireNonNullElse(folder.loadOrNull(RUNNING_FILE, Running.class), new Running(Map.of(), Map.of()));
+        this.running = Objects.requireNonNullElse(
+                folder.loadOrNull(RUNNING_FILE, Running.class), new Running(Map.of(), Map.of()));
     }
 
     /**

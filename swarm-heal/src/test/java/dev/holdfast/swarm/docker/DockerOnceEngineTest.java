@@ -87,7 +87,9 @@ class DockerOnceEngineTest {
         });
         server.start();
         engine = new DockerOnceEngine(
-                URI.create("tcp://127.0.0.1:" + server.getAddress().getPort()), () -> "n1", RaftHeartbeats.unchecked());
+                URI.create("tcp://127.0.0.1:" + server.getAddress().getPort()),
+                () -> "n1",
+                StaleLeaderDetector.unchecked());
     }
 
     @AfterEach
@@ -152,8 +154,8 @@ class DockerOnceEngineTest {
     void anEngineThatHangsAtItsSocketIsNotWaitedForWithoutEnd(@TempDir Path directory) throws IOException {
         Path socket = directory.resolve("docker.sock");
         try (ServerSocketChannel hanging = ServerSocketChannel.open(StandardProtocolFamily.UNIX);
-                DockerOnceEngine asked =
-                        new DockerOnceEngine(URI.create("unix://" + socket), () -> "n1", RaftHeartbeats.unchecked())) {
+                DockerOnceEngine asked = new DockerOnceEngine(
+                        URI.create("unix://" + socket), () -> "n1", StaleLeaderDetector.unchecked())) {
             hanging.bind(UnixDomainSocketAddress.of(socket));
             assertThat(asked.tasks()).isNull();
             assertThat(asked.ask("n1")).isNull();
@@ -185,7 +187,8 @@ class DockerOnceEngineTest {
             String port, String state, String timer, String retries, boolean works) {
         String line = "  0: 0D004D0A:9C4E 0B004D0A:%s %s 00000057:00000000 %s:000001F4 %s 0 0 1"
                 .formatted(port, state, timer, retries);
-        assertThat(DockerOnceEngine.isConnected(List.of(new Endpoint("m1", 2377)), line.strip().split("\\s+", -1)))
+        assertThat(DockerOnceEngine.isConnected(
+                        List.of(new Endpoint("m1", 2377)), line.strip().split("\\s+", -1)))
                 .isEqualTo(works);
     }
 }

@@ -182,7 +182,7 @@ class DockerSwarmGatewayTest {
                 DockerSwarmGateway asked = new DockerSwarmGateway(
                         URI.create("tcp://127.0.0.1:" + mute.getLocalPort()),
                         Duration.ofMillis(300),
-                        RaftHeartbeats.unchecked())) {
+                        StaleLeaderDetector.unchecked())) {
             assertThat(SwarmClassifier.classify(asked.observe(), 0).fault()).isEqualTo(ConnectionFault.NO_ANSWER);
         }
     }

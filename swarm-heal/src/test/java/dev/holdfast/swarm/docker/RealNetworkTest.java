@@ -141,7 +141,9 @@ class RealNetworkTest {
                 String[] parts = target.split("@", -1);
                 if (parts.length == 2) {
                     Witness witness = Objects.requireNonNull(Witness.parse(parts[0]));
-                    System.out.println(witnesses.ask(witness, InetAddress.ofLiteral(parts[1])).outcome());
+                    System.out.println(witnesses
+                            .ask(witness, InetAddress.ofLiteral(parts[1]))
+                            .outcome());
                 } else {
                     System.out.println(
                             managers.ask(Objects.requireNonNull(Endpoint.parse(target, Endpoint.SWARM_PORT))));

@@ -1,13 +1,13 @@
 package dev.holdfast.swarm.probe;
 
-import java.net.InetAddress;
-import java.net.ServerSocket;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.holdfast.swarm.Swarms;
 import dev.holdfast.swarm.cluster.Endpoint;
 import dev.holdfast.swarm.config.Witness;
 import dev.holdfast.swarm.probe.WitnessProbe.NetworkWitnessProbe;
+import java.net.InetAddress;
+import java.net.ServerSocket;
 import java.util.Set;
 import org.junit.jupiter.api.Test;
 
@@ -32,7 +32,9 @@ class WitnessProbeTest {
     void aNameForThisHostIsNoWitnessEither() throws Exception {
         try (ServerSocket service = new ServerSocket(0, 1, InetAddress.getByName("localhost"))) {
             Witness witness = new Witness.Tcp(new Endpoint("localhost", service.getLocalPort()));
-            assertThat(new NetworkWitnessProbe(Set::of, (_, _) -> true).ask(witness, null).outcome())
+            assertThat(new NetworkWitnessProbe(Set::of, (_, _) -> true)
+                            .ask(witness, null)
+                            .outcome())
                     .isEqualTo(WitnessProbe.Outcome.SELF);
         }
     }

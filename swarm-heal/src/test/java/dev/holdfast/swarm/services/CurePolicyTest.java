@@ -1,10 +1,10 @@
 package dev.holdfast.swarm.services;
 
-import dev.holdfast.swarm.cluster.SwarmNode;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.holdfast.swarm.cluster.CheckResult;
 import dev.holdfast.swarm.cluster.Manager;
+import dev.holdfast.swarm.cluster.SwarmNode;
 import dev.holdfast.swarm.cluster.SwarmSnapshot;
 import dev.holdfast.swarm.cluster.SwarmState;
 import dev.holdfast.swarm.config.HealMode;
@@ -132,8 +132,18 @@ class CurePolicyTest {
     void noTaskIsStoppedThatAPausedNodeWouldNotReplace(String kind, String paused, String reason) {
         SwarmNode node = new SwarmNode(paused, paused, "manager", "pause", "ready", "", 1, Set.of(), null);
         SwarmSnapshot seen = new SwarmSnapshot(
-                SwarmState.HAS_LEADER, "", null, "m1", "10.0.0.1", managers("reachable").managers(), List.of(node), null, 0);
-        assertThat(decide(HealMode.GUARDED, true, 0, seen, fault(kind, 90, true)).reasonLabel()).isEqualTo(reason);
+                SwarmState.HAS_LEADER,
+                "",
+                null,
+                "m1",
+                "10.0.0.1",
+                managers("reachable").managers(),
+                List.of(node),
+                null,
+                0);
+        assertThat(decide(HealMode.GUARDED, true, 0, seen, fault(kind, 90, true))
+                        .reasonLabel())
+                .isEqualTo(reason);
     }
 
     @Test

@@ -1,7 +1,5 @@
 package dev.holdfast.swarm.services;
 
-import java.net.InetAddress;
-import java.net.ServerSocket;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.holdfast.swarm.FakeClock;
@@ -32,6 +30,8 @@ import dev.holdfast.swarm.plan.Plan;
 import dev.holdfast.swarm.plan.Reason;
 import dev.holdfast.swarm.probe.ManagerProbe;
 import java.io.IOException;
+import java.net.InetAddress;
+import java.net.ServerSocket;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
@@ -552,7 +552,8 @@ class ServiceWatcherTest {
             SwarmSnapshot seen =
                     new SwarmSnapshot(SwarmState.HAS_LEADER, "", null, "n1", "", List.of(), List.of(here), null, 0);
             ServiceList list = new ServiceList(services, tasks, Set.of(), List.of());
-            assertThat(ServiceCheck.run(new FakeServices(), seen, list, new ManagerProbe.TcpManagerProbe(), Runnable::run))
+            assertThat(ServiceCheck.run(
+                            new FakeServices(), seen, list, new ManagerProbe.TcpManagerProbe(), Runnable::run))
                     .filteredOn(check -> check.subject().equals("web"))
                     .extracting(CheckResult::good)
                     .containsExactly(false);

@@ -110,7 +110,8 @@ public final class AdvertisementReader {
         }
         int lowInterval = message.get(at + AdvertisementWriter.INTERVAL_OFFSET) & 0xFF;
         int authTypeOrHighInterval = message.get(at + AdvertisementWriter.AUTH_TYPE_OFFSET) & 0xFF;
-        int interval = messageVersion == VrrpVersion.V2 ? lowInterval : (authTypeOrHighInterval & 0xF) << 8 | lowInterval;
+        int interval =
+                messageVersion == VrrpVersion.V2 ? lowInterval : (authTypeOrHighInterval & 0xF) << 8 | lowInterval;
         if (interval == 0) {
             return RejectReason.ZERO_INTERVAL;
         }

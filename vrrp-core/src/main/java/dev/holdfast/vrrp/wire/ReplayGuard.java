@@ -35,7 +35,9 @@ final class ReplayGuard {
             }
         }
         boolean known = lastUse[slot] != 0 && high[slot] == senderHigh && low[slot] == senderLow;
-        if (known && !HmacTrailer.isAfter(sequence, lastSequence[slot]) && isWithinWindow(lastSequence[slot], windowSeconds, utcSeconds)) {
+        if (known
+                && !HmacTrailer.isAfter(sequence, lastSequence[slot])
+                && isWithinWindow(lastSequence[slot], windowSeconds, utcSeconds)) {
             return false;
         }
         high[slot] = senderHigh;

@@ -812,7 +812,9 @@ final class Simulation {
             check(state == router.state(), "a change of state was not told");
             check(holdsAddresses == router.holdsAddresses(), this, " holds addresses: ", holdsAddresses);
             check(
-                    isMaster() || !holdsAddresses || localTime() - leftMasterAt < VirtualRouter.ANNOUNCEMENT_TIMEOUT_NANOS,
+                    isMaster()
+                            || !holdsAddresses
+                            || localTime() - leftMasterAt < VirtualRouter.ANNOUNCEMENT_TIMEOUT_NANOS,
                     this,
                     " holds addresses for too long");
             boolean waits = state == VrrpState.MASTER || state == VrrpState.BACKUP || holdsAddresses;

@@ -266,7 +266,9 @@ class HmacAuthenticationTest {
         assertThat(verify(backup, answer, SENDER, NOW)).isNull();
         assertThat(backup.messageKind()).isEqualTo(HmacAuthentication.MessageKind.ADVERT);
         assertThat(verify(backup, answer, SENDER, NOW)).isNull();
-        assertThat(backup.messageKind()).as("the same answer again").isEqualTo(HmacAuthentication.MessageKind.ANSWER_TO_ANOTHER);
+        assertThat(backup.messageKind())
+                .as("the same answer again")
+                .isEqualTo(HmacAuthentication.MessageKind.ANSWER_TO_ANOTHER);
         assertThat(sequence(signed(master, NOW + senderIsAhead)) >>> 32)
                 .as("what it says next is an advert again")
                 .isEqualTo((NOW + senderIsAhead) & 0xFFFF_FFFFL);

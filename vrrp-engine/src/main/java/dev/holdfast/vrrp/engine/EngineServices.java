@@ -10,7 +10,7 @@ import dev.holdfast.vrrp.engine.host.SecondaryPromotion;
 import dev.holdfast.vrrp.engine.loop.DeadlineQueue;
 import dev.holdfast.vrrp.engine.loop.DescriptorWatcher;
 import dev.holdfast.vrrp.engine.neighbours.AnnounceRateLimiter;
-import dev.holdfast.vrrp.engine.neighbours.ArpSocket;
+import dev.holdfast.vrrp.engine.neighbours.NeighbourSendSocket;
 import dev.holdfast.vrrp.engine.netlink.NetlinkClient;
 import dev.holdfast.vrrp.engine.raw.SendBatch;
 import dev.holdfast.vrrp.engine.status.SafeListener;
@@ -44,7 +44,7 @@ record EngineServices(
         HostNetwork network,
         AddressInstaller vips,
         SecondaryPromotion promotion,
-        ArpSocket arp,
+        NeighbourSendSocket arp,
         AnnounceRateLimiter pacer,
         NetlinkClient requests,
         ArpSettings arpSettings,

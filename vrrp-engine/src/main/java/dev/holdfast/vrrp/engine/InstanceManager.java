@@ -17,7 +17,7 @@ import dev.holdfast.vrrp.engine.loop.DescriptorWatcher;
 import dev.holdfast.vrrp.engine.loop.EngineLoop;
 import dev.holdfast.vrrp.engine.loop.RealTimeScheduling;
 import dev.holdfast.vrrp.engine.neighbours.AnnounceRateLimiter;
-import dev.holdfast.vrrp.engine.neighbours.ArpSocket;
+import dev.holdfast.vrrp.engine.neighbours.NeighbourSendSocket;
 import dev.holdfast.vrrp.engine.netlink.AddressRequest;
 import dev.holdfast.vrrp.engine.netlink.HostAddress;
 import dev.holdfast.vrrp.engine.netlink.Link;
@@ -72,7 +72,7 @@ final class InstanceManager {
     private final RenewalThread renewals;
     private final NetlinkEvents events;
     private final DescriptorWatcher.Watch eventsWatch;
-    private final ArpSocket arp;
+    private final NeighbourSendSocket arp;
     private final HostNetwork network = new HostNetwork();
     private final LinkChangeReporter linkChanges = new LinkChangeReporter();
     private final EngineServices services;
@@ -93,7 +93,7 @@ final class InstanceManager {
         this.arena = arena;
         Libc libc = new Libc(arena);
         // First, because it needs CAP_NET_RAW, which is missing most often.
-        this.arp = new ArpSocket(libc, arena);
+        this.arp = new NeighbourSendSocket(libc, arena);
         this.netlink = new NetlinkClient(libc, arena);
         this.renewalNetlink = new NetlinkClient(new Libc(renewalsArena), renewalsArena);
         this.renewals = new RenewalThread(renewalNetlink::renewAddress);
@@ -421,7 +421,8 @@ final class InstanceManager {
 
     Map<String, Map<RejectReason, Long>> rejectedByInterface() {
         Map<String, Map<RejectReason, Long>> byInterface = new HashMap<>();
-        dispatchers.forEach((key, dispatcher) -> byInterface.merge(key.interfaceName(), dispatcher.rejected(), InstanceManager::sum));
+        dispatchers.forEach((key, dispatcher) ->
+                byInterface.merge(key.interfaceName(), dispatcher.rejected(), InstanceManager::sum));
         return byInterface;
     }
 

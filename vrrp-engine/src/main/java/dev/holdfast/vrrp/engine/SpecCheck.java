@@ -90,7 +90,8 @@ final class SpecCheck {
             errors.add(spec.name() + ": " + e.getMessage());
         }
         if (spec.vipLifetime().isNegative() || spec.vipLifetime().toNanosPart() != 0) {
-            errors.add(spec.name() + ": the lifetime of its addresses must be whole seconds, not " + spec.vipLifetime());
+            errors.add(
+                    spec.name() + ": the lifetime of its addresses must be whole seconds, not " + spec.vipLifetime());
         }
         if (spec.hmac().isPresent() && !(spec.authentication() instanceof Authentication.None)) {
             errors.add(spec.name() + ": either an HMAC or a password of version 2, not both");

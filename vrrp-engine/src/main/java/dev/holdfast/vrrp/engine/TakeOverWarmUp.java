@@ -13,7 +13,7 @@ import dev.holdfast.vrrp.engine.loop.DeadlineQueue;
 import dev.holdfast.vrrp.engine.loop.EngineLoop;
 import dev.holdfast.vrrp.engine.neighbours.AddressClaimSocket;
 import dev.holdfast.vrrp.engine.neighbours.AnnounceRateLimiter;
-import dev.holdfast.vrrp.engine.neighbours.ArpSocket;
+import dev.holdfast.vrrp.engine.neighbours.NeighbourSendSocket;
 import dev.holdfast.vrrp.engine.netlink.AddressRequest;
 import dev.holdfast.vrrp.engine.netlink.HostAddress;
 import dev.holdfast.vrrp.engine.netlink.Link;
@@ -104,7 +104,7 @@ final class TakeOverWarmUp implements AutoCloseable {
     private final ByteBuffer higherPriorityAdvert;
     private final NetlinkClient netlink;
     private final SendBatch outbox;
-    private final ArpSocket arp;
+    private final NeighbourSendSocket arp;
     private final AdvertDispatcher dispatcher;
     private final Instance instance;
 
@@ -119,7 +119,7 @@ final class TakeOverWarmUp implements AutoCloseable {
         Libc libc = new Libc(arena);
         this.netlink = new NetlinkClient(libc, arena);
         try {
-            this.arp = new ArpSocket(libc, arena);
+            this.arp = new NeighbourSendSocket(libc, arena);
         } catch (RuntimeException e) {
             netlink.close();
             arena.close();

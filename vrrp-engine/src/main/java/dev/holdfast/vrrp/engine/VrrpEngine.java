@@ -105,8 +105,7 @@ public final class VrrpEngine implements AutoCloseable {
      */
     public CompletableFuture<Optional<String>> realTime(boolean wanted) {
         return loop.call(() -> manager.realTime(wanted))
-                .thenApplyAsync(
-                        refused -> refused.isPresent() ? refused : RealTimeScheduling.setVmThread(wanted));
+                .thenApplyAsync(refused -> refused.isPresent() ? refused : RealTimeScheduling.setVmThread(wanted));
     }
 
     /**
@@ -175,7 +174,8 @@ public final class VrrpEngine implements AutoCloseable {
     }
 
     @SuppressWarnings("FutureReturnValueIgnored") // Both futures are waited for: the outer one gives the inner one.
-    private CompletableFuture<List<HandOverResult>> handOvers(Callable<CompletableFuture<List<HandOverResult>>> command) {
+    private CompletableFuture<List<HandOverResult>> handOvers(
+            Callable<CompletableFuture<List<HandOverResult>>> command) {
         return loop.call(command).thenCompose(results -> results);
     }
 

@@ -8,7 +8,7 @@ import dev.holdfast.vrrp.engine.ffi.Layouts;
 import dev.holdfast.vrrp.engine.ffi.Libc;
 import dev.holdfast.vrrp.engine.host.AddressRepairLimit;
 import dev.holdfast.vrrp.engine.loop.FloodLimiter;
-import dev.holdfast.vrrp.engine.neighbours.ArpSocket;
+import dev.holdfast.vrrp.engine.neighbours.NeighbourSendSocket;
 import dev.holdfast.vrrp.engine.raw.RawSocket;
 import dev.holdfast.vrrp.engine.spec.AnnounceSpec;
 import dev.holdfast.vrrp.engine.spec.InstanceSpec;
@@ -419,7 +419,7 @@ class EngineOnHostsTest extends TwoEngines {
             IpAddress source = IpAddress.parse(address);
             long group = Advertisement.GROUP_IPV4.low();
             try (Arena arena = Arena.ofConfined();
-                    ArpSocket arp = new ArpSocket(new Libc(arena), arena);
+                    NeighbourSendSocket arp = new NeighbourSendSocket(new Libc(arena), arena);
                     RawSocket socket = RawSocket.open(new Libc(arena), IpFamily.IPV4, link.getIndex())) {
                 MemorySegment datagram = arena.allocate(Ipv4Header.MIN_LENGTH + 8);
                 Ipv4Header.write(datagram.asByteBuffer(), 0, 255, source.low(), group);

@@ -90,7 +90,8 @@ public final class AdvertAdapter {
         boolean group = IpAddress.isMulticast(spec.family(), datagram.destinationHigh(), datagram.destinationLow());
         return switch (spec.transport()) {
             case Transport.Multicast _ -> group;
-            case Transport.Unicast _ -> !group && filter.isPeer(spec.family(), datagram.sourceHigh(), datagram.sourceLow());
+            case Transport.Unicast _ ->
+                !group && filter.isPeer(spec.family(), datagram.sourceHigh(), datagram.sourceLow());
         };
     }
 

@@ -77,8 +77,10 @@ public final class AdvertDispatcher {
         this.interfaceName = interfaceName;
         this.family = family;
         this.claims = new AddressClaimDispatcher(services, interfaceName);
-        this.strayLimiter = new FloodLimiter(services.deadlines(), () -> setOwnVridsOnly(true), () -> setOwnVridsOnly(false));
-        this.refusalLimiter = new FloodLimiter(services.deadlines(), this::blockLastRefusedSender, this::unblockSenders);
+        this.strayLimiter =
+                new FloodLimiter(services.deadlines(), () -> setOwnVridsOnly(true), () -> setOwnVridsOnly(false));
+        this.refusalLimiter =
+                new FloodLimiter(services.deadlines(), this::blockLastRefusedSender, this::unblockSenders);
     }
 
     /** Adds an instance, which then receives the datagrams with its virtual router id. */

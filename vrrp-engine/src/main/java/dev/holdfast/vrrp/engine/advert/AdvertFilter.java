@@ -51,7 +51,8 @@ public final class AdvertFilter {
      * @param known whether the sender is that of the last accepted advertisement
      * @return why it is refused, or null: then {@link #advert} has it
      */
-    public @Nullable RejectReason read(ReceivedDatagram from, boolean known, HostNetwork network, AdvertSigner signer) {
+    public @Nullable RejectReason read(
+            ReceivedDatagram from, boolean known, HostNetwork network, AdvertAuthenticator signer) {
         long high = from.sourceHigh();
         long low = from.sourceLow();
         long toHigh = from.destinationHigh();

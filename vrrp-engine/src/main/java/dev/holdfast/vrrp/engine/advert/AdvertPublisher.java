@@ -29,7 +29,7 @@ public final class AdvertPublisher implements SendBatch.Sender {
     private final AdvertDispatcher dispatcher;
     private final SendingInterface link;
     private final VirtualRouter router;
-    private final AdvertSigner signer;
+    private final AdvertAuthenticator signer;
     private final Consumer<String> errors;
     private InstanceSpec spec;
     private long nextChallengeAtNanos = Long.MIN_VALUE;
@@ -69,7 +69,7 @@ public final class AdvertPublisher implements SendBatch.Sender {
         this.router = router;
         this.spec = spec;
         this.errors = errors;
-        this.signer = new AdvertSigner(spec);
+        this.signer = new AdvertAuthenticator(spec);
     }
 
     /** Applies a new spec for the same virtual router. */
@@ -79,7 +79,7 @@ public final class AdvertPublisher implements SendBatch.Sender {
         forget();
     }
 
-    AdvertSigner signer() {
+    AdvertAuthenticator signer() {
         return signer;
     }
 

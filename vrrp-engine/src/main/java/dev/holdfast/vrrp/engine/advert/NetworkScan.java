@@ -2,7 +2,7 @@ package dev.holdfast.vrrp.engine.advert;
 
 import dev.holdfast.vrrp.engine.ffi.Libc;
 import dev.holdfast.vrrp.engine.ffi.SystemCallException;
-import dev.holdfast.vrrp.engine.host.NetworkCard;
+import dev.holdfast.vrrp.engine.host.InterfaceInfo;
 import dev.holdfast.vrrp.engine.netlink.NetlinkClient;
 import dev.holdfast.vrrp.engine.raw.RawSocket;
 import dev.holdfast.vrrp.engine.spec.VipAddress;
@@ -41,16 +41,16 @@ public final class NetworkScan {
      *
      * @throws EngineException if the kernel does not list them
      */
-    public static List<NetworkCard> networkCards() throws EngineException {
+    public static List<InterfaceInfo> networkCards() throws EngineException {
         try (Arena arena = Arena.ofConfined();
                 NetlinkClient requests = new NetlinkClient(new Libc(arena), arena)) {
-            List<NetworkCard> cards = new ArrayList<>();
+            List<InterfaceInfo> cards = new ArrayList<>();
             Map<Integer, List<VipAddress>> addresses = new HashMap<>();
             int failure = requests.addresses(address -> addresses
                     .computeIfAbsent(address.ifindex(), _ -> new ArrayList<>())
                     .add(new VipAddress(address.address(), address.prefixLength())));
             if (failure >= 0) {
-                failure = requests.links(link -> cards.add(new NetworkCard(
+                failure = requests.links(link -> cards.add(new InterfaceInfo(
                         link.index(),
                         link.name(),
                         link.isUp(),

@@ -122,8 +122,8 @@ public final class SendingInterface {
         }
         IpAddress found = link == null ? null : chooseSource(spec, link);
         fault = interfaceFault(spec, link, found);
-        sendingImpossible = linkFault(spec.interfaceName(), link) != null
-                || (fault != null && !hasLostOnlySource(spec, found));
+        sendingImpossible =
+                linkFault(spec.interfaceName(), link) != null || (fault != null && !hasLostOnlySource(spec, found));
         if (fault == null) {
             fault = otherLinkFault(spec);
         }
@@ -237,7 +237,9 @@ public final class SendingInterface {
         Optional<IpAddress> configured = spec.transport().source();
         if (configured.isPresent()) {
             IpAddress address = configured.get();
-            return services.network().isOwn(link.index(), address.family(), address.high(), address.low()) ? address : null;
+            return services.network().isOwn(link.index(), address.family(), address.high(), address.low())
+                    ? address
+                    : null;
         }
         IpAddress first = null;
         IpAddress virtual = null;

@@ -5,7 +5,7 @@ import dev.holdfast.vrrp.engine.ffi.SystemCallException;
 import dev.holdfast.vrrp.engine.neighbours.AddressClaimSocket;
 import dev.holdfast.vrrp.engine.neighbours.AddressClaimSocket.AddressClaimSocketFactory;
 import dev.holdfast.vrrp.engine.neighbours.ArpListener;
-import dev.holdfast.vrrp.engine.neighbours.NeighborListener;
+import dev.holdfast.vrrp.engine.neighbours.NeighbourAdvertListener;
 import dev.holdfast.vrrp.engine.raw.RawSocket;
 import dev.holdfast.vrrp.net.IpAddress;
 import dev.holdfast.vrrp.net.IpFamily;
@@ -44,7 +44,7 @@ public interface Sockets extends AddressClaimSocketFactory {
             public AddressClaimSocket claims(IpFamily family, int ifindex) {
                 return switch (family) {
                     case IPV4 -> new ArpListener(libc, ifindex);
-                    case IPV6 -> new NeighborListener(libc, ifindex);
+                    case IPV6 -> new NeighbourAdvertListener(libc, ifindex);
                 };
             }
         };

@@ -35,8 +35,8 @@ public final class SecondaryPromotion {
             if (Ipv4Conf.PROMOTE_SECONDARIES.read(link.name()) == 0) {
                 int result = set(link.index(), 1);
                 if (result < 0) {
-                    return Optional.of("promote_secondaries of " + link.name() + " could not be set: "
-                            + netlink.describe(result));
+                    return Optional.of(
+                            "promote_secondaries of " + link.name() + " could not be set: " + netlink.describe(result));
                 }
                 changedLinks.add(link.index());
             }

@@ -175,7 +175,8 @@ public final class VipKeeper implements AddressInstaller.Devices {
         if (lastIfindex != 0 && lastIfindex != defaultIfindex.getAsInt()) {
             reportFailures(
                     now,
-                    services.vips().release(vip -> vip.options().device().isEmpty() ? lastIfindex : 0, addresses, isOwner()));
+                    services.vips()
+                            .release(vip -> vip.options().device().isEmpty() ? lastIfindex : 0, addresses, isOwner()));
         }
         reportFailures(now, services.vips().release(this, addresses, isOwner()));
     }
@@ -237,7 +238,8 @@ public final class VipKeeper implements AddressInstaller.Devices {
 
     private void promoteSecondaries(long now) {
         for (VipAddress vip : all) {
-            Link link = vip.address().family() == IpFamily.IPV4 ? services.network().link(ifindexOf(vip)) : null;
+            Link link =
+                    vip.address().family() == IpFamily.IPV4 ? services.network().link(ifindexOf(vip)) : null;
             if (link != null) {
                 services.promotion().keep(this, link).ifPresent(failure -> errorLog.report(now, failure));
             }

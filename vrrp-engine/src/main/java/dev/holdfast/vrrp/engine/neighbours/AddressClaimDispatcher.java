@@ -37,7 +37,8 @@ public final class AddressClaimDispatcher {
 
         FamilyListener(IpFamily family) {
             this.family = family;
-            this.floodLimiter = new FloodLimiter(services.deadlines(), () -> listenFor(List.of()), () -> listenFor(addresses()));
+            this.floodLimiter =
+                    new FloodLimiter(services.deadlines(), () -> listenFor(List.of()), () -> listenFor(addresses()));
         }
 
         private List<IpAddress> addresses() {

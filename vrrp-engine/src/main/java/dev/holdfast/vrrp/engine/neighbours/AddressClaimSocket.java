@@ -18,7 +18,7 @@ import java.util.function.Consumer;
  * Receives other hosts' claims to given addresses of one family on one interface. The kernel drops everything else, so a busy link costs nothing. Use
  * it only on the thread that opened it.
  */
-public abstract sealed class AddressClaimSocket implements AutoCloseable permits ArpListener, NeighborListener {
+public abstract sealed class AddressClaimSocket implements AutoCloseable permits ArpListener, NeighbourAdvertListener {
     /** The most packets read per turn. */
     private static final int BATCH = 64;
 

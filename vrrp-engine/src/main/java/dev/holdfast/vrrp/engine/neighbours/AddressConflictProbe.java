@@ -73,7 +73,9 @@ public final class AddressConflictProbe {
     private @Nullable IpAddress linkLocal(Link link) {
         for (HostAddress entry : services.network().addresses(link.index(), IpFamily.IPV6)) {
             IpAddress address = entry.address();
-            if (address.isLinkLocal() && entry.isUsable() && !services.isVirtual().test(link.name(), address)) {
+            if (address.isLinkLocal()
+                    && entry.isUsable()
+                    && !services.isVirtual().test(link.name(), address)) {
                 return address;
             }
         }

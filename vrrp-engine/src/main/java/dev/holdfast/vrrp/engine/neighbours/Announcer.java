@@ -92,8 +92,8 @@ public final class Announcer implements AnnounceRateLimiter.Sender {
             if (due != Due.REFRESH) {
                 announce(now, due == Due.NEWS);
             } else if (refreshAtNanos == Long.MAX_VALUE) {
-                refreshAtNanos =
-                        services.pacer().reserveRefresh(now, instance.addresses().size());
+                refreshAtNanos = services.pacer()
+                        .reserveRefresh(now, instance.addresses().size());
             }
         }
         if (refreshAtNanos <= now) {

@@ -144,7 +144,8 @@ public final class ArpPing {
         MemorySegment received = arena.allocate(RECEIVE_BYTES, 8);
         for (long now = System.nanoTime(); end - now > 0; now = System.nanoTime()) {
             libc.sendto(fd, request, ArpFrame.LENGTH, 0, address);
-            OptionalLong mac = awaitReply(libc, arena, fd, received, isReply, Math.min(end, now + REQUEST_INTERVAL_NANOS));
+            OptionalLong mac =
+                    awaitReply(libc, arena, fd, received, isReply, Math.min(end, now + REQUEST_INTERVAL_NANOS));
             if (mac.isPresent()) {
                 return mac;
             }

@@ -23,7 +23,7 @@ public interface NeighbourServices {
     HostNetwork network();
 
     /** Sends announcements and probes. */
-    ArpSocket arp();
+    NeighbourSendSocket arp();
 
     /** Limits the rate of announcements. */
     AnnounceRateLimiter pacer();

@@ -41,7 +41,8 @@ public final class OtherInterfaceClaims {
                 dispatcher.addressesChanged();
             }
         }
-        dispatchers.forEach((device, dispatcher) -> dispatcher.follow(services.network().link(device)));
+        dispatchers.forEach(
+                (device, dispatcher) -> dispatcher.follow(services.network().link(device)));
     }
 
     private AddressClaimDispatcher open(String device) {

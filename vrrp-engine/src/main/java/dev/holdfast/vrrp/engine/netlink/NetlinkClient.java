@@ -167,7 +167,8 @@ public final class NetlinkClient implements AutoCloseable {
         RoutingCodec.dump(requestBytes.clear(), getType, ++sequence, family);
         // Ignore errors: a family that this kernel lacks has no entries.
         exchange(message -> {
-            if (message instanceof NetlinkMessage.OwnRouteOrRule found && found.body().remaining() <= NetlinkCodec.MAX_BODY) {
+            if (message instanceof NetlinkMessage.OwnRouteOrRule found
+                    && found.body().remaining() <= NetlinkCodec.MAX_BODY) {
                 ours.add(found.body());
             }
         });

@@ -56,7 +56,10 @@ public final class AdvertFrames implements AutoCloseable {
      * @param sender is notified of send errors
      */
     public AdvertFrames(
-            Advertisement advertisement, Addressing addressing, @Nullable HmacAuthentication hmac, SendBatch.Sender sender) {
+            Advertisement advertisement,
+            Addressing addressing,
+            @Nullable HmacAuthentication hmac,
+            SendBatch.Sender sender) {
         boolean signs = hmac != null && hmac.trailerLength() > 0;
         int length = AdvertisementWriter.length(advertisement) + (signs ? HmacAuthentication.TRAILER_LENGTH : 0);
         this.source = addressing.source();

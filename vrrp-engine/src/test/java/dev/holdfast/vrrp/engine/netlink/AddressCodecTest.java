@@ -68,9 +68,11 @@ class AddressCodecTest {
                                 address(3, "fd00::1", 64, permanent | HostAddress.IFA_F_NODAD, 0))),
                 Arguments.of("point-to-point", new NetlinkMessage.NewAddress(address(2, "10.0.0.1", 32, permanent, 0))),
                 Arguments.of(
-                        "link-not-running-yet", new NetlinkMessage.NewLink(new Link(2, "e1", 0x11003, 0x020000000002L))),
+                        "link-not-running-yet",
+                        new NetlinkMessage.NewLink(new Link(2, "e1", 0x11003, 0x020000000002L))),
                 Arguments.of("link-up", new NetlinkMessage.NewLink(new Link(2, "e1", 0x11043, 0x020000000002L))),
-                Arguments.of("link-e0-running", new NetlinkMessage.NewLink(new Link(3, "e0", 0x11043, 0x020000000001L))),
+                Arguments.of(
+                        "link-e0-running", new NetlinkMessage.NewLink(new Link(3, "e0", 0x11043, 0x020000000001L))),
                 Arguments.of("added", new NetlinkMessage.Answer(7, 0, "")),
                 Arguments.of("exists", new NetlinkMessage.Answer(7, -17, "ipv4: Address already assigned")),
                 Arguments.of("not-there", new NetlinkMessage.Answer(7, -99, "ipv4: Address not found")),

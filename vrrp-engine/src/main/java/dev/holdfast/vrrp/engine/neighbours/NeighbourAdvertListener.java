@@ -19,7 +19,7 @@ import java.util.Optional;
  * Hears the neighbour advertisements for some IPv6 addresses, solicited and unsolicited ones, through a raw ICMPv6 socket:
  * unlike on a packet socket, no filter has to run for each IPv6 packet of the link.
  */
-public final class NeighborListener extends AddressClaimSocket {
+public final class NeighbourAdvertListener extends AddressClaimSocket {
     private static final int RECEIVE_BYTES = 256;
 
     /** struct icmp6_filter: a bit for each type, set where it is blocked (RFC 3542 section 3.2). */
@@ -39,7 +39,7 @@ public final class NeighborListener extends AddressClaimSocket {
      * @param ifindex the interface
      * @throws SystemCallException if the kernel refuses; nothing stays open then
      */
-    public NeighborListener(Libc libc, int ifindex) {
+    public NeighbourAdvertListener(Libc libc, int ifindex) {
         super(libc, Linux.AF_INET6, Linux.IPPROTO_ICMPV6, RECEIVE_BYTES);
         try {
             SystemCallException.check("a raw socket for neighbour advertisements cannot be opened", fd);

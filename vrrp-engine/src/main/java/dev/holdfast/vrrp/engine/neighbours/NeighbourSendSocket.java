@@ -16,7 +16,7 @@ import java.lang.foreign.ValueLayout;
  * Sends gratuitous ARP, unsolicited neighbour advertisements and probes on any interface; receives nothing. Belongs to
  * the thread that opened it.
  */
-public final class ArpSocket implements AutoCloseable {
+public final class NeighbourSendSocket implements AutoCloseable {
     private static final byte[] BROADCAST = {-1, -1, -1, -1, -1, -1};
 
     private final Libc libc;
@@ -30,7 +30,7 @@ public final class ArpSocket implements AutoCloseable {
      * @param arena holds the buffers
      * @throws SystemCallException if the kernel refuses a packet socket: CAP_NET_RAW is missing
      */
-    public ArpSocket(Libc libc, Arena arena) {
+    public NeighbourSendSocket(Libc libc, Arena arena) {
         this.libc = libc;
         // Protocol 0: it receives nothing, so nothing piles up.
         int type = Linux.SOCK_RAW | Linux.SOCK_NONBLOCK | Linux.SOCK_CLOEXEC;

@@ -15,7 +15,7 @@ import org.jspecify.annotations.Nullable;
  * Checks an engine that says that it leads. While its disk hangs, raft can't step down, and the engine answers from memory long after the others
  * have elected a new leader. A real leader hears the other managers each second, and the kernel knows when each connection last got data.
  */
-public final class RaftHeartbeats {
+public final class StaleLeaderDetector {
     /** A working leader steps down after 10 to 20 s without a quorum. */
     private static final Duration QUORUM_TIMEOUT = Duration.ofSeconds(15);
 
@@ -37,14 +37,14 @@ public final class RaftHeartbeats {
     private boolean stuck;
 
     /** @param idleTimes given a port, how long ago each host connected on it last sent data */
-    public RaftHeartbeats(IntFunction<Collection<Duration>> idleTimes, LongSupplier nanos) {
+    public StaleLeaderDetector(IntFunction<Collection<Duration>> idleTimes, LongSupplier nanos) {
         this.idleTimes = idleTimes;
         this.nanos = nanos;
     }
 
     /** {@return a check that believes the engine} */
-    static RaftHeartbeats unchecked() {
-        return new RaftHeartbeats(_ -> List.of(), System::nanoTime);
+    static StaleLeaderDetector unchecked() {
+        return new StaleLeaderDetector(_ -> List.of(), System::nanoTime);
     }
 
     /** {@return whether this node is listed as the leader, although it does not hear a quorum} */

@@ -13,10 +13,10 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-class RaftHeartbeatsTest {
+class StaleLeaderDetectorTest {
     private final FakeClock clock = new FakeClock();
     private List<Duration> silences = List.of();
-    private final RaftHeartbeats heartbeats = new RaftHeartbeats(_ -> silences, clock::nanos);
+    private final StaleLeaderDetector heartbeats = new StaleLeaderDetector(_ -> silences, clock::nanos);
 
     /** One second later, as node m1. */
     private boolean isStuck(int managers, int leader, int... secondsOfSilence) {

@@ -5,7 +5,7 @@ import dev.holdfast.swarm.plan.Reason;
 import org.jspecify.annotations.Nullable;
 
 /** Requires {@code swarm.enabled}. */
-final class SwarmWatched implements Condition {
+final class HealingEnabled implements Condition {
 
     @Override
     public String sentence() {

@@ -5,7 +5,7 @@ import dev.holdfast.swarm.plan.Reason;
 import org.jspecify.annotations.Nullable;
 
 /** A force from an old backup would lose later changes that another manager may still have. */
-final class CopyIsCurrent implements OverridableCondition {
+final class NotRestoredFromBackup implements OverridableCondition {
 
     @Override
     public String sentence() {

@@ -13,7 +13,7 @@ import java.util.regex.Pattern;
  * Reads from the systemd journal, if there is one, why the engine exited. An engine with damaged Swarm data panics at
  * each start, and only its log shows that.
  */
-final class EngineLog {
+final class EngineCrashLog {
 
     /** Selects only the engine's own output. With the journald log driver, containers log under the same unit. */
     private static final List<String> JOURNAL = List.of(
@@ -37,11 +37,11 @@ final class EngineLog {
     private volatile String cause = "";
     private volatile long readNanos;
 
-    EngineLog() {
+    EngineCrashLog() {
         this(JOURNAL);
     }
 
-    EngineLog(List<String> command) {
+    EngineCrashLog(List<String> command) {
         this.command = command;
         this.readNanos = System.nanoTime() - READ_INTERVAL.toNanos();
     }
@@ -85,7 +85,8 @@ final class EngineLog {
 
     /** {@return the line that shows why the engine crashed; empty if it did not} */
     static String findCrashLine(String log) {
-        return LIFECYCLE_LINE.matcher(log)
+        return LIFECYCLE_LINE
+                .matcher(log)
                 .results()
                 .reduce((_, last) -> last)
                 .filter(last -> last.group(1) == null)

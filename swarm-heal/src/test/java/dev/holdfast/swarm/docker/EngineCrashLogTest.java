@@ -7,7 +7,7 @@ import java.util.List;
 import org.awaitility.Awaitility;
 import org.junit.jupiter.api.Test;
 
-class EngineLogTest {
+class EngineCrashLogTest {
 
     /** Docker 20.10.24 with an old backup of its data, as it comes. */
     private static final String PANIC =
@@ -16,22 +16,22 @@ class EngineLogTest {
 
     @Test
     void theEndOfAnEngineIsToldAndNoOlderOne() {
-        assertThat(EngineLog.findCrashLine(
+        assertThat(EngineCrashLog.findCrashLine(
                         "starting up\n" + PANIC + "\npanic: (*logrus.Entry) 0xc00083d0a0\n\ngoroutine 7 [running]:\n"))
                 .isEqualTo(PANIC);
-        assertThat(EngineLog.findCrashLine(PANIC + "\nmsg=\"API listen on /run/docker.sock\"\n"))
+        assertThat(EngineCrashLog.findCrashLine(PANIC + "\nmsg=\"API listen on /run/docker.sock\"\n"))
                 .isEmpty();
-        assertThat(EngineLog.findCrashLine("msg=\"API listen on /run/docker.sock\"\n" + PANIC))
+        assertThat(EngineCrashLog.findCrashLine("msg=\"API listen on /run/docker.sock\"\n" + PANIC))
                 .isEqualTo(PANIC);
-        assertThat(EngineLog.findCrashLine(PANIC + "\nmsg=\"Processing signal 'terminated'\"\n"))
+        assertThat(EngineCrashLog.findCrashLine(PANIC + "\nmsg=\"Processing signal 'terminated'\"\n"))
                 .isEmpty();
-        assertThat(EngineLog.findCrashLine("")).isEmpty();
+        assertThat(EngineCrashLog.findCrashLine("")).isEmpty();
     }
 
     /** As Docker 20.10.24 ends when a length in the log is wrong. */
     @Test
     void aPanicOverTheLogOfRaftIsKnownByItsCalls() {
-        assertThat(EngineLog.findCrashLine("""
+        assertThat(EngineCrashLog.findCrashLine("""
             panic: runtime error: makeslice: len out of range
 
             goroutine 1 [running]:
@@ -42,11 +42,11 @@ class EngineLogTest {
 
     @Test
     void nobodyWaitsForIt() {
-        EngineLog log = new EngineLog(List.of("sh", "-c", "cat <<'END'\n" + PANIC + "\nEND"));
+        EngineCrashLog log = new EngineCrashLog(List.of("sh", "-c", "cat <<'END'\n" + PANIC + "\nEND"));
         Awaitility.await()
                 .atMost(Duration.ofSeconds(60))
                 .untilAsserted(() -> assertThat(log.crashCause()).isEqualTo(PANIC));
         log.forget();
-        assertThat(new EngineLog(List.of("/no/such/program")).crashCause()).isEmpty();
+        assertThat(new EngineCrashLog(List.of("/no/such/program")).crashCause()).isEmpty();
     }
 }

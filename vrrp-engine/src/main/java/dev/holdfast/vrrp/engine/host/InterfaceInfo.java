@@ -12,9 +12,9 @@ import java.util.List;
  * @param carrier whether it has a link
  * @param addresses those on it; virtual ones too
  */
-public record NetworkCard(int index, String name, boolean up, boolean carrier, List<VipAddress> addresses) {
+public record InterfaceInfo(int index, String name, boolean up, boolean carrier, List<VipAddress> addresses) {
     /** Copies the list. */
-    public NetworkCard {
+    public InterfaceInfo {
         addresses = List.copyOf(addresses);
     }
 }

@@ -9,11 +9,11 @@ import dev.holdfast.swarm.journal.ForceResult;
 import dev.holdfast.swarm.plan.Plan;
 
 /** Passes Swarm snapshots to the trackers, and healing's decisions to the timeline. */
-final class SwarmTimeline implements HealListener {
+final class HealEventForwarder implements HealListener {
     private final LatestSwarmSnapshot polls;
     private final Timeline timeline;
 
-    SwarmTimeline(LatestSwarmSnapshot polls, Timeline timeline) {
+    HealEventForwarder(LatestSwarmSnapshot polls, Timeline timeline) {
         this.polls = polls;
         this.timeline = timeline;
     }

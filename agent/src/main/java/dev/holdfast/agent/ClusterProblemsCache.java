@@ -13,7 +13,7 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /** The problems between hosts, for the metrics. A scrape must not wait for a host that is down, so it may get the previous scrape's result. */
-final class RecentProblems implements Supplier<Optional<List<Problem>>> {
+final class ClusterProblemsCache implements Supplier<Optional<List<Problem>>> {
 
     private static final Duration REFRESH_AFTER = Duration.ofSeconds(5);
     private static final Duration MAX_WAIT = Duration.ofMillis(200);
@@ -31,7 +31,7 @@ final class RecentProblems implements Supplier<Optional<List<Problem>>> {
     private record Result(List<Problem> problems, long atNanos) {}
 
     /** @param cluster asks all agents for their status, which may take seconds */
-    RecentProblems(Callable<JsonNode> cluster) {
+    ClusterProblemsCache(Callable<JsonNode> cluster) {
         this.cluster = cluster;
     }
 

@@ -5,7 +5,7 @@ import dev.holdfast.swarm.plan.Reason;
 import org.jspecify.annotations.Nullable;
 
 /** The probe results must be fresh. */
-final class ManagersAsked implements Condition {
+final class ProbesAreFresh implements Condition {
 
     @Override
     public String sentence() {

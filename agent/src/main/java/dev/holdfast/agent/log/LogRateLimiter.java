@@ -13,7 +13,7 @@ import org.jspecify.annotations.Nullable;
  * one kind. After a period with too many, one line reports how many were left out, and the next period for that kind is
  * twice as long.
  */
-final class LogLimit {
+final class LogRateLimiter {
     /** The maximum number of lines per kind and period. */
     static final int MAX_LINES = 100;
 

@@ -9,12 +9,12 @@ import java.util.concurrent.ThreadLocalRandom;
 import org.jspecify.annotations.Nullable;
 
 /** The optional HMAC of one instance's advertisements. It survives a reload, because sequences must grow. */
-public final class AdvertSigner {
+public final class AdvertAuthenticator {
     private @Nullable HmacAuthentication hmac;
     private long nextChallenge = ThreadLocalRandom.current().nextLong();
 
     /** Starts with the HMAC settings of a spec. */
-    public AdvertSigner(InstanceSpec spec) {
+    public AdvertAuthenticator(InstanceSpec spec) {
         configure(spec);
     }
 

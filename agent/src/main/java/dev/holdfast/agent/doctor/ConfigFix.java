@@ -8,7 +8,7 @@ import java.nio.file.Path;
  * @param file the configuration
  * @param hocon false for a keepalived.conf, which needs an editor
  */
-record FixCommand(Path file, boolean hocon) {
+record ConfigFix(Path file, boolean hocon) {
     String command(String instance, String key, int value) {
         return hocon
                 ? "echo 'holdfast.vrrp.instances." + quoted(instance) + "." + key + " = " + value + "' >> " + file

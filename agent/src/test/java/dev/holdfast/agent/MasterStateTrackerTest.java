@@ -11,10 +11,10 @@ import java.util.OptionalLong;
 import java.util.concurrent.atomic.AtomicLong;
 import org.junit.jupiter.api.Test;
 
-class MastershipTest {
+class MasterStateTrackerTest {
     private final AtomicLong clock = new AtomicLong();
     private final List<String> heard = new ArrayList<>();
-    private final Mastership mastership = new Mastership(clock::get);
+    private final MasterStateTracker mastership = new MasterStateTracker(clock::get);
 
     private void hear(OptionalLong since) {
         heard.add(since.isPresent() ? "MASTER since " + since.getAsLong() : "not MASTER");

@@ -10,14 +10,14 @@ import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
 /** The only input from VRRP to healing: whether this host is MASTER of any instance, and since when. */
-final class Mastership {
+final class MasterStateTracker {
     private final LongSupplier clock;
     private final Set<RouterId> masters = new HashSet<>();
     private @Nullable Consumer<OptionalLong> listener;
     private long since;
 
     /** @param clock {@link System#nanoTime()}, or a test's */
-    Mastership(LongSupplier clock) {
+    MasterStateTracker(LongSupplier clock) {
         this.clock = clock;
     }
 

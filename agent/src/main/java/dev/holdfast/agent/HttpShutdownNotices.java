@@ -24,13 +24,13 @@ import org.slf4j.LoggerFactory;
  * Tells the managers' agents over plain HTTP that this host leaves on purpose (a goodbye), and records the goodbyes of others. Only agents
  * without the channel send them. A goodbye counts only from a manager's address, and can only delay a force.
  */
-final class HttpGoodbyes {
+final class HttpShutdownNotices {
     static final String SHUTDOWN = "shutdown";
     static final String HANDOVER = "handover";
 
     private static final Duration TIMEOUT = Duration.ofSeconds(1);
     private static final int BUDGET = 64 << 10;
-    private static final Logger LOG = LoggerFactory.getLogger(HttpGoodbyes.class);
+    private static final Logger LOG = LoggerFactory.getLogger(HttpShutdownNotices.class);
 
     private record Goodbye(InetAddress from, String kind) {}
 
@@ -39,7 +39,7 @@ final class HttpGoodbyes {
     private final Map<Goodbye, Long> receivedAt = new ConcurrentHashMap<>();
 
     /** @param managers as the last leader listed them */
-    HttpGoodbyes(Supplier<List<Manager>> managers, LongSupplier nanos) {
+    HttpShutdownNotices(Supplier<List<Manager>> managers, LongSupplier nanos) {
         this.managers = managers;
         this.nanos = nanos;
     }
@@ -48,7 +48,7 @@ final class HttpGoodbyes {
     static void send(String kind, List<Manager> managers, int port) {
         AgentHttpClient client = new AgentHttpClient(TIMEOUT, BUDGET, managers.size());
         List<InetAddress> addresses = managers.stream()
-                .map(HttpGoodbyes::addressOf)
+                .map(HttpShutdownNotices::addressOf)
                 .filter(Objects::nonNull)
                 .toList();
         // The others accept only our address in the Swarm. The kernel might choose another one.

@@ -8,10 +8,10 @@ import java.util.Collections;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
-class NeighborListenerTest {
+class NeighbourAdvertListenerTest {
     private static final IpAddress ONE = IpAddress.parse("fd00:77::100");
     private static final IpAddress OTHER = IpAddress.parse("fd00:77:0:1::100");
-    private static final long[] BOTH = NeighborListener.filter(List.of(ONE, OTHER));
+    private static final long[] BOTH = NeighbourAdvertListener.filter(List.of(ONE, OTHER));
 
     /** What the kernel makes of an advertisement: the part of classic BPF that the program uses. */
     private static boolean passes(long[] program, int hopLimit, IpAddress target) {
@@ -44,7 +44,7 @@ class NeighborListenerTest {
         for (String near : List.of("fd00:77::101", "fd00:78::100", "fd00:77:0:2::100", "fd00:77::1:0:100", "fe80::1")) {
             assertThat(passes(BOTH, 255, IpAddress.parse(near))).as(near).isFalse();
         }
-        assertThat(passes(NeighborListener.filter(List.of()), 255, ONE)).isFalse();
+        assertThat(passes(NeighbourAdvertListener.filter(List.of()), 255, ONE)).isFalse();
     }
 
     @Test
@@ -54,8 +54,9 @@ class NeighborListenerTest {
 
     @Test
     void aProgramIsNeverLongerThanTheKernelTakes() {
-        assertThat(NeighborListener.filter(Collections.nCopies(454, ONE))).hasSizeLessThanOrEqualTo(4096);
-        assertThat(passes(NeighborListener.filter(Collections.nCopies(455, ONE)), 255, OTHER))
+        assertThat(NeighbourAdvertListener.filter(Collections.nCopies(454, ONE)))
+                .hasSizeLessThanOrEqualTo(4096);
+        assertThat(passes(NeighbourAdvertListener.filter(Collections.nCopies(455, ONE)), 255, OTHER))
                 .isTrue();
     }
 }
