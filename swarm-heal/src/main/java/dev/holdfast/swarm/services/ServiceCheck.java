@@ -149,8 +149,9 @@ public final class ServiceCheck {
                         CompletableFuture.supplyAsync(
                                 () -> probe.answers(new Endpoint(node.hostAddress(), ServiceWatcher.NETWORK_PORT)),
                                 executor)));
-        return asked.keySet().stream()
-                .filter(node -> asked.get(node).exceptionally(_ -> false).join())
+        return asked.entrySet().stream()
+                .filter(each -> each.getValue().exceptionally(_ -> false).join())
+                .map(Map.Entry::getKey)
                 .map(node -> CheckResult.of(
                         CheckResult.Kind.OVERLAY,
                         node.id(),
