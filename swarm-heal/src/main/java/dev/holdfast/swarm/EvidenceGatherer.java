@@ -137,7 +137,10 @@ final class EvidenceGatherer {
             return false;
         }
         Long since = cutOffNanos;
-        boolean cutOff = witnessAnswers.stream().anyMatch(answer -> answer.outcome() != WitnessProbe.Outcome.ANSWERED);
+        boolean cutOff = witnessAnswers.stream()
+                        .filter(answer -> answer.outcome() == WitnessProbe.Outcome.ANSWERED)
+                        .count()
+                < witnesses.size();
         cutOffNanos = cutOff ? Objects.requireNonNullElse(since, started) : null;
         return !cutOff && since != null && started - since >= MIN_OUTAGE.toNanos();
     }

@@ -32,12 +32,14 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Objects;
 import java.util.Random;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executors;
 import java.util.function.Function;
 import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
 
 /** A healer on a virtual clock with a world made of fields: the engine's answers, the living managers, the witness. */
 final class Rig implements HealListener {
@@ -55,7 +57,8 @@ final class Rig implements HealListener {
         engine = () -> Swarms.hasLeader(1, 1);
         return new ApiReply.Ok<>("m1");
     };
-    volatile WitnessProbe.Outcome witness = WitnessProbe.Outcome.ANSWERED;
+    /** Null makes the probe fail. */
+    volatile WitnessProbe.@Nullable Outcome witness = WitnessProbe.Outcome.ANSWERED;
     /** Called before each probe of another manager. */
     Runnable onAsk = () -> {};
 
@@ -187,7 +190,7 @@ final class Rig implements HealListener {
                         gateway,
                         services,
                         this::answers,
-                        (w, _) -> new WitnessProbe.Answer(w, witness, w + " asked"),
+                        (w, _) -> new WitnessProbe.Answer(w, Objects.requireNonNull(witness), w + " asked"),
                         new LocalAddresses() {
                             @Override
                             public Set<InetAddress> current() {

@@ -389,6 +389,20 @@ class SwarmHealerTest {
         assertThat(rig.forced).hasSize(1);
     }
 
+    @Test
+    void aWitnessWhoseProbeFailsCountsAsACut() {
+        Rig rig = new Rig(stateDir);
+        rig.engine = () -> Swarms.noLeader(2);
+        rig.witness = null;
+        rig.master();
+        rig.runSeconds(60);
+        rig.witness = WitnessProbe.Outcome.ANSWERED;
+        rig.runSeconds(25);
+        assertThat(rig.forced).isEmpty();
+        rig.runSeconds(10);
+        assertThat(rig.forced).hasSize(1);
+    }
+
     /** A host without a link is not MASTER, and its engine may start an election when the link returns. */
     @ParameterizedTest
     @CsvSource({"true, false", "true, true", "false, false"})

@@ -47,6 +47,11 @@ public record SwarmNode(
         return availability.equals("active");
     }
 
+    /** {@return whether it keeps its tasks, but takes no new ones} */
+    public boolean isPaused() {
+        return availability.equals("pause");
+    }
+
     /**
      * {@return the host's address, empty if unknown} Prefers the raft address, because the leader may list itself as
      * 0.0.0.0.

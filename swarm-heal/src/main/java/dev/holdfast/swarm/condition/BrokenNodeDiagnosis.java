@@ -162,7 +162,8 @@ public record BrokenNodeDiagnosis(Reason reason, String detail, List<String> ste
                 "cp -a " + folder + " " + folder + ".before",
                 "rm " + folder + "/docker-state.json",
                 START,
-                "docker swarm init --force-new-cluster --advertise-addr " + address(known)));
+                "docker swarm init --force-new-cluster --advertise-addr " + address(known)
+                        + "   # add --listen-addr, --data-path-addr and --data-path-port if this node had them"));
         if (!known.others().isEmpty()) {
             steps.add("docker swarm join-token manager   # then on " + Manager.names(known.others())
                     + ": docker swarm leave --force, and the command that this prints");
@@ -173,7 +174,11 @@ public record BrokenNodeDiagnosis(Reason reason, String detail, List<String> ste
     private static List<String> replaceCopySteps(NodeFacts known) {
         String folder = known.dataFolder() + "/swarm";
         if (known.others().isEmpty()) {
-            return List.of(STOP, "cp -a BACKUP/swarm/. " + folder + "   # the newest that you have", START);
+            return List.of(
+                    STOP,
+                    "mv " + folder + " " + folder + ".damaged-$(date +%s)",
+                    "cp -a BACKUP/swarm " + folder + "   # the newest that you have",
+                    START);
         }
         String onManager =
                 known.leading().isEmpty() ? "on a manager where docker node ls answers" : "on " + known.leading();
@@ -203,10 +208,10 @@ public record BrokenNodeDiagnosis(Reason reason, String detail, List<String> ste
         List<String> steps = !known.leading().isEmpty()
                 ? rejoin(known)
                 : known.others().isEmpty()
-                        ? List.of(add)
+                        ? List.of(add + "   # with the prefix length that it had")
                         : List.of(
-                                add + "   # and its old address on each of " + Manager.names(known.others())
-                                        + " that has a new one, too",
+                                add + "   # with the prefix length that it had; and its old address on each of "
+                                        + Manager.names(known.others()) + " that has a new one, too",
                                 "docker node ls   # the leader comes back by itself within a minute");
         return new BrokenNodeDiagnosis(Reason.ADDRESS_CHANGED, moved.text(), steps);
     }

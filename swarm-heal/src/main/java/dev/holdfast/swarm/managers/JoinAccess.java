@@ -78,7 +78,7 @@ sealed interface JoinAccess {
     }
 
     /** Tests the managers in parallel. */
-    private static List<Endpoint> filterInParallel(List<Endpoint> managers, Predicate<Endpoint> wanted) {
+    static List<Endpoint> filterInParallel(List<Endpoint> managers, Predicate<Endpoint> wanted) {
         return managers.stream()
                 .limit(MAX_MANAGERS)
                 .gather(Gatherers.mapConcurrent(

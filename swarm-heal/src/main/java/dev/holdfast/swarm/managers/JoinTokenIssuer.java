@@ -4,6 +4,7 @@ import dev.holdfast.swarm.api.ApiReply;
 import dev.holdfast.swarm.api.SwarmAdministration;
 import dev.holdfast.swarm.cluster.Endpoint;
 import dev.holdfast.swarm.cluster.Manager;
+import dev.holdfast.swarm.cluster.Placements;
 import dev.holdfast.swarm.cluster.SwarmNode;
 import dev.holdfast.swarm.cluster.SwarmObjects;
 import dev.holdfast.swarm.cluster.SwarmSnapshot;
@@ -21,6 +22,8 @@ import java.time.Duration;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Objects;
+import java.util.regex.Pattern;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -115,6 +118,13 @@ final class JoinTokenIssuer {
         if (!owner.isEmpty() && !owner.equals(from)) {
             return PeerReply.refused(Reason.NO_TOKEN, "that node belongs to " + owner);
         }
+        String pinned = servicesPinnedTo(formerNodeId);
+        if (!pinned.isEmpty()) {
+            return PeerReply.refused(
+                    Reason.NO_TOKEN,
+                    pinned
+                            + " is pinned to this node's id, which a rejoin changes; use a node.hostname constraint instead");
+        }
         boolean manager = role.equals("manager");
         int members = seen.managers().size();
         int reached = seen.reachedManagers().size();
@@ -132,6 +142,17 @@ final class JoinTokenIssuer {
         }
         LOG.warn("Swarm: {} asks for the {} token, to rejoin in the place of node {}", from, role, formerNodeId);
         return token(manager, seen);
+    }
+
+    /** {@return the names of the services that can run only on the node with that id} */
+    private String servicesPinnedTo(String nodeId) {
+        String pin = "(?i)\\s*node\\.id\\s*==\\s*" + Pattern.quote(nodeId) + "\\s*";
+        return ports.administration().placements() instanceof ApiReply.Ok<Placements>(Placements all)
+                ? all.services().stream()
+                        .filter(service -> service.constraints().stream().anyMatch(rule -> rule.matches(pin)))
+                        .map(service -> service.spec().name())
+                        .collect(Collectors.joining(", "))
+                : "";
     }
 
     /** {@return the agent at a node's address; empty if unknown} */

@@ -161,6 +161,9 @@ public final class ManagerCountPolicy {
                     Reason.NOT_ENOUGH_NODES,
                     name(dead) + " is gone, and no healthy worker can take its place; " + quorumSummary(in));
         }
+        if (tooFew && !votes && growToTarget(in) instanceof Plan.Refuse onlyAnEvenNumber) {
+            return onlyAnEvenNumber;
+        }
         boolean safeToPromoteFirst = !votes || reached + 1 - quorum(members + 1) >= 1;
         if (tooFew && !candidates.isEmpty() && safeToPromoteFirst) {
             String detail = "in the place of " + name(dead) + ", " + quorumSummary(in);

@@ -150,7 +150,8 @@ final class RejoinKeeper implements Keeper {
             if (known && !sameNode && seen.state() == SwarmState.HAS_LEADER && labelTries > 0) {
                 return new Plan.Act(Action.LABEL, seen.nodeId(), Reason.REJOINING, "", false);
             }
-            if (known && !stuck && (!sameNode || late)) {
+            // The labels need a leader, which a new manager may not see at once.
+            if (known && !stuck && (late || (!sameNode && labelTries == 0))) {
                 // The node is in a Swarm. Later rounds detect any remaining problem.
                 folder.delete(PendingJoin.FILE);
                 pending = null;
@@ -190,6 +191,10 @@ final class RejoinKeeper implements Keeper {
             reasonSinceNanos = round.nowNanos();
         }
         Plan plan = RejoinPolicy.decide(inputs(round, config, survivor, null));
+        if (plan instanceof Plan.Act && found == Reason.ADDRESS_CHANGED && reachesNoManager(round.snapshot())) {
+            // The request for a token may demote this node, so it comes only after this test.
+            return new Plan.Refuse(Reason.MANAGERS_OUT_OF_REACH, "is the interface of " + own.address() + " down?");
+        }
         boolean needsInventory = plan instanceof Plan.Refuse refuse && refuse.reason() == Reason.INVENTORY_UNKNOWN;
         if (!needsInventory || survivor == null) {
             cachedRefusal = null;
@@ -238,6 +243,17 @@ final class RejoinKeeper implements Keeper {
                 rejoinReason == null ? AdvertiseAddress.notNeeded() : addresses.apply(own.address()),
                 rejoinReason == null ? 0 : repairs.journal().countCalls(Action.LEAVE, REPAIR_WINDOW),
                 round.nowNanos());
+    }
+
+    private boolean reachesNoManager(SwarmSnapshot seen) {
+        List<Endpoint> others = seen.managers().stream()
+                .filter(manager -> !manager.id().equals(seen.nodeId()))
+                .map(Manager::endpoint)
+                .filter(Objects::nonNull)
+                .toList();
+        return !others.isEmpty()
+                && JoinAccess.filterInParallel(others, ports.managers()::answers)
+                        .isEmpty();
     }
 
     private boolean hasMoved(Maintenance.Round round) {

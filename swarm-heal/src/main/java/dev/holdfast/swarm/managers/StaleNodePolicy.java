@@ -24,6 +24,9 @@ final class StaleNodePolicy {
     /** A node that joins is heard within seconds. */
     static final Duration NEVER_CONNECTED_TIMEOUT = Duration.ofMinutes(10);
 
+    /** The leader needs some seconds to notice that a node has left. Two that were ready together for longer are two hosts behind one NAT. */
+    private static final Duration MAX_OVERLAP = Duration.ofMinutes(1);
+
     private StaleNodePolicy() {}
 
     /** {@return what to do about the first old entry; nothing if there is none, or this agent is not responsible} */
@@ -88,6 +91,8 @@ final class StaleNodePolicy {
         return in.snapshot().nodes().stream()
                 .filter(node -> !node.id().equals(old.id()))
                 .filter(node -> node.isReady() && in.history().healthyFor(node, now) >= stable)
+                .filter(node ->
+                        in.history().healthyFor(node, now) - in.history().goneFor(old, now) <= MAX_OVERLAP.toNanos())
                 .filter(node -> node.hostname().equals(old.hostname())
                         && node.hostAddress().equals(address))
                 .findFirst()

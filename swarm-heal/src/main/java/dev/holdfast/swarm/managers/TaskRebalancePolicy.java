@@ -32,6 +32,7 @@ final class TaskRebalancePolicy {
         return ManagerCountPolicy.whyNoChange(in) == null
                 && in.snapshot().nodes().stream()
                         .allMatch(node -> node.isReady()
+                                && !node.isPaused()
                                 && in.history().healthyFor(node, in.nowNanos()) >= MIN_HEALTHY_TIME.toNanos());
     }
 

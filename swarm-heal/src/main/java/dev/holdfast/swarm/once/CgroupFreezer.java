@@ -123,7 +123,7 @@ final class CgroupFreezer implements OnceKeeper.Freezer {
     public void thaw(String container) {
         Path group = group(container);
         if (group != null) {
-            thaw(group);
+            setFrozen(group, false);
         }
     }
 
@@ -133,6 +133,8 @@ final class CgroupFreezer implements OnceKeeper.Freezer {
         if (group == null) {
             return;
         }
+        // Freeze first, so that no process forks meanwhile, and none runs on if the kill fails.
+        setFrozen(group, true);
         try (Stream<Path> tree = Files.walk(group)) {
             for (Path member : tree.filter(Files::isDirectory).toList()) {
                 for (String pid : Files.readAllLines(member.resolve("cgroup.procs"))) {
@@ -147,7 +149,7 @@ final class CgroupFreezer implements OnceKeeper.Freezer {
             return;
         }
         // In cgroups v1 a killed process exits only after a thaw.
-        thaw(group);
+        setFrozen(group, false);
     }
 
     private static boolean killProcess(long pid) {
@@ -161,12 +163,13 @@ final class CgroupFreezer implements OnceKeeper.Freezer {
         watchdog.endOrphans();
     }
 
-    private static void thaw(Path group) {
+    private static void setFrozen(Path group, boolean frozen) {
         Path file = freezeFile(group);
         try {
-            Files.writeString(file, file.endsWith("cgroup.freeze") ? "0" : "THAWED");
+            Files.writeString(
+                    file, file.endsWith("cgroup.freeze") ? (frozen ? "1" : "0") : (frozen ? "FROZEN" : "THAWED"));
         } catch (IOException e) {
-            LOG.warn("Cannot thaw {}: {}", group, e.toString());
+            LOG.warn("Cannot {} {}: {}", frozen ? "freeze" : "thaw", group, e.toString());
         }
     }
 }

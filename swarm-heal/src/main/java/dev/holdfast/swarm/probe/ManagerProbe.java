@@ -55,11 +55,11 @@ public interface ManagerProbe {
     }
 
     /**
-     * {@return whether an ingress port of this host leads into the mesh} The engine holds the port with a socket that never reads. If the
-     * firewall's rule for the port is gone, the kernel accepts connections on that socket.
+     * {@return whether a connection to an ingress port of this host ends here, and not in the mesh} The engine reserves the port with a
+     * socket that never reads. If the firewall's rule for the port is gone, the kernel accepts connections on that socket.
      */
-    default boolean isForwarded(Endpoint own) {
-        return answers(own);
+    default boolean endsHere(Endpoint own) {
+        return false;
     }
 
     /**
@@ -134,12 +134,14 @@ public interface ManagerProbe {
         }
 
         @Override
-        public boolean isForwarded(Endpoint own) {
+        public boolean endsHere(Endpoint own) {
             try (Socket socket = new Socket()) {
                 socket.connect(new InetSocketAddress(own.host(), own.port()), (int) TIMEOUT.toMillis());
                 String server = ProcNet.portSuffix(own.port());
                 String client = ProcNet.portSuffix(socket.getLocalPort());
-                return !ProcNet.anySocket(c -> c[1].endsWith(server) && c[2].endsWith(client));
+                // Only the states "established" and "SYN received". Closed connections stay in that socket's queue for
+                // ever.
+                return ProcNet.anySocket(c -> c[1].endsWith(server) && c[2].endsWith(client) && c[3].matches("0[13]"));
             } catch (IOException e) {
                 return false;
             }

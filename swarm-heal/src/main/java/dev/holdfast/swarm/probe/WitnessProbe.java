@@ -9,9 +9,12 @@ import java.net.Inet6Address;
 import java.net.InetAddress;
 import java.net.NetworkInterface;
 import java.net.SocketException;
-import java.net.UnknownHostException;
 import java.time.Duration;
 import java.util.List;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.FutureTask;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
 import java.util.function.BiPredicate;
 import org.jspecify.annotations.Nullable;
 
@@ -20,7 +23,7 @@ import org.jspecify.annotations.Nullable;
 public interface WitnessProbe {
 
     /**
-     * Asks once, within about two seconds. Throws nothing: a failure is an outcome. Called from several threads at once.
+     * Asks once, within about two seconds, and two more for a name. Throws nothing: a failure is an outcome. Called from several threads at once.
      *
      * @param swarmAddress the address by which the Swarm knows this node: a witness proves something only about the network that it is on;
      *     null if it is not known
@@ -99,15 +102,20 @@ public interface WitnessProbe {
             };
         }
 
-        /** Of several addresses, prefers one on the Swarm's interface. */
+        /** Of several addresses, prefers one on the Swarm's interface. On a host that is cut off, the resolver may hang for a long time. */
         private static @Nullable InetAddress resolve(String host, @Nullable InetAddress swarmAddress) {
+            FutureTask<InetAddress[]> lookup = new FutureTask<>(() -> InetAddress.getAllByName(host));
+            Thread.ofVirtual().start(lookup);
             try {
-                List<InetAddress> all = List.of(InetAddress.getAllByName(host));
+                List<InetAddress> all = List.of(lookup.get(2 * TIMEOUT.toMillis(), TimeUnit.MILLISECONDS));
                 return all.stream()
                         .filter(one -> swarmAddress != null && leadsTo(one, swarmAddress))
                         .findFirst()
                         .orElse(all.getFirst());
-            } catch (UnknownHostException e) {
+            } catch (InterruptedException e) {
+                Thread.currentThread().interrupt();
+                return null;
+            } catch (ExecutionException | TimeoutException e) {
                 return null;
             }
         }

@@ -101,7 +101,7 @@ public final class CurePolicy {
                 .anyMatch(check -> check.kind() == CheckResult.Kind.TASKS
                         && check.subject().equals(serviceId));
         String why = seen.nodes().stream()
-                .filter(node -> node.isReady() && node.availability().equals("pause"))
+                .filter(node -> node.isReady() && node.isPaused())
                 .filter(node -> !engine || node.id().equals(seen.nodeId()))
                 .findFirst()
                 .map(node -> "the node " + node.hostname() + " is paused, and would start no new task")

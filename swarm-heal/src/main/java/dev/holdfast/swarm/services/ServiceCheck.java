@@ -17,6 +17,7 @@ import java.util.Comparator;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
@@ -88,11 +89,7 @@ public final class ServiceCheck {
         ports.forEach((check, port) -> asked.put(
                 check,
                 CompletableFuture.supplyAsync(
-                        () -> switch (check.kind()) {
-                            case NETWORK -> probe.listensHere(port);
-                            case MESH -> isOn(check, seen.nodeId()) ? probe.isForwarded(port) : probe.answers(port);
-                            default -> probe.answers(port);
-                        },
+                        () -> check.kind() == CheckResult.Kind.NETWORK ? probe.listensHere(port) : probe.answers(port),
                         executor)));
         checks.addAll(downButGossiping(seen, probe, executor));
         Set<String> reached = asked.entrySet().stream()
@@ -101,6 +98,16 @@ public final class ServiceCheck {
                 .collect(Collectors.toSet());
         asked.forEach((check, answer) -> {
             boolean good = answer.exceptionally(_ -> false).join();
+            if (good
+                    && check.kind() == CheckResult.Kind.MESH
+                    && isOn(check, seen.nodeId())
+                    && probe.endsHere(Objects.requireNonNull(ports.get(check)))) {
+                String why =
+                        ": does not lead to the service, because Docker's firewall rule is gone; restart Docker there";
+                checks.add(new CheckResult(
+                        CheckResult.Kind.PORT, check.subject(), check.target(), false, check.text() + why));
+                return;
+            }
             String text = check.text() + (good ? ": accepts connections" : ": does not answer");
             // If the port answers nowhere, the mesh is not the cause. If a task on that node answers, it says nothing
             // about the mesh.

@@ -61,6 +61,20 @@ class KeepersTest {
     }
 
     @Test
+    void nothingIsMovedWhileANodeIsPaused() {
+        Keepers keepers = rebalancing();
+        lookFor(
+                keepers,
+                Duration.ofMinutes(10),
+                true,
+                manager(1),
+                manager(2),
+                manager(3),
+                Looks.worker(4, "pause", "ready"));
+        assertThat(administration.calls).isEmpty();
+    }
+
+    @Test
     void underObserveItIsOnlySaid() {
         Keepers keepers = keepers(MaintenanceMode.ON);
         for (int i = 0; i < 60; i++) {

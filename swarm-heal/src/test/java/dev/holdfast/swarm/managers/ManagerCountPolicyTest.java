@@ -96,6 +96,11 @@ class ManagerCountPolicyTest {
                 arguments("promote n8 too-few-managers", 3, nodes(manager(1), worker(4), worker(8))),
                 // One worker more would only make two managers, which tolerate nothing that one does not.
                 arguments("refuse not-enough-nodes", 3, nodes(manager(1), worker(4))),
+                // The same after a force, which took the dead ones out of raft.
+                arguments(
+                        "refuse not-enough-nodes",
+                        3,
+                        nodes(manager(1), outside(2, "down"), outside(3, "down"), worker(4))),
                 arguments("nothing-to-do as-it-should-be", 1, nodes(manager(1), worker(4))),
                 // Fewer than a quorum with a leader: the leader has not noticed yet, or lies.
                 arguments("refuse would-lose-quorum", 3, nodes(manager(1), gone(2), gone(3), worker(4))),

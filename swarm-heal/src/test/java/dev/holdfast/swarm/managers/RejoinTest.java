@@ -5,9 +5,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.holdfast.swarm.FakeClock;
 import dev.holdfast.swarm.api.ApiReply;
 import dev.holdfast.swarm.cluster.Endpoint;
+import dev.holdfast.swarm.cluster.Manager;
 import dev.holdfast.swarm.cluster.SwarmNode;
 import dev.holdfast.swarm.cluster.SwarmSnapshot;
 import dev.holdfast.swarm.cluster.SwarmState;
+import dev.holdfast.swarm.host.LocalAddresses;
 import dev.holdfast.swarm.host.StateFolder;
 import dev.holdfast.swarm.journal.Journal;
 import dev.holdfast.swarm.managers.ManagersStatus.MaintenanceTask;
@@ -16,6 +18,7 @@ import dev.holdfast.swarm.peer.PeerReply;
 import dev.holdfast.swarm.peer.PeerRequest;
 import dev.holdfast.swarm.peer.Peers;
 import dev.holdfast.swarm.peer.StateVersion;
+import java.net.InetAddress;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -190,6 +193,73 @@ class RejoinTest {
         assertThat(fallen.calls).containsExactly("inherit n1 n3");
     }
 
+    @Test
+    void theLabelsAlsoFollowIfTheNewNodeHasNoLeaderAtFirst() {
+        rounds(Duration.ofSeconds(122), SwarmState.WORKER, limbo());
+        rounds(Duration.ofSeconds(2), SwarmState.INACTIVE, limbo());
+        fallen.calls.clear();
+        SwarmNode[] back = {Looks.manager(2, "reachable", true), Looks.manager(3, "reachable", false)};
+        round(
+                new SwarmSnapshot(
+                        SwarmState.ELECTING, "", null, "n3", "10.0.0.1", List.of(), List.of(), null, clock.nanos()),
+                back);
+        round(Looks.lookOf(3, clock.nanos(), back), back);
+        assertThat(fallen.calls).containsExactly("inherit n1 n3");
+    }
+
+    /** A rejoin gives the node another id, so the service would never run again. */
+    @Test
+    void aNodeWhoseIdAServiceNeedsDoesNotLeave() {
+        leaders.placed = new ApiReply.Ok<>(
+                Looks.placements(Looks.service(Looks.service("db", "n1").spec(), List.of("node.id == n1"), "n1")));
+        rounds(Duration.ofMinutes(5), SwarmState.WORKER, limbo());
+        assertThat(fallen.calls).isEmpty();
+        assertThat(keepers.status().tasks().toString()).contains("db is pinned");
+    }
+
+    /** The Swarm's VPN is down, and the agents still talk over the LAN. */
+    @Test
+    void aHostThatReachesNoManagerFromItsOtherAddressIsNotDemoted() {
+        InetAddress lan = InetAddress.ofLiteral("192.168.1.5");
+        LocalAddresses onlyLan = new LocalAddresses() {
+            @Override
+            public Set<InetAddress> current() {
+                return Set.of(lan);
+            }
+
+            @Override
+            public Source sourceFor(InetAddress other) {
+                return new Source("eth0", lan);
+            }
+        };
+        keepers = new Keepers(
+                ManagersConfig.defaults(),
+                Looks.SWARM,
+                new KeeperDependencies(fallen, toLeader, () -> StateVersion.NONE, _ -> false, onlyLan, clock),
+                new Journal(StateFolder.in(directory.resolve("fallen")), clock));
+        SwarmNode[] three = {Looks.gone(1), Looks.manager(2, "reachable", true), Looks.manager(3, "reachable", false)};
+        List<Manager> known = Looks.poll(0, three).managers();
+        String reason = "";
+        for (int i = 0; i < 200; i++) {
+            reason = round(
+                    new SwarmSnapshot(
+                            SwarmState.NO_LEADER, "", null, "n1", "10.0.0.1", known, List.of(), null, clock.nanos()),
+                    three);
+        }
+        assertThat(leaders.calls).isEmpty();
+        assertThat(reason).isEqualTo("managers-out-of-reach");
+    }
+
+    /** Two workers behind one NAT may have the same name and address. */
+    @Test
+    void aNodeThatWasReadyBesideAnotherIsNotItsOldEntry() {
+        SwarmNode self = Looks.manager(2, "reachable", true);
+        SwarmNode twin = new SwarmNode("n9", "host4", "worker", "active", "ready", "10.0.0.4", 12, Set.of(), null);
+        rounds(Duration.ofMinutes(5), SwarmState.WORKER, Looks.worker(4), twin, self);
+        rounds(Duration.ofMinutes(5), SwarmState.WORKER, Looks.worker(4, "active", "down"), twin, self);
+        assertThat(leaders.calls).isEmpty();
+    }
+
     private SwarmSnapshot withoutId(SwarmState state) {
         return new SwarmSnapshot(state, "", null, "", "", List.of(), List.of(), null, clock.nanos());
     }
@@ -346,8 +416,7 @@ class RejoinTest {
                 "10.0.0.1",
                 12,
                 Set.of(),
-                new dev.holdfast.swarm.cluster.Manager(
-                        "n9", "host1", new Endpoint("10.0.0.1", 2377), "reachable", false));
+                new Manager("n9", "host1", new Endpoint("10.0.0.1", 2377), "reachable", false));
         rounds(Duration.ofSeconds(30), SwarmState.WORKER, old, fresh, Looks.manager(2, "reachable", true));
         assertThat(leaders.calls).isEmpty();
         rounds(Duration.ofSeconds(2), SwarmState.WORKER, old, fresh, Looks.manager(2, "reachable", true));

@@ -107,8 +107,7 @@ class CgroupFreezerTest {
     }
 
     @Test
-    void aTaskThatCannotBeKilledStaysFrozen() throws IOException {
-        Files.writeString(second, "1");
+    void aTaskThatCannotBeKilledIsFrozen() throws IOException {
         Files.writeString(second.resolveSibling("cgroup.procs"), "2\n1\n");
         freezer.kill(SECOND);
         assertThat(freezer.isFrozen(SECOND)).isTrue();

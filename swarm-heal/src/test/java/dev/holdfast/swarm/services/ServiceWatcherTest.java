@@ -555,8 +555,10 @@ class ServiceWatcherTest {
             assertThat(ServiceCheck.run(
                             new FakeServices(), seen, list, new ManagerProbe.TcpManagerProbe(), Runnable::run))
                     .filteredOn(check -> check.subject().equals("web"))
-                    .extracting(CheckResult::good)
-                    .containsExactly(false);
+                    .singleElement()
+                    .matches(check -> !check.good() && check.text().contains("restart Docker"))
+                    // A refresh of the service does not bring the rule back.
+                    .matches(check -> check.kind() == CheckResult.Kind.PORT);
         }
     }
 
