@@ -39,14 +39,19 @@ final class ControlCommands {
                 new HashMap<>(new HealCommandHandler(swarm::healer, swarm::managers).handlers());
         commands.put("status", _ -> required(views.own()));
         commands.put("status-all", _ -> required(views.all()));
-        commands.put(
-                "test",
-                _ -> TestCommandHandler.run(
-                        () -> views.forHealing(List.of()),
-                        swarmPolls.latest(),
-                        config.get().swarm().dockerHost(),
-                        peers.peers(),
-                        swarm.healer().map(SwarmHealer::stoppedTasks).orElse(null)));
+        commands.put("test", _ -> {
+            ObjectNode result = TestCommandHandler.run(
+                    () -> views.forHealing(List.of()),
+                    swarmPolls.latest(),
+                    config.get().swarm().dockerHost(),
+                    peers.peers(),
+                    swarm.healer().map(SwarmHealer::stoppedTasks).orElse(null));
+            if (!result.path("whole").asBoolean()) {
+                // Otherwise the status and the metrics would show the fault only after the next routine check.
+                swarm.healer().ifPresent(SwarmHealer::requestServiceCheck);
+            }
+            return result;
+        });
         commands.put(
                 "forget",
                 request -> JsonNodeFactory.instance

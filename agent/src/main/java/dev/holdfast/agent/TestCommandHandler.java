@@ -25,6 +25,7 @@ import java.time.Instant;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
@@ -39,6 +40,9 @@ final class TestCommandHandler {
     private static final Duration POLL_INTERVAL = Duration.ofMillis(500);
     private static final Duration REQUEST_TIMEOUT = Duration.ofSeconds(2);
     private static final String CHECKED_AT = "/status/swarm/services/checkedAt";
+
+    private static final Set<CheckResult.Kind> ONLY_IF_FAILED =
+            Set.of(CheckResult.Kind.CONTAINER, CheckResult.Kind.LOCAL_TASK, CheckResult.Kind.GOSSIP);
 
     private TestCommandHandler() {}
 
@@ -81,9 +85,7 @@ final class TestCommandHandler {
                     add(checks, false, "this host", whyUnknown(snapshot.get()));
                 } else {
                     own.stream()
-                            .filter(check -> !check.good()
-                                    || (check.kind() != CheckResult.Kind.CONTAINER
-                                            && check.kind() != CheckResult.Kind.LOCAL_TASK))
+                            .filter(check -> !check.good() || !ONLY_IF_FAILED.contains(check.kind()))
                             .forEach(check -> add(checks, check.good(), "this host", check.text())
                                     .put("checked", check.kind() != CheckResult.Kind.NOT_CHECKED));
                 }

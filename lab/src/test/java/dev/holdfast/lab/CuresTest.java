@@ -93,6 +93,77 @@ class CuresTest {
                 });
     }
 
+    /** Two lost hosts return while the one that healed is off. Raft merges when it is back, but the engines' gossip does not. */
+    @Test
+    @Tag("soak")
+    void aSplitOverlayNetworkIsJoinedByOneRestartOfAnEngine(Lab lab) throws Exception {
+        SwarmTrial.run(
+                "the overlay network splits after a power cycle",
+                lab,
+                Setup.of(3).withClient(),
+                trial -> {
+                    Dockerd healer = trial.manager(1);
+                    List<Dockerd> lost = trial.managersBut(List.of(healer));
+                    trial.managers()
+                            .forEach(engine -> trial.agent(engine).process().awaitLine("the services are whole", CURE));
+                    for (Dockerd engine : lost) {
+                        trial.agent(engine).close();
+                        engine.kill();
+                    }
+                    QuorumLoss.awaitHealed(trial, healer, Instant.now());
+                    trial.agent(healer).terminate();
+                    healer.stop();
+                    trial.powerOn(lost);
+                    SwarmCluster.awaitLeader(lost, SwarmTrial.REUNION);
+                    Await.untilEqual(
+                            "missing answers",
+                            SwarmTrial.REUNION,
+                            () -> ServiceClient.unanswered(trial.cluster(), lost),
+                            List.of());
+                    trial.powerOn(List.of(healer));
+                    trial.assertWholeAgain(Instant.now());
+
+                    Instant start = Instant.now();
+                    for (Dockerd engine : trial.managers()) {
+                        engine.docker(
+                                "run",
+                                "--detach",
+                                "--name",
+                                "own",
+                                "--network",
+                                "none",
+                                Dockerd.IMAGE,
+                                "/bin/busybox",
+                                "sleep",
+                                "9000");
+                    }
+                    // The command stops the engine, and the test starts it again as a supervisor would.
+                    trial.managers()
+                            .forEach(engine -> trial.configure(
+                                    engine, "heal.restart-engine = [\"/bin/kill\", \"%d\"]".formatted(engine.pid())));
+                    Await.until(
+                            "an agent to spare the container outside of the Swarm",
+                            CURE.multipliedBy(2),
+                            () -> trial.managers().stream()
+                                    .anyMatch(
+                                            engine -> trial.agent(engine).log().contains("[restart-unsafe]")));
+                    trial.managers().forEach(engine -> engine.docker("rm", "--force", "own"));
+                    Dockerd stopped = Await.value(
+                            "an agent to stop its engine",
+                            CURE,
+                            () -> trial.managers().stream()
+                                    .filter(engine -> !engine.process().isAlive())
+                                    .findFirst()
+                                    .orElse(null));
+                    assertThat(trial.agent(stopped).log()).contains("the overlay network is split");
+                    stopped.restart(lab);
+                    Await.untilEqual("missing answers", SwarmTrial.RAFT, () -> unanswered(trial), List.of());
+                    trial.took("restart-engine", start);
+                    assertThat(trial.managers())
+                            .noneMatch(engine -> trial.agent(engine).log().contains("Swarm: refresh-service:"));
+                });
+    }
+
     @Test
     void aVxlanLinkThatTheEngineLeftBehindIsRemovedAndNoOther(Lab lab) throws Exception {
         SwarmTrial.run("an engine leaves a VXLAN link behind", lab, Setup.of(1).withClient(), trial -> {

@@ -60,11 +60,15 @@ final class CureRunner {
                 heal.mode(),
                 !heal.restartEngine().isEmpty(),
                 this::countInLastHour,
-                id -> dependencies.services().restartRisk(id).text(),
+                id -> (id.equals(snapshot.nodeId())
+                                ? dependencies.services().engineRestartRisk()
+                                : dependencies.services().restartRisk(id))
+                        .text(),
                 dependencies.clock().nanos());
         // A firewall may block only one direction, which this host does not notice.
         if (plan instanceof Plan.Act act
-                && act.action() == Action.REFRESH_SERVICE
+                && act.action() != Action.RESTART_TASK
+                && act.reason() != Reason.NETWORK_DEAD
                 && dependencies.statuses().reportsBlockedGossip()) {
             plan = new Plan.Refuse(Reason.NO_CURE, act.detail());
         }

@@ -321,13 +321,18 @@ public final class SwarmHealer implements AutoCloseable {
             case PeerRequest.Heal() -> acceptHealRequest(from);
             case PeerRequest.Services() -> cycle.services().forWorkers();
             case PeerRequest.CheckServices() -> {
-                if (cycle.services().requestCheck()) {
-                    wake.release();
-                }
+                requestServiceCheck();
                 yield new PeerReply.Done("");
             }
             default -> new PeerReply.Refused("unknown-request", "not about healing");
         };
+    }
+
+    /** Checks the services again soon. May be called from any thread. */
+    public void requestServiceCheck() {
+        if (cycle.services().requestCheck()) {
+            wake.release();
+        }
     }
 
     /** The MASTER asks this node to heal because its copy is newer. All other conditions still apply. */

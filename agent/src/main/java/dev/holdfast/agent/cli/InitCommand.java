@@ -262,7 +262,7 @@ record InitCommand(Output output, Path keepalivedConf) implements Subcommand {
                                 ? "This host will be a standby for " + address
                                         + ", unless you gave it the highest priority."
                                 : configFile.isForAllNodes()
-                                        ? "Then copy the file to the other nodes and start it there too."
+                                        ? "Then copy the file to the other nodes and start it there too, or run holdfast init on each."
                                         : "Then run holdfast init on the next host: it finds this one and joins it."));
     }
 

@@ -87,7 +87,10 @@ public final class HealText {
                                 + ", the agent checks the other conditions: the managers, the witnesses, the advertise address";
                     case "services-run", "expected-back" ->
                         "if the others are not back" + when
-                                + ", this host forces a new cluster; to do it now: holdfast heal now";
+                                + (swarm.path("policy").asText().equals("observe")
+                                        ? ", this host would force a new cluster, but the policy is observe"
+                                        : ", this host forces a new cluster")
+                                + "; to do it now: holdfast heal now";
                     case "backoff" -> "the next attempt is considered" + when;
                     case "cooldown" ->
                         "nothing is tried before" + when.replaceFirst("^ at", "")

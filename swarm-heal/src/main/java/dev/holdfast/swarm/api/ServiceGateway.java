@@ -54,6 +54,11 @@ public interface ServiceGateway extends AutoCloseable {
     /** Why replacing a task of the service could do harm; empty if its settings show no risk. */
     ApiReply<String> restartRisk(String serviceId);
 
+    /** Why a restart of this engine could do harm to what runs on it; empty if there is no known risk. */
+    default ApiReply<String> engineRestartRisk() {
+        return new ApiReply.Ok<>("");
+    }
+
     /** The part of {@link #restartRisk} that concerns its volumes. */
     default ApiReply<String> dataRisk(String serviceId) {
         return restartRisk(serviceId);

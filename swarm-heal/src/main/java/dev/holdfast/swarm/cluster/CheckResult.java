@@ -29,6 +29,8 @@ public record CheckResult(Kind kind, String subject, String target, boolean good
         CONTAINER,
         /** Whether a service name resolves to exactly the running tasks. */
         NAME,
+        /** Whether the names know the tasks of the other nodes at all. If not, the engines' gossip has split into parts. */
+        GOSSIP,
         /** Whether a local container reaches the tasks' own addresses. */
         ADDRESS,
         /**

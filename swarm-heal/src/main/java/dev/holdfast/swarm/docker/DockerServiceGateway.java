@@ -215,6 +215,11 @@ public final class DockerServiceGateway implements ServiceGateway {
     }
 
     @Override
+    public ApiReply<String> engineRestartRisk() {
+        return RestartRisk.ofEngineRestart(api);
+    }
+
+    @Override
     public ApiReply<String> dataRisk(String serviceId) {
         return RestartRisk.ofData(api, serviceId);
     }

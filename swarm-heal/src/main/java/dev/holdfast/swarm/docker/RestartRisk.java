@@ -18,6 +18,30 @@ final class RestartRisk {
         return withImage(api, serviceId, RestartRisk::riskOf);
     }
 
+    /** A restart stops every container of the engine. */
+    static ApiReply<String> ofEngineRestart(DockerApi api) {
+        return api.get(
+                        "/containers/json",
+                        list -> DockerApi.items(
+                                list, container -> text(container.path("Labels"), "com.docker.swarm.service.id")))
+                .then(serviceIds -> new ApiReply.Ok<>(serviceIds.stream()
+                        .distinct()
+                        .map(id -> id.isEmpty()
+                                ? "it would stop a container that is not part of the Swarm"
+                                : withImage(api, id, RestartRisk::riskOfStop).text())
+                        .filter(risk -> !risk.isEmpty())
+                        .findFirst()
+                        .orElse("")));
+    }
+
+    private static String riskOfStop(JsonNode spec) {
+        boolean once = DockerServiceGateway.service(
+                        DockerApi.JSON.createObjectNode().set("Spec", spec))
+                .once();
+        String risk = once ? "it must not run twice" : riskOf(spec);
+        return risk.isEmpty() ? "" : "it would stop " + text(spec, "Name") + ": " + risk;
+    }
+
     /** Only the risk for the data, whatever the restart policy is. */
     static ApiReply<String> ofData(DockerApi api, String serviceId) {
         return withImage(api, serviceId, RestartRisk::riskOfMounts);

@@ -118,7 +118,8 @@ final class JoinTokenIssuer {
         if (!owner.isEmpty() && !owner.equals(from)) {
             return PeerReply.refused(Reason.NO_TOKEN, "that node belongs to " + owner);
         }
-        String pinned = servicesPinnedTo(formerNodeId);
+        // Only while its tasks run. A node that is down, or has left already, gains nothing by staying out.
+        String pinned = seen.readyNodes().contains(formerNodeId) ? servicesPinnedTo(formerNodeId) : "";
         if (!pinned.isEmpty()) {
             return PeerReply.refused(
                     Reason.NO_TOKEN,

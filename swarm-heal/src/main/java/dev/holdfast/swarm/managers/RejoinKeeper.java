@@ -28,6 +28,7 @@ import java.util.List;
 import java.util.Objects;
 import java.util.function.Function;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -191,7 +192,7 @@ final class RejoinKeeper implements Keeper {
             reasonSinceNanos = round.nowNanos();
         }
         Plan plan = RejoinPolicy.decide(inputs(round, config, survivor, null));
-        if (plan instanceof Plan.Act && found == Reason.ADDRESS_CHANGED && reachesNoManager(round.snapshot())) {
+        if (plan instanceof Plan.Act && hasLostAddress() && reachesNoManager(round.snapshot())) {
             // The request for a token may demote this node, so it comes only after this test.
             return new Plan.Refuse(Reason.MANAGERS_OUT_OF_REACH, "is the interface of " + own.address() + " down?");
         }
@@ -238,30 +239,31 @@ final class RejoinKeeper implements Keeper {
                 ports.stateVersion().get(),
                 survivor,
                 rejoinReason == null ? null : reasonSinceNanos,
-                hasMoved(round),
+                round.snapshot().state() == SwarmState.NO_LEADER && hasLostAddress(),
                 lost,
                 rejoinReason == null ? AdvertiseAddress.notNeeded() : addresses.apply(own.address()),
                 rejoinReason == null ? 0 : repairs.journal().countCalls(Action.LEAVE, REPAIR_WINDOW),
                 round.nowNanos());
     }
 
+    /** Tries the managers that the engine remembers, and the hosts of the agents that see a leader now. */
     private boolean reachesNoManager(SwarmSnapshot seen) {
-        List<Endpoint> others = seen.managers().stream()
-                .filter(manager -> !manager.id().equals(seen.nodeId()))
-                .map(Manager::endpoint)
+        List<Endpoint> others = Stream.concat(
+                        leaderSearch.members(own.clusterId()).stream()
+                                .map(report -> Endpoint.parse(report.nodeAddress(), own.port())),
+                        seen.managers().stream()
+                                .filter(manager -> !manager.id().equals(seen.nodeId()))
+                                .map(Manager::endpoint))
                 .filter(Objects::nonNull)
+                .distinct()
                 .toList();
-        return !others.isEmpty()
-                && JoinAccess.filterInParallel(others, ports.managers()::answers)
-                        .isEmpty();
+        return JoinAccess.filterInParallel(others, ports.managers()::answers).isEmpty();
     }
 
-    private boolean hasMoved(Maintenance.Round round) {
+    private boolean hasLostAddress() {
         Endpoint known = Endpoint.parse(own.address(), own.port());
         InetAddress address = known == null ? null : known.address();
-        return round.snapshot().state() == SwarmState.NO_LEADER
-                && address != null
-                && ports.addresses().replacementFor(address) != null;
+        return address != null && ports.addresses().replacementFor(address) != null;
     }
 
     private @Nullable List<SwarmObjects.Item> objectsLostByLeaving(RejoinPolicy.Survivor survivor) {

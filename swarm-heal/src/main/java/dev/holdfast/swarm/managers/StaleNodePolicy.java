@@ -24,8 +24,8 @@ final class StaleNodePolicy {
     /** A node that joins is heard within seconds. */
     static final Duration NEVER_CONNECTED_TIMEOUT = Duration.ofMinutes(10);
 
-    /** The leader needs some seconds to notice that a node has left. Two that were ready together for longer are two hosts behind one NAT. */
-    private static final Duration MAX_OVERLAP = Duration.ofMinutes(1);
+    /** The leader needs three heartbeats to notice that a node has left. Two that were ready together for longer are two hosts behind one NAT. */
+    private static final Duration MAX_OVERLAP = Duration.ofMinutes(5);
 
     private StaleNodePolicy() {}
 

@@ -116,7 +116,7 @@ public enum Reason implements LabelledEnum {
     CURED_LATELY("the same fix was tried within the last hour and did not last; check the service"),
     /** The check never passed from here, or the last fix did not help. */
     NO_CURE(
-            "a service runs and is not reached, and no restart helps; check firewalls between the hosts (TCP and UDP 7946, UDP 4789)"),
+            "a service runs and is not reached, and the agent has no safe cure; check firewalls between the hosts (TCP and UDP 7946, UDP 4789), then try to restart Docker on one host"),
 
     // The managers: why something is done, waited for, or not needed.
 

@@ -11,6 +11,8 @@ import java.net.NetworkInterface;
 import java.net.SocketException;
 import java.time.Duration;
 import java.util.List;
+import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.FutureTask;
 import java.util.concurrent.TimeUnit;
@@ -63,6 +65,9 @@ public interface WitnessProbe {
 
         private static final Duration TIMEOUT = Duration.ofSeconds(1);
 
+        /** By the configured name. All probes share it: the one for the status also runs while there is a leader. */
+        private static final Map<String, List<InetAddress>> LAST_RESOLVED = new ConcurrentHashMap<>();
+
         @Override
         public Answer ask(Witness witness, @Nullable InetAddress swarmAddress) {
             InetAddress address = addressOf(witness, swarmAddress);
@@ -102,22 +107,23 @@ public interface WitnessProbe {
             };
         }
 
-        /** Of several addresses, prefers one on the Swarm's interface. On a host that is cut off, the resolver may hang for a long time. */
+        /** Of several addresses, prefers one on the Swarm's interface. */
         private static @Nullable InetAddress resolve(String host, @Nullable InetAddress swarmAddress) {
-            FutureTask<InetAddress[]> lookup = new FutureTask<>(() -> InetAddress.getAllByName(host));
+            FutureTask<?> lookup =
+                    new FutureTask<>(() -> LAST_RESOLVED.put(host, List.of(InetAddress.getAllByName(host))));
             Thread.ofVirtual().start(lookup);
             try {
-                List<InetAddress> all = List.of(lookup.get(2 * TIMEOUT.toMillis(), TimeUnit.MILLISECONDS));
-                return all.stream()
-                        .filter(one -> swarmAddress != null && leadsTo(one, swarmAddress))
-                        .findFirst()
-                        .orElse(all.getFirst());
+                lookup.get(2 * TIMEOUT.toMillis(), TimeUnit.MILLISECONDS);
             } catch (InterruptedException e) {
                 Thread.currentThread().interrupt();
-                return null;
-            } catch (ExecutionException | TimeoutException e) {
-                return null;
+            } catch (ExecutionException | TimeoutException _) {
+                // The name server may be on a host that was lost, so the last answer counts.
             }
+            List<InetAddress> all = LAST_RESOLVED.getOrDefault(host, List.of());
+            return all.stream()
+                    .filter(one -> swarmAddress != null && leadsTo(one, swarmAddress))
+                    .findFirst()
+                    .orElse(all.isEmpty() ? null : all.getFirst());
         }
 
         /** Connects to the address that was checked. A second lookup of the name could give another one. */

@@ -21,7 +21,7 @@ import java.util.stream.Stream;
  *
  * <p>A fix stops running tasks, so it is used only for faults that a firewall does not explain: a name that resolves to
  * old tasks, a published port that answers only on other nodes, a task that local containers no longer reach, or a dead
- * overlay network on this engine.
+ * or split overlay network.
  */
 public final class CurePolicy {
 
@@ -56,7 +56,7 @@ public final class CurePolicy {
      * @param seen a poll of a Swarm with a leader
      * @param canRestart whether there is a command that restarts the engine
      * @param begun how many fixes of a kind were begun within the last hour
-     * @param risk {@link ServiceGateway#restartRisk} by the id of a service
+     * @param risk {@link ServiceGateway#restartRisk} by the id of a service, and {@link ServiceGateway#engineRestartRisk} by that of this node
      */
     public static Plan decide(
             ServiceHealth health,
@@ -66,7 +66,10 @@ public final class CurePolicy {
             ToIntFunction<Action> begun,
             UnaryOperator<String> risk,
             long nowNanos) {
+        boolean split = health.faults().stream().anyMatch(fault -> fault.check().kind() == CheckResult.Kind.GOSSIP);
         List<Plan> plans = health.faults().stream()
+                // A split explains the other faults, and only an engine that starts joins the parts.
+                .filter(fault -> !split || cure(fault.check()) == Action.RESTART_ENGINE)
                 .filter(fault -> isCurable(fault.check(), seen.nodeId()))
                 // A worker knows the tasks only from another agent, so it stops none of them.
                 .filter(fault ->
@@ -94,24 +97,27 @@ public final class CurePolicy {
     }
 
     private static Plan ifSafe(
-            Plan.Act act, String serviceId, SwarmSnapshot seen, ServiceHealth health, UnaryOperator<String> risk) {
+            Plan.Act act, String subject, SwarmSnapshot seen, ServiceHealth health, UnaryOperator<String> risk) {
         boolean engine = act.action() == Action.RESTART_ENGINE;
         boolean lacksTasks = health.faults().stream()
                 .map(ServiceHealth.Fault::check)
                 .anyMatch(check -> check.kind() == CheckResult.Kind.TASKS
-                        && check.subject().equals(serviceId));
+                        && check.subject().equals(subject));
         String why = seen.nodes().stream()
                 .filter(node -> node.isReady() && node.isPaused())
                 .filter(node -> !engine || node.id().equals(seen.nodeId()))
                 .findFirst()
                 .map(node -> "the node " + node.hostname() + " is paused, and would start no new task")
-                .orElseGet(() -> engine ? "" : lacksTasks ? "not all of its tasks start" : risk.apply(serviceId));
+                // An engine with a dead network serves nobody, so there is nothing to lose.
+                .orElseGet(() -> act.reason() == Reason.NETWORK_DEAD
+                        ? ""
+                        : lacksTasks ? "not all of its tasks start" : risk.apply(subject));
         return why.isEmpty() ? act : new Plan.Refuse(Reason.RESTART_UNSAFE, act.detail() + "; " + why);
     }
 
     private static Action cure(CheckResult check) {
         return switch (check.kind()) {
-            case NETWORK -> Action.RESTART_ENGINE;
+            case NETWORK, GOSSIP -> Action.RESTART_ENGINE;
             case LOCAL_TASK -> Action.RESTART_TASK;
             default -> Action.REFRESH_SERVICE;
         };
@@ -128,14 +134,16 @@ public final class CurePolicy {
         CheckResult check = fault.check();
         Action action = cure(check);
         boolean task = action == Action.RESTART_TASK;
+        boolean engine = action == Action.RESTART_ENGINE;
         boolean network = check.kind() == CheckResult.Kind.NETWORK;
+        Reason reason = network ? Reason.NETWORK_DEAD : Reason.NOT_REACHED;
         long until = fault.sinceNanos()
                 + (network ? NETWORK_GRACE : FAULT_GRACE).toNanos()
                 + (task ? 0 : rank(seen, health)) * (network ? ENGINE_STAGGER : SERVICE_STAGGER).toNanos();
         if (until - nowNanos > 0) {
             return new Plan.Wait(Reason.SETTLING, check.text(), until);
         }
-        if (!fault.worked() || (action == Action.REFRESH_SERVICE && isRefreshUseless(check, health, begun))) {
+        if (!fault.worked() || (!task && !network && isRestartUseless(check, health, begun))) {
             return network
                     ? new Plan.Refuse(
                             Reason.NETWORK_DEAD, "restarting the engine did not help; see journalctl -u docker")
@@ -144,27 +152,29 @@ public final class CurePolicy {
         // Without a leader, the tasks that a restart stops would not come back.
         boolean leaderUnknown =
                 seen.state() == SwarmState.WORKER && !health.readyNodes().contains(seen.nodeId());
-        if (network && (!canRestart || leaderUnknown)) {
+        if (engine && (!canRestart || leaderUnknown)) {
             String first = leaderUnknown ? "if docker node ls answers on a manager, " : "";
-            return new Plan.Refuse(Reason.NETWORK_DEAD, first + "restart the engine: systemctl restart docker");
+            return new Plan.Refuse(reason, first + "restart the engine: systemctl restart docker");
         }
-        if (network && isNeededForQuorum(seen)) {
+        if (engine && isNeededForQuorum(seen)) {
             return new Plan.Refuse(Reason.WOULD_LOSE_QUORUM, "when this host's engine restarts");
         }
-        if (begun.applyAsInt(action) >= (network ? 1 : MAX_FIXES_PER_HOUR)) {
+        if (begun.applyAsInt(action) >= (engine ? 1 : MAX_FIXES_PER_HOUR)) {
             return new Plan.Refuse(Reason.CURED_LATELY, check.text());
         }
-        Reason reason = network ? Reason.NETWORK_DEAD : Reason.NOT_REACHED;
         return new Plan.Act(
                 action, task ? check.target() : check.subject(), reason, check.text(), mode == HealMode.OBSERVE);
     }
 
-    /** A refresh does not help while gossip is blocked, which spreads the names, or VXLAN, which the mesh uses, or if an earlier one did not help. */
-    private static boolean isRefreshUseless(CheckResult check, ServiceHealth health, ToIntFunction<Action> begun) {
+    /** A restart does not help while gossip is blocked, which spreads the names, or VXLAN, which the mesh uses, or if a refresh did not help. */
+    private static boolean isRestartUseless(CheckResult check, ServiceHealth health, ToIntFunction<Action> begun) {
         return health.faults().stream().anyMatch(fault -> switch (fault.check().kind()) {
             case OVERLAY -> true;
             case ADDRESS -> check.kind() == CheckResult.Kind.MESH;
-            case NAME -> !fault.worked() && begun.applyAsInt(Action.REFRESH_SERVICE) > 0;
+            case NAME ->
+                check.kind() != CheckResult.Kind.GOSSIP
+                        && !fault.worked()
+                        && begun.applyAsInt(Action.REFRESH_SERVICE) > 0;
             default -> false;
         });
     }
@@ -172,7 +182,7 @@ public final class CurePolicy {
     private static boolean isCurable(CheckResult check, String ownNodeId) {
         return switch (check.kind()) {
             case NODE, OVERLAY, TASKS, PORT, CONTAINER, ADDRESS, NOT_CHECKED -> false;
-            case NETWORK, NAME, LOCAL_TASK -> true;
+            case NETWORK, GOSSIP, NAME, LOCAL_TASK -> true;
             // Between this host and another there may be a firewall.
             case MESH -> check.target().startsWith(ownNodeId + ":");
         };

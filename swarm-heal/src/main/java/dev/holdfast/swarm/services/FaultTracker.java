@@ -50,6 +50,8 @@ final class FaultTracker {
                 services.stream().collect(Collectors.toMap(SwarmService::id, SwarmService::version));
         Set<String> changing = ids(services, SwarmService::changing);
         Set<String> curable = ids(services, service -> !service.once() && !service.refreshed());
+        Predicate<String> isCurable =
+                key -> key.startsWith(CheckResult.Kind.GOSSIP + " ") || curable.contains(key.split(" ", -1)[1]);
         Map<String, ServiceHealth.Fault> before = Map.copyOf(faults);
         faults.values().removeIf(fault -> kinds.contains(fault.check().kind()));
         Set<String> passedKeys = new HashSet<>(worked);
@@ -67,9 +69,8 @@ final class FaultTracker {
             if (!check.good()) {
                 ServiceHealth.Fault known = before.get(check.key());
                 long since = known == null || !known.check().target().equals(check.target()) ? now : known.sinceNanos();
-                boolean passed = network
-                        ? !restart.inVain()
-                        : curable.contains(check.subject()) && passedKeys.contains(check.key());
+                boolean passed =
+                        network ? !restart.inVain() : isCurable.test(check.key()) && passedKeys.contains(check.key());
                 faults.put(check.key(), new ServiceHealth.Fault(check, since, now, passed));
             } else if (network && restart.inVain()) {
                 saveRestart(new Restart(false));
@@ -83,7 +84,7 @@ final class FaultTracker {
         });
         versions = current;
         // A service whose tasks must not run twice counts as one that never worked: nobody restarts it.
-        passedKeys.removeIf(key -> !curable.contains(key.split(" ", -1)[1]));
+        passedKeys.removeIf(isCurable.negate());
         if (!passedKeys.equals(worked)) {
             worked = passedKeys;
             folder.trySave(FILE, new Worked(worked));

@@ -7,12 +7,14 @@ import dev.holdfast.swarm.cluster.SwarmService;
 import dev.holdfast.swarm.cluster.SwarmTask;
 import dev.holdfast.swarm.cluster.TaskContainer;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.Comparator;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.regex.Matcher;
@@ -339,7 +341,47 @@ final class InContainerCheck {
             }
         }
         checks.add(CheckResult.of(CheckResult.Kind.CONTAINER, asked.serviceId(), true, "names are found" + from));
+        checkGossip(asked, networks, services, tasks, answer).ifPresent(checks::add);
         return List.copyOf(checks);
+    }
+
+    /** Fails if the names lack all tasks of other nodes. One missing task says nothing, because it may be broken itself. */
+    private static Optional<CheckResult> checkGossip(
+            TaskContainer asked,
+            Set<String> networks,
+            List<SwarmService> services,
+            List<SwarmTask> tasks,
+            Answer answer) {
+        Map<String, Integer> expectedByNode = new HashMap<>();
+        Set<String> heard = new HashSet<>();
+        for (SwarmService service : services) {
+            Set<String> listed = answer.names().get(service.name());
+            List<SwarmTask> running = tasks.stream()
+                    .filter(task -> task.isRunning() && task.serviceId().equals(service.id()))
+                    .filter(task -> !Collections.disjoint(task.addresses().keySet(), networks))
+                    .toList();
+            if (listed == null || running.size() > maxDnsRecords(service.name())) {
+                continue;
+            }
+            for (SwarmTask task : running) {
+                expectedByNode.merge(task.nodeId(), 1, Integer::sum);
+                if (!Collections.disjoint(task.addresses().values(), listed)) {
+                    heard.add(task.nodeId());
+                }
+            }
+        }
+        expectedByNode.remove(asked.nodeId());
+        boolean hasOthers = !expectedByNode.isEmpty();
+        expectedByNode.keySet().removeAll(heard);
+        int unknown =
+                expectedByNode.values().stream().mapToInt(Integer::intValue).sum();
+        String text = unknown == 0
+                ? "the names know the tasks of the other nodes"
+                : "the overlay network is split: the names here lack all tasks of " + expectedByNode.size()
+                        + " other node(s); a restart of Docker on any one host joins the parts";
+        return hasOthers && unknown != 1
+                ? Optional.of(CheckResult.of(CheckResult.Kind.GOSSIP, asked.nodeId(), unknown == 0, text))
+                : Optional.empty();
     }
 
     /** {@return which of the tasks are not reached; empty if all are} */

@@ -30,6 +30,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /** A manager that fell out, n1, and the agent beside the leader, n2, in one process. */
@@ -209,17 +210,29 @@ class RejoinTest {
 
     /** A rejoin gives the node another id, so the service would never run again. */
     @Test
-    void aNodeWhoseIdAServiceNeedsDoesNotLeave() {
+    void aNodeWhoseIdAServiceNeedsDoesNotLeaveWhileItRuns() {
         leaders.placed = new ApiReply.Ok<>(
                 Looks.placements(Looks.service(Looks.service("db", "n1").spec(), List.of("node.id == n1"), "n1")));
-        rounds(Duration.ofMinutes(5), SwarmState.WORKER, limbo());
+        rounds(
+                Duration.ofMinutes(5),
+                SwarmState.WORKER,
+                Looks.outside(1, "ready"),
+                Looks.manager(2, "reachable", true));
         assertThat(fallen.calls).isEmpty();
         assertThat(keepers.status().tasks().toString()).contains("db is pinned");
+
+        rounds(
+                Duration.ofSeconds(32),
+                SwarmState.WORKER,
+                Looks.outside(1, "down"),
+                Looks.manager(2, "reachable", true));
+        assertThat(fallen.calls).containsExactly("leave");
     }
 
     /** The Swarm's VPN is down, and the agents still talk over the LAN. */
-    @Test
-    void aHostThatReachesNoManagerFromItsOtherAddressIsNotDemoted() {
+    @ParameterizedTest
+    @EnumSource(names = {"NO_LEADER", "BROKEN"})
+    void aHostThatReachesNoManagerFromItsOtherAddressIsNotDemoted(SwarmState state) {
         InetAddress lan = InetAddress.ofLiteral("192.168.1.5");
         LocalAddresses onlyLan = new LocalAddresses() {
             @Override
@@ -242,9 +255,7 @@ class RejoinTest {
         String reason = "";
         for (int i = 0; i < 200; i++) {
             reason = round(
-                    new SwarmSnapshot(
-                            SwarmState.NO_LEADER, "", null, "n1", "10.0.0.1", known, List.of(), null, clock.nanos()),
-                    three);
+                    new SwarmSnapshot(state, "", null, "n1", "10.0.0.1", known, List.of(), null, clock.nanos()), three);
         }
         assertThat(leaders.calls).isEmpty();
         assertThat(reason).isEqualTo("managers-out-of-reach");
@@ -255,7 +266,7 @@ class RejoinTest {
     void aNodeThatWasReadyBesideAnotherIsNotItsOldEntry() {
         SwarmNode self = Looks.manager(2, "reachable", true);
         SwarmNode twin = new SwarmNode("n9", "host4", "worker", "active", "ready", "10.0.0.4", 12, Set.of(), null);
-        rounds(Duration.ofMinutes(5), SwarmState.WORKER, Looks.worker(4), twin, self);
+        rounds(Duration.ofMinutes(10), SwarmState.WORKER, Looks.worker(4), twin, self);
         rounds(Duration.ofMinutes(5), SwarmState.WORKER, Looks.worker(4, "active", "down"), twin, self);
         assertThat(leaders.calls).isEmpty();
     }

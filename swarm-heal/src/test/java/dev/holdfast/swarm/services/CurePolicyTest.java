@@ -63,6 +63,10 @@ class CurePolicyTest {
             LOCAL_TASK@c1,  90,   true,     0, restart-task,          c1
             LOCAL_TASK@c1,  90,  false,     0, refuse,                no-cure
             LOCAL_TASK@c1,  90,   true,     3, refuse,                cured-lately
+            GOSSIP,         89,   true,     0, wait,                  settling
+            GOSSIP,         90,   true,     0, restart-engine,        web
+            GOSSIP,         90,   true,     1, refuse,                cured-lately
+            GOSSIP,        600,  false,     0, refuse,                no-cure
             NETWORK,       600,  false,     0, refuse,                network-dead
             NETWORK,        29,   true,     0, wait,                  settling
             NETWORK,        30,   true,     0, restart-engine,        web
@@ -86,6 +90,8 @@ class CurePolicyTest {
             NAME,        OVERLAY,   true,     0, no-cure
             MESH@m1:80,  OVERLAY,   true,     0, no-cure
             MESH@m1:80,  ADDRESS,   true,     0, no-cure
+            GOSSIP,      OVERLAY,   true,     0, no-cure
+            NAME,         GOSSIP,  false,     0, no-cure
             NAME,        ADDRESS,   true,     0, not-reached
             NAME,           NAME,  false,     1, no-cure
             NAME,           NAME,  false,     0, not-reached
@@ -112,7 +118,7 @@ class CurePolicyTest {
     }
 
     @ParameterizedTest
-    @CsvSource({"NAME", "MESH@m1:80", "LOCAL_TASK@c1"})
+    @CsvSource({"NAME", "MESH@m1:80", "LOCAL_TASK@c1", "GOSSIP"})
     void aRiskyRestartIsRefused(String kind) {
         ServiceHealth health = new ServiceHealth(1, List.of(fault(kind, 90, true)));
         Plan plan = CurePolicy.decide(

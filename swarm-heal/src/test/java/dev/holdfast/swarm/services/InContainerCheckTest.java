@@ -67,6 +67,31 @@ class InContainerCheckTest {
         return checks.stream().filter(check -> !check.good()).toList();
     }
 
+    private static SwarmTask elsewhere(String service, String address) {
+        return new SwarmTask(address, service, "n2", 3, "running", "running", "", Instant.EPOCH, Map.of("n", address));
+    }
+
+    private List<Boolean> gossip(String... lines) {
+        faults(lines);
+        return checks.stream()
+                .filter(check -> check.kind() == CheckResult.Kind.GOSSIP)
+                .map(CheckResult::good)
+                .toList();
+    }
+
+    @Test
+    void namesThatLackAllTasksOfAnotherNodeMeanASplit() {
+        String localWeb = found("web", "10.0.1.3", "10.0.1.4");
+        String localDb = found("db", "10.0.1.7");
+        assertThat(gossip(localWeb, localDb, "asked")).as("no task elsewhere").isEmpty();
+        tasks.add(elsewhere("web", "10.0.1.20"));
+        assertThat(gossip(localWeb, localDb, "asked")).as("only one is missing").isEmpty();
+        tasks.add(elsewhere("db", "10.0.1.21"));
+        assertThat(gossip(localWeb, localDb, "asked")).containsExactly(false);
+        assertThat(gossip(localWeb, found("db", "10.0.1.7", "10.0.1.21"), "asked"))
+                .containsExactly(true);
+    }
+
     private static String found(String service, String... addresses) {
         return "name " + service + "\n" + NSLOOKUP
                 + Stream.of(addresses)

@@ -563,6 +563,19 @@ class ServiceWatcherTest {
     }
 
     @Test
+    void aSplitIsCuredOnlyOnceUntilTheNamesWereWholeAgain() {
+        FaultTracker tracker = new FaultTracker(StateFolder.in(folder));
+        Set<CheckResult.Kind> kinds = Set.of(CheckResult.Kind.GOSSIP);
+        List<CheckResult> split = List.of(CheckResult.of(CheckResult.Kind.GOSSIP, "n1", false, ""));
+        tracker.update(kinds, List.of(CheckResult.of(CheckResult.Kind.GOSSIP, "n1", true, "")), services, 0);
+        tracker.update(kinds, split, services, 1);
+        assertThat(tracker.faults()).extracting(ServiceHealth.Fault::worked).containsExactly(true);
+        tracker.cured("n1");
+        tracker.update(kinds, split, services, 2);
+        assertThat(tracker.faults()).extracting(ServiceHealth.Fault::worked).containsExactly(false);
+    }
+
+    @Test
     void aUdpPortIsNamedAsNotChecked() {
         assertThat(checkPort("udp", _ -> true))
                 .extracting(CheckResult::text)
