@@ -68,8 +68,8 @@ public final class CurePolicy {
             long nowNanos) {
         boolean split = health.faults().stream().anyMatch(fault -> fault.check().kind() == CheckResult.Kind.GOSSIP);
         List<Plan> plans = health.faults().stream()
-                // A split explains the other faults, and only an engine that starts joins the parts.
-                .filter(fault -> !split || cure(fault.check()) == Action.RESTART_ENGINE)
+                // A split explains wrong names and ports, and only an engine that starts joins the parts.
+                .filter(fault -> !split || cure(fault.check()) != Action.REFRESH_SERVICE)
                 .filter(fault -> isCurable(fault.check(), seen.nodeId()))
                 // A worker knows the tasks only from another agent, so it stops none of them.
                 .filter(fault ->
@@ -101,8 +101,7 @@ public final class CurePolicy {
         boolean engine = act.action() == Action.RESTART_ENGINE;
         boolean lacksTasks = health.faults().stream()
                 .map(ServiceHealth.Fault::check)
-                .anyMatch(check -> check.kind() == CheckResult.Kind.TASKS
-                        && check.subject().equals(subject));
+                .anyMatch(check -> check.kind() == CheckResult.Kind.TASKS && (engine || check.subject().equals(subject)));
         String why = seen.nodes().stream()
                 .filter(node -> node.isReady() && node.isPaused())
                 .filter(node -> !engine || node.id().equals(seen.nodeId()))
@@ -111,7 +110,7 @@ public final class CurePolicy {
                 // An engine with a dead network serves nobody, so there is nothing to lose.
                 .orElseGet(() -> act.reason() == Reason.NETWORK_DEAD
                         ? ""
-                        : lacksTasks ? "not all of its tasks start" : risk.apply(subject));
+                        : lacksTasks ? "not all tasks start" : risk.apply(subject));
         return why.isEmpty() ? act : new Plan.Refuse(Reason.RESTART_UNSAFE, act.detail() + "; " + why);
     }
 
@@ -137,6 +136,10 @@ public final class CurePolicy {
         boolean engine = action == Action.RESTART_ENGINE;
         boolean network = check.kind() == CheckResult.Kind.NETWORK;
         Reason reason = network ? Reason.NETWORK_DEAD : Reason.NOT_REACHED;
+        // All managers see the same split. If the restart of one does not help, that of the others would not either.
+        if (engine && !network && rank(seen, health) > 0) {
+            return new Plan.Refuse(Reason.NO_CURE, check.text());
+        }
         long until = fault.sinceNanos()
                 + (network ? NETWORK_GRACE : FAULT_GRACE).toNanos()
                 + (task ? 0 : rank(seen, health)) * (network ? ENGINE_STAGGER : SERVICE_STAGGER).toNanos();
@@ -156,7 +159,7 @@ public final class CurePolicy {
             String first = leaderUnknown ? "if docker node ls answers on a manager, " : "";
             return new Plan.Refuse(reason, first + "restart the engine: systemctl restart docker");
         }
-        if (engine && isNeededForQuorum(seen)) {
+        if (engine && (isNeededForQuorum(seen) || (!network && seen.managers().size() == 2))) {
             return new Plan.Refuse(Reason.WOULD_LOSE_QUORUM, "when this host's engine restarts");
         }
         if (begun.applyAsInt(action) >= (engine ? 1 : MAX_FIXES_PER_HOUR)) {

@@ -76,7 +76,14 @@ final class FaultTracker {
                 saveRestart(new Restart(false));
             }
         }
+        // Gossip needs time after a firewall was opened, and a split is not cured during a deployment.
+        boolean unsettled = !current.equals(versions)
+                || !changing.isEmpty()
+                || faults.values().stream().anyMatch(fault -> fault.check().kind() == CheckResult.Kind.OVERLAY);
         faults.replaceAll((_, fault) -> {
+            if (fault.check().kind() == CheckResult.Kind.GOSSIP) {
+                return unsettled ? withTimerReset(fault, now) : fault;
+            }
             String id = fault.check().subject();
             return Objects.equals(current.get(id), versions.get(id)) && !changing.contains(id)
                     ? fault

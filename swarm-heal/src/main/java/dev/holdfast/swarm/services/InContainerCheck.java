@@ -155,6 +155,10 @@ final class InContainerCheck {
             // A container that reaches nobody may be broken itself, so try the next one.
             failures += done.containsAll(localTask.networks()) ? 0 : 5;
         }
+        // A split affects all networks.
+        if (checks.stream().anyMatch(check -> check.kind() == CheckResult.Kind.GOSSIP && check.good())) {
+            checks.removeIf(check -> check.kind() == CheckResult.Kind.GOSSIP && !check.good());
+        }
         if (localTasks.stream().anyMatch(localTask -> !asked.containsAll(localTask.networks()))) {
             checks.add(CheckResult.notChecked(NOT_TRIED));
         }
@@ -345,14 +349,10 @@ final class InContainerCheck {
         return List.copyOf(checks);
     }
 
-    /** Fails if the names lack all tasks of other nodes. One missing task says nothing, because it may be broken itself. */
+    /** Fails if the names lack all tasks of another node, and those are of several services. One service may be broken itself. */
     private static Optional<CheckResult> checkGossip(
-            TaskContainer asked,
-            Set<String> networks,
-            List<SwarmService> services,
-            List<SwarmTask> tasks,
-            Answer answer) {
-        Map<String, Integer> expectedByNode = new HashMap<>();
+            TaskContainer asked, Set<String> networks, List<SwarmService> services, List<SwarmTask> tasks, Answer answer) {
+        Map<String, Set<String>> servicesByNode = new HashMap<>();
         Set<String> heard = new HashSet<>();
         for (SwarmService service : services) {
             Set<String> listed = answer.names().get(service.name());
@@ -360,27 +360,26 @@ final class InContainerCheck {
                     .filter(task -> task.isRunning() && task.serviceId().equals(service.id()))
                     .filter(task -> !Collections.disjoint(task.addresses().keySet(), networks))
                     .toList();
-            if (listed == null || running.size() > maxDnsRecords(service.name())) {
+            if (listed == null || service.changing() || running.size() > maxDnsRecords(service.name())) {
                 continue;
             }
             for (SwarmTask task : running) {
-                expectedByNode.merge(task.nodeId(), 1, Integer::sum);
+                servicesByNode.computeIfAbsent(task.nodeId(), _ -> new HashSet<>()).add(service.id());
                 if (!Collections.disjoint(task.addresses().values(), listed)) {
                     heard.add(task.nodeId());
                 }
             }
         }
-        expectedByNode.remove(asked.nodeId());
-        boolean hasOthers = !expectedByNode.isEmpty();
-        expectedByNode.keySet().removeAll(heard);
-        int unknown =
-                expectedByNode.values().stream().mapToInt(Integer::intValue).sum();
-        String text = unknown == 0
+        servicesByNode.remove(asked.nodeId());
+        boolean whole = !servicesByNode.isEmpty() && heard.containsAll(servicesByNode.keySet());
+        servicesByNode.keySet().removeAll(heard);
+        boolean split = servicesByNode.values().stream().anyMatch(ids -> ids.size() > 1);
+        String text = whole
                 ? "the names know the tasks of the other nodes"
-                : "the overlay network is split: the names here lack all tasks of " + expectedByNode.size()
-                        + " other node(s); a restart of Docker on any one host joins the parts";
-        return hasOthers && unknown != 1
-                ? Optional.of(CheckResult.of(CheckResult.Kind.GOSSIP, asked.nodeId(), unknown == 0, text))
+                : "the overlay network is split: the names here lack all tasks of another node;"
+                        + " if port 7946 is open, a restart of Docker on any one host joins the parts";
+        return whole || split
+                ? Optional.of(CheckResult.of(CheckResult.Kind.GOSSIP, asked.nodeId(), whole, text))
                 : Optional.empty();
     }
 

@@ -576,6 +576,18 @@ class ServiceWatcherTest {
     }
 
     @Test
+    void theTimeOfASplitCountsFromWhenTheFirewallWasOpened() {
+        FaultTracker tracker = new FaultTracker(StateFolder.in(folder));
+        Set<CheckResult.Kind> all = Set.of(CheckResult.Kind.values());
+        CheckResult split = CheckResult.of(CheckResult.Kind.GOSSIP, "n1", false, "");
+        List<CheckResult> blocked = List.of(split, CheckResult.of(CheckResult.Kind.OVERLAY, "n2", false, ""));
+        tracker.update(all, blocked, List.of(), 0);
+        tracker.update(all, blocked, List.of(), 500);
+        tracker.update(all, List.of(split), List.of(), 510);
+        assertThat(tracker.faults()).extracting(ServiceHealth.Fault::sinceNanos).containsExactly(500L);
+    }
+
+    @Test
     void aUdpPortIsNamedAsNotChecked() {
         assertThat(checkPort("udp", _ -> true))
                 .extracting(CheckResult::text)
