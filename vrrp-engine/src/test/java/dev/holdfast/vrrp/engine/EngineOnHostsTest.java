@@ -358,6 +358,33 @@ class EngineOnHostsTest extends TwoEngines {
         await().untilAsserted(() -> assertThat(second.rejected).contains(RejectReason.UNKNOWN_PEER));
     }
 
+    /** A DHCP client that loses its lease makes up an address. The peers would neither hear it nor send to it. */
+    @Test
+    void aUnicastRouterDoesNotSendFromAnAddressThatItsPeersDoNotKnow() {
+        one.apply(List.of(spec().v3(TENTH).unicast("10.77.0.12").build())).join();
+        awaitState(one, VrrpState.MASTER);
+        net.on(11, "ip addr add 169.254.7.7/16 dev eth0");
+        net.on(11, "ip addr del 10.77.0.11/24 dev eth0");
+        awaitState(one, VrrpState.FAULT);
+
+        net.on(11, "ip addr add 10.78.0.11/24 dev eth0");
+        net.on(11, "ip addr add 10.77.0.11/24 dev eth0");
+        one.apply(List.of(spec().priority(200)
+                        .v3(TENTH)
+                        .unicast("10.77.0.11", "10.77.0.12")
+                        .build()))
+                .join();
+        two.apply(List.of(spec().priority(100)
+                        .v3(TENTH)
+                        .unicast("10.77.0.11", "10.77.0.12")
+                        .build()))
+                .join();
+        await().untilAsserted(() -> assertThat(status(two).masterAddress()).hasToString("Optional[10.77.0.11]"));
+        net.on(11, "ip addr del 10.77.0.11/24 dev eth0");
+        awaitState(one, VrrpState.FAULT);
+        assertThat(status(one).faults()).containsExactly("source address 10.77.0.11 is not on this host");
+    }
+
     @Test
     void anEmptyListOfPeersSaysNothing() {
         one.apply(List.of(spec().priority(200).v3(TENTH).unicast().build())).join();

@@ -158,6 +158,7 @@ public final class SendingInterface {
                     : usesLinkLocalSource(spec) ? "link-local IPv6" : "global IPv6";
             return spec.transport()
                     .source()
+                    .or(() -> Optional.ofNullable(source).filter(last -> isListed(spec, last)))
                     .map(configured -> "source address " + configured + " is not on this host")
                     .orElse("interface " + name + " has no " + family
                             + " address of its own to send advertisements from");
@@ -223,6 +224,11 @@ public final class SendingInterface {
         return link.hasCarrier() ? null : "interface " + name + " has no carrier";
     }
 
+    private static boolean isListed(InstanceSpec spec, @Nullable IpAddress address) {
+        return spec.transport() instanceof Transport.Unicast unicast
+                && unicast.peers().stream().anyMatch(peer -> peer.address().equals(address));
+    }
+
     private static boolean usesLinkLocalSource(InstanceSpec spec) {
         return !(spec.transport() instanceof Transport.Unicast unicast)
                 || unicast.peers().isEmpty()
@@ -230,7 +236,7 @@ public final class SendingInterface {
     }
 
     /**
-     * Prefers the configured address, then the current source, then the interface's first address that is not virtual. An owner may use a virtual
+     * Prefers the configured address, then one in the list of peers, then the current source, then the interface's first address that is not virtual. An owner may use a virtual
      * one. Over IPv6 it is link-local, unless the peers have global addresses.
      */
     private @Nullable IpAddress chooseSource(InstanceSpec spec, Link link) {
@@ -245,19 +251,25 @@ public final class SendingInterface {
         IpAddress virtual = null;
         for (HostAddress entry : services.network().addresses(link.index(), spec.family())) {
             IpAddress address = entry.address();
+            // A DHCP client without a lease makes up a link-local address. Unicast peers would not know it.
             boolean fits = spec.family() == IpFamily.IPV4
-                    || (address.isLinkLocal() == usesLinkLocalSource(spec)
+                    ? !address.isLinkLocal() || usesLinkLocalSource(spec)
+                    : (address.isLinkLocal() == usesLinkLocalSource(spec)
                             && (entry.flags() & HostAddress.IFA_F_SECONDARY) == 0);
             if (!fits || !entry.isUsable() || entry.isOurs()) {
                 continue;
             }
             if (services.isVirtual().test(link.name(), address)) {
                 virtual = virtual == null ? address : virtual;
-            } else if (address.equals(source)) {
-                return address;
-            } else {
-                first = first == null ? address : first;
+            } else if (isListed(spec, address) && (address.equals(source) || !isListed(spec, first))) {
+                first = address;
+            } else if (first == null || (address.equals(source) && !isListed(spec, first))) {
+                first = address;
             }
+        }
+        if (isListed(spec, source) && !isListed(spec, first) && !isListed(spec, virtual)) {
+            // The peers know this host only by the address that is gone.
+            return null;
         }
         return first != null || spec.priority() != RouterSettings.OWNER_PRIORITY ? first : virtual;
     }
