@@ -104,9 +104,26 @@ class CuresTest {
                 trial -> {
                     Dockerd healer = trial.manager(1);
                     List<Dockerd> lost = trial.managersBut(List.of(healer));
-            // With a second service on each node, each agent can tell a split from one wrong name.
-            healer.docker("service", "create", "--quiet", "--no-resolve-image", "--name", "logs", "--mode", "global", "--network", "backend",
-                    "--endpoint-mode", "dnsrr", "--stop-grace-period", "1s", Dockerd.IMAGE, "/bin/busybox", "sleep", "9000");
+                    // With a second service on each node, each agent can tell a split from one wrong name.
+                    healer.docker(
+                            "service",
+                            "create",
+                            "--quiet",
+                            "--no-resolve-image",
+                            "--name",
+                            "logs",
+                            "--mode",
+                            "global",
+                            "--network",
+                            "backend",
+                            "--endpoint-mode",
+                            "dnsrr",
+                            "--stop-grace-period",
+                            "1s",
+                            Dockerd.IMAGE,
+                            "/bin/busybox",
+                            "sleep",
+                            "9000");
                     trial.managers()
                             .forEach(engine -> trial.agent(engine).process().awaitLine("the services are whole", CURE));
                     for (Dockerd engine : lost) {

@@ -23,6 +23,7 @@ enum NoSwarmToHeal implements SwarmTrial.Story {
             Await.until("the node's key to be encrypted", SwarmTrial.SOON, () -> isEncrypted(key));
             engine.restart(trial.lab());
             leavesAlone(trial, engine, "LOCKED", "swarm-locked");
+            assertThat(trial.agent(engine).status().path("problems").toString()).contains("docker swarm unlock");
             trial.remark("locked by the trial, so nobody can tell what is kept");
         }
     },

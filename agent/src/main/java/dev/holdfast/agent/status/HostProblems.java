@@ -206,6 +206,18 @@ public final class HostProblems {
                     "the Swarm has no leader, so nothing can be started or moved"
                             + (swarm.master() ? "; healing: " + swarm.plan().explanation() : ""),
                     "sudo holdfast heal status");
+        } else if (state == SwarmState.LOCKED) {
+            add(
+                    ProblemKind.SWARM_NODE_SICK,
+                    status.node(),
+                    "the Swarm on " + status.node() + " is locked, so it runs no tasks",
+                    "docker swarm unlock");
+        } else if (state == SwarmState.BROKEN && diagnosis == null) {
+            add(
+                    ProblemKind.SWARM_NODE_SICK,
+                    status.node(),
+                    "the Swarm node on " + status.node() + " reports an error",
+                    "docker info; journalctl -u docker");
         } else if (state == SwarmState.DOCKER_DOWN && !swarm.managers().isEmpty()) {
             add(
                     ProblemKind.DOCKER_DOWN,

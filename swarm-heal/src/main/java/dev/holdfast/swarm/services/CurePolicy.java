@@ -101,7 +101,8 @@ public final class CurePolicy {
         boolean engine = act.action() == Action.RESTART_ENGINE;
         boolean lacksTasks = health.faults().stream()
                 .map(ServiceHealth.Fault::check)
-                .anyMatch(check -> check.kind() == CheckResult.Kind.TASKS && (engine || check.subject().equals(subject)));
+                .anyMatch(check -> check.kind() == CheckResult.Kind.TASKS
+                        && (engine || check.subject().equals(subject)));
         String why = seen.nodes().stream()
                 .filter(node -> node.isReady() && node.isPaused())
                 .filter(node -> !engine || node.id().equals(seen.nodeId()))

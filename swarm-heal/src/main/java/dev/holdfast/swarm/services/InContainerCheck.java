@@ -351,7 +351,11 @@ final class InContainerCheck {
 
     /** Fails if the names lack all tasks of another node, and those are of several services. One service may be broken itself. */
     private static Optional<CheckResult> checkGossip(
-            TaskContainer asked, Set<String> networks, List<SwarmService> services, List<SwarmTask> tasks, Answer answer) {
+            TaskContainer asked,
+            Set<String> networks,
+            List<SwarmService> services,
+            List<SwarmTask> tasks,
+            Answer answer) {
         Map<String, Set<String>> servicesByNode = new HashMap<>();
         Set<String> heard = new HashSet<>();
         for (SwarmService service : services) {
@@ -364,7 +368,9 @@ final class InContainerCheck {
                 continue;
             }
             for (SwarmTask task : running) {
-                servicesByNode.computeIfAbsent(task.nodeId(), _ -> new HashSet<>()).add(service.id());
+                servicesByNode
+                        .computeIfAbsent(task.nodeId(), _ -> new HashSet<>())
+                        .add(service.id());
                 if (!Collections.disjoint(task.addresses().values(), listed)) {
                     heard.add(task.nodeId());
                 }

@@ -129,7 +129,8 @@ public final class ServiceCheck {
         }
         if (!gateway.listsEndedTasks()) {
             checks.add(CheckResult.notChecked(
-                    "tasks that have ended or fail again and again, because the Swarm keeps too many;"
+                    "tasks that have ended or fail again and again, because the Swarm keeps too many."
+                            + " So a service that a force stops is not started again;"
                             + " lower --task-history-limit, and restart the agent"));
         }
         checks.addAll(InContainerCheck.run(gateway, services, tasks));
@@ -205,7 +206,9 @@ public final class ServiceCheck {
         long running = own.stream().filter(SwarmTask::isRunning).count();
         long scheduled = own.stream().filter(SwarmTask::isWanted).count();
         boolean job = service.replicas() == SwarmService.JOB;
-        long wanted = job ? 0 : service.replicas() == SwarmService.GLOBAL ? scheduled : service.replicas();
+        long wanted = job
+                ? 0
+                : service.replicas() == SwarmService.GLOBAL ? wantedByGlobal(own, scheduled) : service.replicas();
         SwarmTask latest = own.stream().max(Comparator.comparing(SwarmTask::at)).orElse(null);
         boolean failed = (job || service.replicas() == SwarmService.GLOBAL)
                 && scheduled == 0
@@ -245,6 +248,18 @@ public final class ServiceCheck {
                         + (failed ? ", failed" : done ? ", done" : betweenRuns > 0 ? ", waits for its next run" : "")
                         + (failing ? ", fails again and again" : "")
                         + (good ? "" : why));
+    }
+
+    /** Also counts the tasks that Swarm has given up: those that healing or a reboot stopped, and the last ones if their hosts are lost. */
+    private static long wantedByGlobal(List<SwarmTask> own, long scheduled) {
+        return scheduled
+                + own.stream()
+                        .filter(task -> task.message().contains(StoppedTasks.NOT_RESTARTED)
+                                || (scheduled == 0
+                                        && Set.of("running", "orphaned").contains(task.state())))
+                        .map(SwarmTask::slotKey)
+                        .distinct()
+                        .count();
     }
 
     private static boolean isBetweenRuns(SwarmTask next, List<SwarmTask> own) {

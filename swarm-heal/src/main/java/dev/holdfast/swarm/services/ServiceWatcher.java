@@ -114,6 +114,7 @@ public final class ServiceWatcher {
     private long checkedNanos;
     private boolean confirming;
     private @Nullable Long networkDeadNanos;
+    private @Nullable Long unlistedNanos;
     private final AtomicBoolean requested = new AtomicBoolean();
     private volatile @Nullable Long refreshedNanos;
     private volatile @Nullable ServiceHealth health;
@@ -170,9 +171,12 @@ public final class ServiceWatcher {
                 forget();
                 refreshedNanos = now;
                 health = checkOnlyNetwork(seen, now);
+            } else {
+                reportUnlisted(seen, now);
             }
             return;
         }
+        unlistedNanos = null;
         refreshedNanos = now;
         List<SwarmService> services = list.services();
         toStart = worker ? List.of() : stopped.toStart(list);
@@ -222,6 +226,20 @@ public final class ServiceWatcher {
                 confirming && last != null ? last.checkedAt() : checkedAt);
     }
 
+    /** An old good result must not stand for ever. */
+    private void reportUnlisted(SwarmSnapshot seen, long now) {
+        long since = Objects.requireNonNullElse(unlistedNanos, now);
+        unlistedNanos = since;
+        if (now - since >= MAX_RECHECK_INTERVAL.toNanos()) {
+            CheckResult failed = CheckResult.of(
+                    CheckResult.Kind.NODE,
+                    seen.nodeId(),
+                    false,
+                    "the engine does not list the services or their tasks, so nothing is checked");
+            health = new ServiceHealth(0, List.of(new ServiceHealth.Fault(failed, since, now, false)));
+        }
+    }
+
     private Optional<CheckResult> checkNetwork(SwarmSnapshot seen) {
         if (seen.nodeAddress().isEmpty()) {
             return Optional.empty();
@@ -264,6 +282,7 @@ public final class ServiceWatcher {
     }
 
     private void forget() {
+        unlistedNanos = null;
         health = null;
         toStart = List.of();
         confirming = false;

@@ -24,6 +24,9 @@ public final class StoppedTasks {
     /** A task that ends later has ended by itself. Covers a slow force and the revival of the overlay network. */
     private static final Duration ENDS_WITHIN = Duration.ofMinutes(3);
 
+    /** Part of the message of each task that {@link #marked} has marked. */
+    static final String NOT_RESTARTED = ", and Swarm does not restart it";
+
     private static final String RUNNING_FILE = "running-tasks.json";
 
     /** A task with a shorter runtime does not count as long-running. */
@@ -121,7 +124,7 @@ public final class StoppedTasks {
                                 (isLeftStopped(task, service, tasks)
                                                 ? "healing stopped it"
                                                 : "a reboot may have stopped it")
-                                        + ", and Swarm does not restart it; docker service update --force "
+                                        + NOT_RESTARTED + "; docker service update --force "
                                         + service.name() + " does"))
                         .orElse(task))
                 .toList();

@@ -79,7 +79,7 @@ public record TaskMap(
 
     /**
      * {@return this map, keeping the old nodes of services that lost their hosts and have no new one yet} A service
-     * that stopped on healthy hosts is not kept, because a leader would not help it.
+     * that stopped on healthy hosts, or whose hosts were removed, is not kept, because a leader would not help it.
      *
      * @param ready ids of the nodes that the leader hears
      */
@@ -91,7 +91,10 @@ public record TaskMap(
                 services.stream()
                         .map(service -> {
                             Set<String> old = places.getOrDefault(service.serviceId(), Set.of());
-                            return service.nodes().isEmpty() && !ready.containsAll(old)
+                            return service.nodes().isEmpty()
+                                            && old.stream()
+                                                    .anyMatch(node ->
+                                                            addresses.containsKey(node) && !ready.contains(node))
                                     ? new Placement(service.serviceId(), service.name(), old, service.oneShot())
                                     : service;
                         })

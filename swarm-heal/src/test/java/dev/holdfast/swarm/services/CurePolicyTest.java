@@ -156,12 +156,20 @@ class CurePolicyTest {
     void onlyTheFirstOfThreeManagersRestartsForASplitAndOnlyIfAllTasksRun() {
         ServiceHealth.Fault split = fault("GOSSIP", 600, true);
         SwarmSnapshot first = managers("reachable", "reachable", "reachable");
-        SwarmSnapshot second = new SwarmSnapshot(SwarmState.HAS_LEADER, "", null, "m2", "", first.managers(), List.of(), null, 0);
-        ServiceHealth.Fault lacksTasks = new ServiceHealth.Fault(CheckResult.of(CheckResult.Kind.TASKS, "db", false, ""), 0, NOW, true);
-        assertThat(decide(HealMode.GUARDED, true, 0, second, split).reasonLabel()).isEqualTo("no-cure");
-        assertThat(decide(HealMode.GUARDED, true, 0, first, split, lacksTasks).reasonLabel()).isEqualTo("restart-unsafe");
-        assertThat(decide(HealMode.GUARDED, true, 0, managers("reachable", "reachable"), split).reasonLabel()).isEqualTo("would-lose-quorum");
-        assertThat(decide(HealMode.GUARDED, true, 0, second, split, fault("LOCAL_TASK@c1", 90, true)).kind()).isEqualTo("restart-task");
+        SwarmSnapshot second =
+                new SwarmSnapshot(SwarmState.HAS_LEADER, "", null, "m2", "", first.managers(), List.of(), null, 0);
+        ServiceHealth.Fault lacksTasks =
+                new ServiceHealth.Fault(CheckResult.of(CheckResult.Kind.TASKS, "db", false, ""), 0, NOW, true);
+        assertThat(decide(HealMode.GUARDED, true, 0, second, split).reasonLabel())
+                .isEqualTo("no-cure");
+        assertThat(decide(HealMode.GUARDED, true, 0, first, split, lacksTasks).reasonLabel())
+                .isEqualTo("restart-unsafe");
+        assertThat(decide(HealMode.GUARDED, true, 0, managers("reachable", "reachable"), split)
+                        .reasonLabel())
+                .isEqualTo("would-lose-quorum");
+        assertThat(decide(HealMode.GUARDED, true, 0, second, split, fault("LOCAL_TASK@c1", 90, true))
+                        .kind())
+                .isEqualTo("restart-task");
     }
 
     @Test

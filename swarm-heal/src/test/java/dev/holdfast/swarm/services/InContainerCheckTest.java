@@ -86,7 +86,9 @@ class InContainerCheckTest {
         assertThat(gossip(localWeb, localDb, "asked")).as("no task elsewhere").isEmpty();
         tasks.add(elsewhere("web", "10.0.1.20"));
         tasks.add(elsewhere("web", "10.0.1.22"));
-        assertThat(gossip(localWeb, localDb, "asked")).as("only one service is missing").isEmpty();
+        assertThat(gossip(localWeb, localDb, "asked"))
+                .as("only one service is missing")
+                .isEmpty();
         tasks.add(elsewhere("db", "10.0.1.21"));
         assertThat(gossip(localWeb, localDb, "asked")).containsExactly(false);
         assertThat(gossip(localWeb, found("db", "10.0.1.7", "10.0.1.21"), "asked"))

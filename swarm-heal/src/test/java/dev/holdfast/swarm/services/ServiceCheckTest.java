@@ -87,6 +87,28 @@ class ServiceCheckTest {
     }
 
     @Test
+    void aGlobalServiceMissesTheTaskThatHealingStoppedOnOneNode() {
+        slot = 0;
+        tasks.add(new SwarmTask("other", "web", "n2", 0, "running", "running", "", NOW.minusSeconds(900), Map.of()));
+        task("shutdown", "failed", 500, "exit 1");
+        assertThat(checked(SwarmService.GLOBAL))
+                .as("its node may no longer be meant")
+                .containsExactly("good: web 1/1");
+        task("shutdown", "failed", 100, "healing stopped it, and Swarm does not restart it; do that");
+        assertThat(checked(SwarmService.GLOBAL))
+                .singleElement()
+                .asString()
+                .startsWith("bad: web 1/2")
+                .contains("healing stopped it");
+    }
+
+    @Test
+    void aGlobalServiceWhoseOnlyHostIsLostIsMissed() {
+        task("shutdown", "running", 500, "");
+        assertThat(checked(SwarmService.GLOBAL)).containsExactly("bad: web 0/1");
+    }
+
+    @Test
     void aJobIsNamedOnlyWhileItFails() {
         task("complete", "running", 1, "");
         assertThat(checked(SwarmService.JOB)).isEmpty();

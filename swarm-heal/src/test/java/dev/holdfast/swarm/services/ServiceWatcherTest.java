@@ -386,6 +386,33 @@ class ServiceWatcherTest {
     }
 
     @Test
+    void anEngineThatStopsListingItsServicesIsAFault() {
+        watcher().polled(poll(SwarmState.HAS_LEADER, ""));
+        engineAnswers = false;
+        for (int i = 0; i < 7; i++) {
+            assertThat(watcher.health().faults()).isEmpty();
+            clock.advance(ServiceWatcher.EVERY);
+            watcher.polled(poll(SwarmState.HAS_LEADER, ""));
+        }
+        assertThat(watcher.health().text()).contains("does not list");
+        engineAnswers = true;
+        watcher.polled(poll(SwarmState.HAS_LEADER, ""));
+        assertThat(watcher.health().faults()).isEmpty();
+    }
+
+    @Test
+    void aServiceWhoseHostWasRemovedIsNoReasonToForce() {
+        watcher().polled(poll(SwarmState.HAS_LEADER, ""));
+        tasks.removeLast();
+        List<SwarmNode> two = poll(SwarmState.HAS_LEADER, "").nodes().subList(0, 2);
+        clock.advance(ServiceWatcher.EVERY);
+        watcher.polled(new SwarmSnapshot(SwarmState.HAS_LEADER, "", null, "n1", "10.0.0.1", List.of(), two, null, 0));
+        assertThat(watcher.outage(poll(SwarmState.NO_LEADER, ""), heard(), Map.of(), 5, HOLD)
+                        .missing())
+                .isEmpty();
+    }
+
+    @Test
     void aWorkerChecksWithTheListOfAManager() {
         tasks.removeFirst();
         services.add(
