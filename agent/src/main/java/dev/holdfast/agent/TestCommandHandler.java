@@ -75,8 +75,11 @@ final class TestCommandHandler {
         if (snapshot.isPresent()) {
             try (DockerServiceGateway gateway = new DockerServiceGateway(dockerHost);
                     ExecutorService threads = Executors.newVirtualThreadPerTaskExecutor()) {
+                long started = System.nanoTime();
                 List<CheckResult> own = runChecks(gateway, snapshot.get(), peers, stopped, threads);
-                if (own != null && !own.stream().allMatch(CheckResult::good)) {
+                // Look-ups that time out make a round slow. A second one would outlast the command.
+                boolean quick = System.nanoTime() - started < RECHECK_TIMEOUT.toNanos() / 3;
+                if (quick && own != null && !own.stream().allMatch(CheckResult::good)) {
                     // A task may have moved between two requests.
                     own = runChecks(gateway, snapshot.get(), peers, stopped, threads);
                 }

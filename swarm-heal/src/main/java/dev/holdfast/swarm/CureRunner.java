@@ -34,6 +34,7 @@ final class CureRunner {
     private final Journal journal;
     private @Nullable ServiceHealth handled;
     private Plan plan = Plan.allWell();
+    private boolean wasBlocked;
 
     CureRunner(HealDependencies dependencies, ServiceWatcher services, Journal journal) {
         this.dependencies = dependencies;
@@ -68,9 +69,17 @@ final class CureRunner {
         // A firewall may block only one direction, which this host does not notice.
         if (plan instanceof Plan.Act act
                 && act.action() != Action.RESTART_TASK
-                && act.reason() != Reason.NETWORK_DEAD
-                && dependencies.statuses().reportsBlockedGossip()) {
-            plan = new Plan.Refuse(Reason.NO_CURE, act.detail());
+                && act.reason() != Reason.NETWORK_DEAD) {
+            if (dependencies.statuses().reportsBlockedGossip()) {
+                wasBlocked = true;
+                plan = new Plan.Refuse(Reason.NO_CURE, act.detail());
+            } else if (wasBlocked) {
+                // Gossip needs time after a firewall was opened.
+                wasBlocked = false;
+                services.resetFaultTimers();
+                plan = new Plan.Wait(
+                        Reason.SETTLING, act.detail(), dependencies.clock().nanos());
+            }
         }
         Journal.logChange("services", before, plan);
         if (plan instanceof Plan.Act act && !act.dryRun() && configUnchanged.getAsBoolean()) {

@@ -101,6 +101,8 @@ class ServicesCuredTest {
         nameGoesStale();
         assertThat(done).isEmpty();
         rig.gossipBlocked = false;
+        rig.runSeconds(75);
+        assertThat(done).as("gossip gets time to mend the name").isEmpty();
         rig.runSeconds(120);
         assertThat(done).containsExactly("refresh web");
     }

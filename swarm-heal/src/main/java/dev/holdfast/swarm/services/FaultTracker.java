@@ -3,6 +3,7 @@ package dev.holdfast.swarm.services;
 import dev.holdfast.swarm.cluster.CheckResult;
 import dev.holdfast.swarm.cluster.SwarmService;
 import dev.holdfast.swarm.host.StateFolder;
+import java.util.Collection;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -76,13 +77,14 @@ final class FaultTracker {
                 saveRestart(new Restart(false));
             }
         }
-        // Gossip needs time after a firewall was opened, and a split is not cured during a deployment.
-        boolean unsettled = !current.equals(versions)
-                || !changing.isEmpty()
-                || faults.values().stream().anyMatch(fault -> fault.check().kind() == CheckResult.Kind.OVERLAY);
+        if (hasBlockedGossip(before.values()) && !hasBlockedGossip(faults.values())) {
+            // Gossip needs time after a firewall was opened.
+            resetTimers(now);
+        }
+        boolean deploying = !current.equals(versions) || !changing.isEmpty();
         faults.replaceAll((_, fault) -> {
             if (fault.check().kind() == CheckResult.Kind.GOSSIP) {
-                return unsettled ? withTimerReset(fault, now) : fault;
+                return deploying ? withTimerReset(fault, now) : fault;
             }
             String id = fault.check().subject();
             return Objects.equals(current.get(id), versions.get(id)) && !changing.contains(id)
@@ -96,6 +98,10 @@ final class FaultTracker {
             worked = passedKeys;
             folder.trySave(FILE, new Worked(worked));
         }
+    }
+
+    private static boolean hasBlockedGossip(Collection<ServiceHealth.Fault> faults) {
+        return faults.stream().anyMatch(fault -> fault.check().kind() == CheckResult.Kind.OVERLAY);
     }
 
     /** After a restart, no other is allowed until the network port is seen open. */

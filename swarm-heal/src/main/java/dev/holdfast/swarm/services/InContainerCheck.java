@@ -328,7 +328,11 @@ final class InContainerCheck {
             boolean found =
                     !answer.plainNames().getOrDefault(service.name(), listed).isEmpty();
             String verdict = !correct
-                    ? "leads to " + listed + ", while its tasks have " + wanted.getFirst()
+                    ? "leads to " + listed + ", while its tasks have "
+                            + wanted.stream()
+                                    .filter(each -> !Collections.disjoint(each, listed))
+                                    .findFirst()
+                                    .orElse(wanted.getFirst())
                     : found ? "right" : "not found, although its tasks are";
             checks.add(CheckResult.of(
                     CheckResult.Kind.NAME,

@@ -447,6 +447,11 @@ public final class ServiceWatcher {
         scheduleChecks(clock.nanos());
     }
 
+    /** Makes every cure wait its full time again. */
+    public void resetFaultTimers() {
+        tracker.resetTimers(clock.nanos());
+    }
+
     /** Saves which tasks run here, before they are all stopped. {@return an undo, in case they are not} */
     public Runnable beforeStoppingAll() {
         return gateway.allContainers() instanceof ApiReply.Ok<List<TaskContainer>>(List<TaskContainer> running)

@@ -603,15 +603,19 @@ class ServiceWatcherTest {
     }
 
     @Test
-    void theTimeOfASplitCountsFromWhenTheFirewallWasOpened() {
+    void theTimeOfAFaultCountsFromWhenTheFirewallWasOpened() {
         FaultTracker tracker = new FaultTracker(StateFolder.in(folder));
         Set<CheckResult.Kind> all = Set.of(CheckResult.Kind.values());
-        CheckResult split = CheckResult.of(CheckResult.Kind.GOSSIP, "n1", false, "");
-        List<CheckResult> blocked = List.of(split, CheckResult.of(CheckResult.Kind.OVERLAY, "n2", false, ""));
+        List<CheckResult> wrong = List.of(
+                CheckResult.of(CheckResult.Kind.GOSSIP, "n1", false, ""),
+                CheckResult.of(CheckResult.Kind.NAME, "web", false, ""));
+        List<CheckResult> blocked = new ArrayList<>(wrong);
+        blocked.add(CheckResult.of(CheckResult.Kind.OVERLAY, "n2", false, ""));
         tracker.update(all, blocked, List.of(), 0);
         tracker.update(all, blocked, List.of(), 500);
-        tracker.update(all, List.of(split), List.of(), 510);
-        assertThat(tracker.faults()).extracting(ServiceHealth.Fault::sinceNanos).containsExactly(500L);
+        assertThat(tracker.faults()).extracting(ServiceHealth.Fault::sinceNanos).containsOnly(0L);
+        tracker.update(all, wrong, List.of(), 510);
+        assertThat(tracker.faults()).extracting(ServiceHealth.Fault::sinceNanos).containsExactly(510L, 510L);
     }
 
     @Test
