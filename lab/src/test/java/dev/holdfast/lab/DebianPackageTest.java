@@ -63,7 +63,10 @@ class DebianPackageTest {
     }
 
     private static String install(Debian debian, Path deb) throws IOException {
-        Files.copy(deb, debian.host().folder().resolve("debian/upper").resolve(deb.getFileName()));
+        Path copy = debian.host().folder().resolve("debian/upper").resolve(deb.getFileName());
+        if (!Files.exists(copy)) {
+            Files.copy(deb, copy);
+        }
         return debian.run("dpkg", "--install", "/" + deb.getFileName())
                 .orThrow()
                 .out();
