@@ -22,7 +22,7 @@ class InstallScriptsTest {
         String agent = """
                 case $1 in
                   check) grep -q good "$ROOT/etc/holdfast/holdfast.conf" ;;
-                  handover) test -e "$ROOT/backup" ;;
+                  handover) test -e "$ROOT/backup" && { echo "VI_1 BACKUP 100"; cat "$ROOT/backup"; } >"$ROOT/run/holdfast/state" ;;
                 esac
                 """;
         String systemctl = """
@@ -43,6 +43,7 @@ class InstallScriptsTest {
         write("bin/systemctl", systemctl);
         write("bin/deb-systemd-invoke", systemctl);
         write("bin/id", "echo 0");
+        write("bin/sleep", "true");
         write("bin/restorecon", "true");
         write("bin/rpm", "false");
         write("bin/dpkg-query", "false");
@@ -70,6 +71,12 @@ class InstallScriptsTest {
         assertThat(serviceAfter(UPGRADE)).isEqualTo("new");
         write("service", "stopped");
         assertThat(serviceAfter(UPGRADE)).isEqualTo("stopped");
+    }
+
+    @Test
+    void anAgentThatGetsAnotherInstanceWhileItHandsOverIsNotStoppedEarly() throws Exception {
+        write("backup", "VI_2 MASTER 90");
+        assertThat(serviceAfter(SETUP + " before-upgrade")).isEqualTo("old");
     }
 
     @Test

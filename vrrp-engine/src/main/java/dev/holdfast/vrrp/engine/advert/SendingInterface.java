@@ -236,8 +236,8 @@ public final class SendingInterface {
     }
 
     /**
-     * Prefers the configured address, then one in the list of peers, then the current source, then the interface's first address that is not virtual. An owner may use a virtual
-     * one. Over IPv6 it is link-local, unless the peers have global addresses.
+     * Prefers the configured address, then one in the list of peers, then the current source, then the interface's first address that is not
+     * virtual. An owner may use a virtual one. Over IPv6 it is link-local, unless the peers have global addresses.
      */
     private @Nullable IpAddress chooseSource(InstanceSpec spec, Link link) {
         Optional<IpAddress> configured = spec.transport().source();
