@@ -11,6 +11,7 @@ import java.util.stream.Stream;
 /** How many descriptors a running agent may have open: {@code ulimit -n}, changed from outside. */
 final class Descriptors {
     private static final int USUAL = 1024;
+    private static final int STANDARD_STREAMS = 3;
 
     private Descriptors() {}
 
@@ -26,7 +27,12 @@ final class Descriptors {
         limit(agent, limit);
     }
 
-    /** Undoes {@link #leave}. */
+    /** From now on it can open none, even after it has closed one, such as a short connection to another agent. */
+    static void leaveNone(AgentProcess agent) {
+        limit(agent, STANDARD_STREAMS);
+    }
+
+    /** Undoes {@link #leave} and {@link #leaveNone}. */
     static void restore(AgentProcess agent) {
         limit(agent, USUAL);
     }

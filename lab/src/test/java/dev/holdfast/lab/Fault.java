@@ -257,7 +257,7 @@ enum Fault {
         Instant suffer(Rivals rivals) {
             AgentProcess agent = rivals.first().agent();
             int said = printed(rivals.first());
-            Descriptors.leave(agent, 0);
+            Descriptors.leaveNone(agent);
             try {
                 Instant mended = unplugAndPlug(rivals);
                 rivals.awaitHolders(Set.of(rivals.first()));
@@ -297,7 +297,7 @@ enum Fault {
             host.link().remove();
             rivals.awaitHolders(Set.of(rivals.second()));
             awaitSaid(rivals.first(), said, "\\(VI_6\\) Entering FAULT STATE");
-            Descriptors.leave(agent, 0);
+            Descriptors.leaveNone(agent);
             try {
                 host.restoreLink();
                 awaitSaid(rivals.first(), said, "\\(VI_6\\) .*interface eth0: a raw socket cannot be opened: EMFILE");

@@ -216,10 +216,11 @@ class ImageTest {
         }
     }
 
-    /** systemd's own judgement of the unit: 10 is a program without any lock, and what is below 3 it calls fine. */
+    /** systemd's own judgement of the unit: 10 is a program without any lock. */
     @Test
     void theUnitExposesLittle() {
-        // 3.0 of 10. Real time, compiled code, packet sockets and control groups are what it works with.
+        // 3.1 of 10. It needs real time, compiled code, packet sockets, control groups, and to read a Docker under
+        // /home.
         assumeTrue(
                 Command.run("sh", "-c", "command -v systemd-analyze").ok(),
                 "there is no systemd-analyze on this machine");
@@ -228,7 +229,7 @@ class ImageTest {
                 "security",
                 "--offline=true",
                 "--no-pager",
-                "--threshold=30",
+                "--threshold=31",
                 ROOT.resolve("deploy/holdfast.service").toString());
 
         assertThat(judged.ok()).as(judged.out() + judged.err()).isTrue();
