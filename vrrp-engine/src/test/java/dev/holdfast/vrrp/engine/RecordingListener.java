@@ -24,7 +24,7 @@ public final class RecordingListener implements EngineListener {
     final List<RejectReason> rejected = new CopyOnWriteArrayList<>();
     final List<String> conflicts = new CopyOnWriteArrayList<>();
     public final List<String> links = new CopyOnWriteArrayList<>();
-    final List<String> troubles = new CopyOnWriteArrayList<>();
+    public final List<String> troubles = new CopyOnWriteArrayList<>();
 
     @Override
     public void stateChanged(

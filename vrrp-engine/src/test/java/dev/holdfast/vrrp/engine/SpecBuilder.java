@@ -131,7 +131,7 @@ public final class SpecBuilder {
     }
 
     /** Not the automatic lifetime; zero for none. */
-    SpecBuilder vipLifetime(Duration value) {
+    public SpecBuilder vipLifetime(Duration value) {
         vipLifetime = Optional.of(value);
         return this;
     }

@@ -33,6 +33,9 @@ public final class VipKeeper implements AddressInstaller.Devices {
     private long retryAtNanos = Long.MAX_VALUE;
     private final VipLifetime lifetime = new VipLifetime();
 
+    /** Whether the last renewal came after the addresses had expired. */
+    private boolean renewedLate;
+
     /** The MACs of their interfaces, as announced to the neighbours. */
     private List<Long> macs = List.of();
 
@@ -135,7 +138,8 @@ public final class VipKeeper implements AddressInstaller.Devices {
 
     /** Renews the lifetimes; only for a MASTER. */
     public void renew(long now) {
-        if (lifetime.hasExpired(now, spec)) {
+        renewedLate = lifetime.hasExpired(now, spec);
+        if (renewedLate) {
             errorLog.report(now, join(all) + " " + howItVanished(now, all) + "; put back");
         }
         services.vips().renew(this, all, lifetimeSeconds(), this::renewalRefused);
@@ -153,6 +157,7 @@ public final class VipKeeper implements AddressInstaller.Devices {
     /** Removes the addresses from their interfaces. */
     public void release(long now) {
         lifetime.released();
+        renewedLate = false;
         retryAtNanos = Long.MAX_VALUE;
         reportFailures(now, routing.release(spec.routing()));
         if (!isOwner()) {
@@ -199,13 +204,7 @@ public final class VipKeeper implements AddressInstaller.Devices {
             }
             AddressInstaller.Outcome outcome = services.vips().hold(this, all, lifetimeSeconds());
             if (!outcome.added().isEmpty()) {
-                errorLog.report(
-                        now,
-                        join(outcome.added()) + " " + howItVanished(now, outcome.added())
-                                + (lifetime.hasExpired(now, spec) ? "" : remover(outcome))
-                                + (repairs.isExceeded()
-                                        ? "; it keeps vanishing, put back once a second"
-                                        : "; put back"));
+                reportPutBack(now, outcome.added());
                 repairs.repaired(now);
                 if (outcome.added().size() == all.size()) {
                     lifetime.renewed(now, spec);
@@ -246,9 +245,17 @@ public final class VipKeeper implements AddressInstaller.Devices {
         }
     }
 
-    private String remover(AddressInstaller.Outcome outcome) {
-        return remover.describe(
-                services.network().removerOf(outcome.added().getFirst().address()));
+    private void reportPutBack(long now, List<VipAddress> added) {
+        int port = services.network().removerOf(added.getFirst().address());
+        if (renewedLate && port == 0) {
+            // The kernel's event about the expiry came after the renewal that reported it.
+            return;
+        }
+        errorLog.report(
+                now,
+                join(added) + " " + howItVanished(now, added)
+                        + (lifetime.hasExpired(now, spec) ? "" : remover.describe(port))
+                        + (repairs.isExceeded() ? "; it keeps vanishing, put back once a second" : "; put back"));
     }
 
     private String howItVanished(long now, List<VipAddress> vanished) {

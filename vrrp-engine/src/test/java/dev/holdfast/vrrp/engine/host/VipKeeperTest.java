@@ -1,0 +1,66 @@
+package dev.holdfast.vrrp.engine.host;
+
+import static dev.holdfast.vrrp.engine.SpecBuilder.spec;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.holdfast.vrrp.engine.RecordingListener;
+import dev.holdfast.vrrp.engine.netlink.AddressRequest;
+import dev.holdfast.vrrp.engine.netlink.NetlinkMessage;
+import dev.holdfast.vrrp.engine.status.InstanceErrorLog;
+import dev.holdfast.vrrp.engine.status.SafeListener;
+import dev.holdfast.vrrp.net.IpAddress;
+import java.lang.reflect.Proxy;
+import java.time.Duration;
+import java.util.function.IntConsumer;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+/** With a kernel that accepts every change, and whose events come when the test says so. */
+class VipKeeperTest {
+    private static final long SECOND = 1_000_000_000;
+
+    private final HostNetwork network = new HostNetwork();
+    private final AddressInstaller installer = new AddressInstaller(network, new AddressInstaller.AddressTable() {
+        @Override
+        public int add(AddressRequest address) {
+            return 0;
+        }
+
+        @Override
+        public void renew(AddressRequest address, IntConsumer result) {}
+
+        @Override
+        public int remove(int ifindex, IpAddress address, int prefixLength) {
+            return 0;
+        }
+    });
+
+    /** Only these two services are needed for an address without routes. */
+    private HostServices services() {
+        return (HostServices) Proxy.newProxyInstance(
+                getClass().getClassLoader(),
+                new Class<?>[] {HostServices.class},
+                (_, method, _) -> switch (method.getName()) {
+                    case "network" -> network;
+                    case "vips" -> installer;
+                    default -> null;
+                });
+    }
+
+    @ParameterizedTest
+    @CsvSource({"0, 1", "4242, 2"})
+    void anExpiryIsReportedOnceAndARemovalAfterItToo(int removerPort, int reports) {
+        RecordingListener listener = new RecordingListener();
+        VipKeeper keeper = new VipKeeper(
+                services(),
+                () -> 3,
+                new InstanceErrorLog(new SafeListener(listener), () -> "VI_1"),
+                spec().vipLifetime(Duration.ofSeconds(1)).build());
+        keeper.hold(0);
+        keeper.renew(2 * SECOND);
+        network.accept(new NetlinkMessage.AddressGone(network.entry(0), removerPort));
+
+        assertThat(keeper.repair(2 * SECOND, true)).as("put back and announced").isTrue();
+        assertThat(listener.troubles).hasSize(reports).first().asString().contains("expired on eth0");
+    }
+}
