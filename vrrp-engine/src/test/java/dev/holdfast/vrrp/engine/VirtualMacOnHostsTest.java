@@ -201,7 +201,11 @@ class VirtualMacOnHostsTest extends TwoEngines {
         await().until(() -> !holds(11, "vrrp.51", VIP));
         assertThat(hasLink(11, "vrrp.51")).isTrue();
 
-        one.apply(List.of(spec().v3(TENTH).priority(50).virtualMac().build())).join();
+        one.apply(List.of(spec().v3(TENTH.multipliedBy(10))
+                        .priority(50)
+                        .virtualMac()
+                        .build()))
+                .join();
         assertThat(isUp(11, "vrrp.51")).isFalse();
         awaitState(one, VrrpState.MASTER);
         ping(13, VIP);
@@ -250,7 +254,8 @@ class VirtualMacOnHostsTest extends TwoEngines {
 
     @Test
     void aLinkThatSomebodyRemovesOrSetsDownIsPutBack() {
-        one.apply(List.of(spec().v3(TENTH).virtualMac().build())).join();
+        one.apply(List.of(spec().v3(TENTH.multipliedBy(10)).virtualMac().build()))
+                .join();
         awaitState(one, VrrpState.MASTER);
         net.on(11, "ip link del vrrp.51");
         await().until(() -> holds(11, "vrrp.51", VIP));
@@ -330,5 +335,16 @@ class VirtualMacOnHostsTest extends TwoEngines {
         assertThat(net.on(11, "ip -4 route")).contains("10.78.0.0/24 dev vrrp.51");
         assertThat(net.on(11, "ip -6 addr show dev vrrp.51")).doesNotContain("fe80:");
         assertThat(first.troubles).isEmpty();
+    }
+
+    /** As udev does on RHEL for every new link. */
+    @Test
+    void aStrictReversePathFilterIsMadeLooseAgain() {
+        one.apply(List.of(spec().v3(TENTH.multipliedBy(3)).virtualMac().build()))
+                .join();
+        awaitState(one, VrrpState.MASTER);
+        String file = "/proc/sys/net/ipv4/conf/vrrp.51/rp_filter";
+        net.on(11, "cp /proc/sys/net/ipv4/conf/vrrp.51/arp_ignore " + file);
+        await().until(() -> net.on(11, "cat " + file).strip().equals("2"));
     }
 }

@@ -116,9 +116,8 @@ public final class SendingInterface {
             int before = virtual.ifindex();
             virtual.follow(link, spec);
             changed |= virtual.ifindex() != before;
-            if (virtual.fault() != null) {
-                retryAtNanos = now + RETRY_NANOS;
-            }
+            // No event reports a change of its settings either.
+            retryAtNanos = now + RETRY_NANOS;
         }
         IpAddress found = link == null ? null : chooseSource(spec, link);
         fault = interfaceFault(spec, link, found);

@@ -30,6 +30,7 @@ import org.slf4j.LoggerFactory;
  */
 public final class VirtualMacLink {
     private static final Logger LOG = LoggerFactory.getLogger(VirtualMacLink.class);
+    private static final Path IPV4 = Path.of("/proc/sys/net/ipv4/conf");
     private static final Path IPV6 = Path.of("/proc/sys/net/ipv6/conf");
 
     /** rp_filter is loose, because packets arrive on the macvlan but the route back uses the parent interface. */
@@ -93,8 +94,18 @@ public final class VirtualMacLink {
             configure(spec);
             // A killed run left it up. The instance sets it up again as MASTER.
             lower();
-        } else if (configureError != null || ipv6 != hasFamily(spec, IpFamily.IPV6)) {
+        } else if (configureError != null || ipv6 != hasFamily(spec, IpFamily.IPV6) || hasStrictFilter()) {
             configure(spec);
+        }
+    }
+
+    /** On RHEL, udev applies the host's sysctl files to each new link, just after it was configured here. No client then reaches the addresses. */
+    private boolean hasStrictFilter() {
+        try {
+            return !Files.readString(IPV4.resolve(virtual.interfaceName()).resolve("rp_filter"))
+                    .startsWith("2");
+        } catch (IOException e) {
+            return false;
         }
     }
 
