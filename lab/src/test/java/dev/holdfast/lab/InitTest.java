@@ -88,6 +88,12 @@ class InitTest {
     }
 
     @Test
+    void itFindsTheHolderOfAnAddressOutsideItsSubnet(Lab lab) {
+        lab.host("a").exec("ip", "addr", "add", "10.78.0.10/32", "dev", "eth0");
+        assertRefused(init(lab.host("b"), "10.78.0.10/32", "--interface", "eth0"), "address-taken");
+    }
+
+    @Test
     void itJoinsAKeepalivedThatSendsByUnicast(Lab lab) {
         Host a = lab.host("a");
         Host b = lab.host("b");
@@ -123,6 +129,22 @@ class InitTest {
         engine.awaitReady();
         Swarm.ofManagers(List.of(engine));
         Host host = engine.host();
+        // A second network, on which the Swarm is not.
+        host.exec("ip", "link", "add", "lan", "up", "type", "veth");
+        host.exec("ip", "addr", "add", "10.78.0.11/24", "dev", "lan");
+        assertThat(host.run(
+                                "env",
+                                "DOCKER_HOST=" + engine.url(),
+                                AgentProcess.executable().toString(),
+                                "init",
+                                "--vip",
+                                "10.78.0.100",
+                                "--peers",
+                                "swarm",
+                                "--output",
+                                "-")
+                        .err())
+                .contains("does not list every node's address on the network of lan");
         Command.Output printed = host.run(
                 "env",
                 "DOCKER_HOST=" + engine.url(),

@@ -291,7 +291,8 @@ record InitCommand(Output output, Path keepalivedConf) implements Subcommand {
                     parsed.matchedOptionValue("--peers", SWARM).strip(),
                     parsed.hasMatchedOption("--peers"),
                     family,
-                    host);
+                    host,
+                    place.card());
         }
         ObservedAdvert master = place.master().orElseThrow();
         List<IpAddress> known = InitDefaults.peers(master, place.known(), place.card());
@@ -307,7 +308,7 @@ record InitCommand(Output output, Path keepalivedConf) implements Subcommand {
                 "The addresses of all hosts of this virtual router, which advertises by unicast",
                 known.stream().map(IpAddress::toString).collect(Collectors.joining(",")),
                 text -> {
-                    List<IpAddress> all = peers(text, true, family, host);
+                    List<IpAddress> all = peers(text, true, family, host, place.card());
                     if (!all.contains(master.source())) {
                         throw new IllegalArgumentException(
                                 master.source() + " is missing from the list; it has the address now");
@@ -316,7 +317,8 @@ record InitCommand(Output output, Path keepalivedConf) implements Subcommand {
                 });
     }
 
-    private static List<IpAddress> peers(String value, boolean required, IpFamily family, HostSurvey host) {
+    private static List<IpAddress> peers(
+            String value, boolean required, IpFamily family, HostSurvey host, InterfaceInfo card) {
         if (!value.equals(SWARM)) {
             return list(value).stream().map(IpAddress::parse).toList();
         }
@@ -326,7 +328,15 @@ record InitCommand(Output output, Path keepalivedConf) implements Subcommand {
         if (required && found.isEmpty()) {
             throw new IllegalArgumentException("--peers swarm: no Swarm here lists the addresses of its nodes");
         }
-        return found;
+        // Adverts leave from this interface. Peers that expect them from the Swarm's own network would refuse them.
+        boolean usable = found.size() >= host.nodes().size()
+                && card.addresses().stream().anyMatch(own -> found.contains(own.address()));
+        if (required && !usable) {
+            throw new IllegalArgumentException(
+                    "--peers swarm: the Swarm does not list every node's address on the network of " + card.name()
+                            + "; name them: --peers ADDRESS,...");
+        }
+        return usable ? found : List.of();
     }
 
     private static InterfaceInfo card(String name, HostSurvey host) {

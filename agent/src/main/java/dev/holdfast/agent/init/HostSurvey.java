@@ -14,6 +14,7 @@ import dev.holdfast.vrrp.engine.ffi.SystemCallException;
 import dev.holdfast.vrrp.engine.host.InterfaceInfo;
 import dev.holdfast.vrrp.engine.neighbours.ArpPing;
 import dev.holdfast.vrrp.engine.spec.Transport;
+import dev.holdfast.vrrp.engine.spec.VipAddress;
 import dev.holdfast.vrrp.engine.status.EngineException;
 import dev.holdfast.vrrp.net.IpAddress;
 import dev.holdfast.vrrp.net.IpFamily;
@@ -28,6 +29,7 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
@@ -111,10 +113,10 @@ public record HostSurvey(
                 : List.of();
     }
 
-    /** A manager created without {@code --advertise-addr} may report 0.0.0.0, or nothing. */
+    /** A node that has never connected has no address. */
     private static Stream<IpAddress> address(SwarmNode node) {
         try {
-            IpAddress address = IpAddress.parse(node.address());
+            IpAddress address = IpAddress.parse(node.hostAddress());
             return UNSPECIFIED.contains(address) ? Stream.empty() : Stream.of(address);
         } catch (IllegalArgumentException e) {
             return Stream.empty();
@@ -131,7 +133,7 @@ public record HostSurvey(
             return new VipHolderToJoin(holder(vip), Set.of(), false);
         }
         Set<ObservedAdvert> heard = routersOn(card, vip.family(), LISTEN_TIME);
-        if (heard.stream().anyMatch(router -> router.addresses().contains(vip)) || !answers(vip)) {
+        if (heard.stream().anyMatch(router -> router.addresses().contains(vip)) || !answers(vip, card)) {
             return new VipHolderToJoin(VipHolderToJoin.Here.NOTHING, heard, false);
         }
         return new VipHolderToJoin(
@@ -160,13 +162,29 @@ public record HostSurvey(
         }
     }
 
-    private static boolean answers(IpAddress vip) {
+    /** Also asks for an address outside the subnets of this host, such as a provider's failover address. */
+    private static boolean answers(IpAddress vip, InterfaceInfo card) {
         try {
             return vip.family() == IpFamily.IPV4
-                    ? ArpPing.answers(vip, PING_TIMEOUT)
+                    ? card.addresses().stream()
+                            .filter(own -> own.address().family() == IpFamily.IPV4)
+                            .findFirst()
+                            .map(own -> ArpPing.macOf(vip, own.address(), routerMacs(vip, own), PING_TIMEOUT)
+                                    .isPresent())
+                            .orElse(false)
                     : vip.toInetAddress().isReachable((int) PING_TIMEOUT.toMillis());
         } catch (IOException | UncheckedIOException | SystemCallException e) {
             return false;
         }
+    }
+
+    /** A router with proxy ARP answers for every address outside the subnet. */
+    private static Set<Long> routerMacs(IpAddress vip, VipAddress own) {
+        return DefaultGateway.ipv4Routers().stream()
+                .map(router -> IpAddress.of(router.getAddress()))
+                .filter(router -> !own.networkContains(vip) && !router.equals(vip))
+                .flatMap(router -> ArpPing.macOf(router, own.address(), Set.of(), PING_TIMEOUT).stream()
+                        .boxed())
+                .collect(Collectors.toSet());
     }
 }

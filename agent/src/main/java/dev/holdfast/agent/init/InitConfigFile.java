@@ -141,7 +141,9 @@ public record InitConfigFile(
         if (peers.isEmpty()) {
             return "";
         }
-        String list = peers.stream().map(peer -> "\"" + peer + "\"").collect(Collectors.joining(", "));
+        String form =
+                settings.hopLimit() < 255 ? "{ address = \"%s\", min-ttl = " + settings.hopLimit() + " }" : "\"%s\"";
+        String list = peers.stream().map(form::formatted).collect(Collectors.joining(", "));
         return unicast ? """
 
                     # The addresses of all nodes: adverts go to each of them, not to a multicast group.

@@ -260,6 +260,28 @@ class InitConfigFileTest {
         assertThat(joins.holdsPassword()).isEqualTo(!password.isEmpty());
     }
 
+    /** keepalived sends unicast over IPv6 like this. */
+    @Test
+    void whoJoinsAcceptsTheHopLimitOfTheOthers() throws Exception {
+        InitConfigFile joins = new InitConfigFile(
+                List.of(VipAddress.parse("fd00::70/64")),
+                "eth0",
+                false,
+                7,
+                new ObservedAdvert.Settings(3, Duration.ofSeconds(1), Optional.of(new Authentication.None()), true, 64),
+                Map.of("cube02", 89),
+                List.of(IpAddress.parse("fd00::1"), IpAddress.parse("fd00::2")),
+                true,
+                Optional.empty(),
+                false,
+                false);
+
+        Transport.Unicast unicast =
+                (Transport.Unicast) load(joins).vrrp().specs().getFirst().transport();
+
+        assertThat(unicast.peers()).extracting(Transport.Peer::minHopLimit).containsExactly(64, 64);
+    }
+
     @Test
     void whoJoinsTakesAllAddressesOfTheRouter() {
         ObservedAdvert master = new ObservedAdvert(

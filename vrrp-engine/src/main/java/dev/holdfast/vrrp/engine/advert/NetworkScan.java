@@ -87,7 +87,7 @@ public final class NetworkScan {
                 } else if (socket.readHeader() == null) {
                     IpAddress source = new IpAddress(family, socket.sourceHigh(), socket.sourceLow());
                     boolean unicast = !IpAddress.isMulticast(family, socket.destinationHigh(), socket.destinationLow());
-                    read(source, unicast, socket.datagram(), heard);
+                    read(source, unicast, socket.hopLimit(), socket.datagram(), heard);
                 }
             }
             return heard;
@@ -97,7 +97,7 @@ public final class NetworkScan {
     }
 
     /** Less strict than the codec, because the scan must also find faulty adverts. */
-    static void read(IpAddress source, boolean unicast, ByteBuffer message, Set<ObservedAdvert> heard) {
+    static void read(IpAddress source, boolean unicast, int hopLimit, ByteBuffer message, Set<ObservedAdvert> heard) {
         int start = message.position();
         if (heard.size() == MOST_HEARD || message.remaining() < HEADER || (message.get(start) & 0xF) != ADVERTISEMENT) {
             return;
@@ -123,7 +123,7 @@ public final class NetworkScan {
                 message.get(start + 1) & 0xFF,
                 message.get(start + 2) & 0xFF,
                 addresses,
-                new ObservedAdvert.Settings(version, interval, authentication, unicast)));
+                new ObservedAdvert.Settings(version, interval, authentication, unicast, hopLimit)));
     }
 
     /** @param trailer the bytes after the addresses: a password or zeros in version 2, then any signature */

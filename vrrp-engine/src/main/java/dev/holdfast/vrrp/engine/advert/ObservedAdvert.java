@@ -24,11 +24,18 @@ public record ObservedAdvert(
      * @param interval between two advertisements
      * @param authentication empty if it can't be derived from the advertisement, such as a signed one
      * @param unicast whether it was sent only to this host
+     * @param hopLimit the TTL that it arrived with; keepalived sends unicast over IPv6 with 64
      */
-    public record Settings(int version, Duration interval, Optional<Authentication> authentication, boolean unicast) {
+    public record Settings(
+            int version, Duration interval, Optional<Authentication> authentication, boolean unicast, int hopLimit) {
         /** Version 2, each second, without a password, by multicast. */
         public static final Settings USUAL =
                 new Settings(2, Duration.ofSeconds(1), Optional.of(new Authentication.None()), false);
+
+        /** With the hop limit that the protocol demands. */
+        public Settings(int version, Duration interval, Optional<Authentication> authentication, boolean unicast) {
+            this(version, interval, authentication, unicast, 255);
+        }
     }
 
     /** Copies the set. */

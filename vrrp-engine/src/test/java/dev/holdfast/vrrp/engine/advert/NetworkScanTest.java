@@ -15,7 +15,7 @@ class NetworkScanTest {
         ByteBuffer advert = ByteBuffer.wrap(new byte[] {0x31, 51, 100, 1, 0, 100, 0, 0, 10, 0, 0, 70});
         Set<ObservedAdvert> heard = new HashSet<>();
         for (int i = 0; i < 10 * NetworkScan.MOST_HEARD; i++) {
-            NetworkScan.read(new IpAddress(IpFamily.IPV4, 0, i), false, advert, heard);
+            NetworkScan.read(new IpAddress(IpFamily.IPV4, 0, i), false, 255, advert, heard);
         }
         assertThat(heard).hasSize(NetworkScan.MOST_HEARD);
         assertThat(heard.iterator().next().addresses()).containsExactly(IpAddress.parse("10.0.0.70"));
