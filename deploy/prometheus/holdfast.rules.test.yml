@@ -341,3 +341,45 @@ tests:
       - alertname: HoldfastServicesNotReached
         eval_time: 15m
         exp_alerts: []
+
+  - name: one id on two VLANs, a manager that is cut off, a frozen task
+    interval: 15s
+    input_series:
+      - series: holdfast_vrrp_state{job="holdfast", instance="a:9651", exported_instance="lan", vrid="51", family="ipv4"}
+        values: 2x60
+      - series: holdfast_vrrp_state{job="holdfast", instance="b:9651", exported_instance="lan", vrid="51", family="ipv4"}
+        values: 1x60
+      - series: holdfast_vrrp_state{job="holdfast", instance="a:9651", exported_instance="dmz", vrid="51", family="ipv4"}
+        values: 2x30 3x30
+      - series: holdfast_vrrp_state{job="holdfast", instance="b:9651", exported_instance="dmz", vrid="51", family="ipv4"}
+        values: 1x30 3x30
+      - series: holdfast_swarm_state{job="holdfast", instance="a:9651", state="HAS_LEADER"}
+        values: 1x60
+      - series: holdfast_swarm_state{job="holdfast", instance="b:9651", state="NO_LEADER"}
+        values: 1x60
+      - series: holdfast_swarm_once_tasks{job="holdfast", instance="b:9651", state="frozen"}
+        values: 1x60
+    alert_rule_test:
+      - alertname: HoldfastTwoMasters
+        eval_time: 6m
+        exp_alerts: []
+      - alertname: HoldfastNoBackup
+        eval_time: 6m
+        exp_alerts: []
+      - alertname: HoldfastNoMaster
+        eval_time: 10m
+        exp_alerts:
+          - exp_labels: {severity: critical, job: holdfast, vrid: "51", family: ipv4}
+            exp_annotations:
+              summary: "Nobody is MASTER of virtual router 51 (ipv4)"
+              description: "Its addresses are nowhere. holdfast status on any of the hosts tells what keeps them in FAULT."
+      - alertname: HoldfastSwarmNoLeader
+        eval_time: 6m
+        exp_alerts: []
+      - alertname: HoldfastOnceTaskAtRisk
+        eval_time: 6m
+        exp_alerts:
+          - exp_labels: {severity: critical, job: holdfast, instance: "b:9651", state: frozen}
+            exp_annotations:
+              summary: "A task that must not run twice is frozen on b:9651"
+              description: "holdfast heal status there says why."

@@ -22,7 +22,10 @@ groups:
           description: "It holds no role for long in this state: its addresses have a lifetime. Look at the host's load and the agent's log."
 
       - alert: HoldfastTwoMasters
-        expr: count by (job, vrid, family) (holdfast_vrrp_state == 2) > 1
+        # One host may use an id on several VLANs, and each of them needs its own MASTER.
+        expr: >-
+          count by (job, vrid, family) (holdfast_vrrp_state == 2)
+          > max by (job, vrid, family) (count by (job, instance, vrid, family) (holdfast_vrrp_state))
         for: 15s
         labels:
           severity: critical
@@ -31,7 +34,9 @@ groups:
           description: "They don't hear each other. Look for a firewall that drops IP protocol 112, and for different passwords or keys: holdfast_vrrp_rejected_total tells."
 
       - alert: HoldfastNoMaster
-        expr: count by (job, vrid, family) (holdfast_vrrp_state) unless count by (job, vrid, family) (holdfast_vrrp_state == 2)
+        expr: >-
+          sum by (job, vrid, family) (holdfast_vrrp_state == bool 2)
+          < max by (job, vrid, family) (count by (job, instance, vrid, family) (holdfast_vrrp_state))
         for: 15s
         labels:
           severity: critical
@@ -67,8 +72,10 @@ groups:
 
       - alert: HoldfastNoBackup
         expr: >-
-          count by (job, vrid, family) (holdfast_vrrp_state == 1 or holdfast_vrrp_state == 2) < 2
-          and count by (job, vrid, family) (max_over_time(holdfast_vrrp_state[1d])) > 1
+          count by (job, vrid, family) (holdfast_vrrp_state == 1 or holdfast_vrrp_state == 2)
+          < 2 * max by (job, vrid, family) (count by (job, instance, vrid, family) (holdfast_vrrp_state))
+          and count by (job, vrid, family) (max_over_time(holdfast_vrrp_state[1d]))
+          > max by (job, vrid, family) (count by (job, instance, vrid, family) (holdfast_vrrp_state))
         for: 5m
         labels:
           severity: warning
@@ -103,13 +110,22 @@ groups:
           description: "holdfast check names every fault."
 
       - alert: HoldfastSwarmNoLeader
-        expr: max by (job) (holdfast_swarm_state{state="NO_LEADER"}) == 1
+        expr: max by (job) (holdfast_swarm_state{state="NO_LEADER"}) == 1 unless max by (job) (holdfast_swarm_state{state="HAS_LEADER"}) == 1
         for: 1m
         labels:
           severity: critical
         annotations:
           summary: "The Swarm has no leader"
           description: "Services go on, but nothing can be changed. holdfast heal status on the MASTER tells what healing waits for."
+
+      - alert: HoldfastOnceTaskAtRisk
+        expr: sum by (job, instance, state) (holdfast_swarm_once_tasks{state!="running"}) > 0
+        for: 2m
+        labels:
+          severity: critical
+        annotations:
+          summary: "A task that must not run twice is {{ $labels.state }} on {{ $labels.instance }}"
+          description: "holdfast heal status there says why."
 
       - alert: HoldfastHealRefused
         expr: sum by (job, instance, reason) (holdfast_swarm_heal_plan{plan="refuse"}) > 0
