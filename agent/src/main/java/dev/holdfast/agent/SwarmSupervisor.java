@@ -28,6 +28,7 @@ import dev.holdfast.swarm.managers.Keepers;
 import dev.holdfast.swarm.managers.ManagersConfig;
 import dev.holdfast.swarm.managers.ManagersStatus;
 import dev.holdfast.swarm.once.OnceKeeper;
+import dev.holdfast.swarm.once.PartitionTieBreaker;
 import dev.holdfast.swarm.peer.PeerReply;
 import dev.holdfast.swarm.peer.PeerRequest;
 import dev.holdfast.swarm.peer.PeerRequestHandler;
@@ -120,6 +121,12 @@ final class SwarmSupervisor implements AutoCloseable {
             Supplier<Optional<SwarmHealer>> healerIfCreated = () -> Optional.ofNullable(healerRef.get());
             StaleLeaderDetector heartbeats =
                     new StaleLeaderDetector(SwarmSupervisor::connectionIdleTimes, System::nanoTime);
+            PartitionTieBreaker tieBreaker = new PartitionTieBreaker(
+                    () -> healerIfCreated.get().map(SwarmHealer::onceView).orElse(null),
+                    new NetworkWitnessProbe(LocalAddresses.ofThisHost(), ArpProbes::witnessAnswers),
+                    new TcpManagerProbe(),
+                    journal.folder(),
+                    HealClock.system());
             OnceKeeper newOnceKeeper = new OnceKeeper(
                     new DockerOnceEngine(
                             wanted.dockerHost(),
@@ -133,6 +140,7 @@ final class SwarmSupervisor implements AutoCloseable {
                             .map(one -> one.status().nodeId())
                             .orElse(""),
                     peers.get(),
+                    tieBreaker,
                     journal.folder());
             onceKeeper = newOnceKeeper;
             DockerSwarmGateway engine = new DockerSwarmGateway(wanted.dockerHost(), heartbeats);
@@ -148,7 +156,8 @@ final class SwarmSupervisor implements AutoCloseable {
                                     .orElse(StateVersion.NONE),
                             new TcpManagerProbe(),
                             LocalAddresses.ofThisHost(),
-                            HealClock.system()),
+                            HealClock.system(),
+                            tieBreaker::hasRival),
                     journal);
             SwarmHealer newHealer = new SwarmHealer(
                     wanted,

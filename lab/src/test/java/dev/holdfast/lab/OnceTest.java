@@ -152,6 +152,13 @@ class OnceTest {
             return found;
         }
 
+        void awaitWitnessKnown() {
+            Await.until(
+                    "the witness to have answered",
+                    SOON,
+                    () -> home.host().read("state/once-partition.json").contains("gateway"));
+        }
+
         void awaitSameTask() {
             awaitTasks("running", 1);
             long last = stretches().getLast().last();
@@ -256,6 +263,67 @@ class OnceTest {
         scene.awaitReplacement();
         network.mend();
         scene.awaitOldGone();
+    }
+
+    /** The MASTER can't tell this from two dead managers, so it forces. The other side has a leader too. */
+    @Test
+    @Tag("soak")
+    void aQuorumThatIsCutOffFromTheWitnessWritesNoLineMore(Lab lab) {
+        Scene scene = new Scene(lab);
+        Dockerd alone = scene.engines.stream()
+                .filter(engine -> !engine.equals(scene.home))
+                .findFirst()
+                .orElseThrow();
+        Dockerd leader = SwarmCluster.awaitLeader(scene.engines, SOON);
+        leader.docker(
+                "service",
+                "update",
+                "--detach",
+                "--no-resolve-image",
+                "--constraint-rm",
+                "node.id!=" + leader.get("/info").at("/Swarm/NodeID").asText(),
+                "writer");
+        scene.awaitWitnessKnown();
+        AgentProcess forcer = scene.agent(alone);
+        forcer.awaitSwarmState("HAS_LEADER", SOON);
+        List<Host> others = scene.engines.stream()
+                .filter(engine -> !engine.equals(alone))
+                .map(Dockerd::host)
+                .toList();
+        SwitchFilter network = new SwitchFilter(lab);
+        network.split(List.of(
+                others,
+                lab.hosts().stream().filter(host -> !others.contains(host)).toList()));
+        Await.until("a force", REPLACED, () -> forcer.forceCalls() == 1);
+        scene.awaitReplacement();
+        long first = scene.stretches().get(1).first();
+        Await.until(
+                "the new task to write for a second",
+                SOON,
+                () -> scene.stretches().getLast().last() > first + 100);
+        assertThat(scene.stretches().size()).as("changes of the writer").isEqualTo(2);
+        network.mend();
+        Await.until(
+                "no task to be left on " + scene.home.host(),
+                REPLACED.multipliedBy(3),
+                () -> scene.home.docker("ps", "-q").isEmpty());
+        assertThat(scene.stretches().size()).as("changes of the writer").isEqualTo(2);
+    }
+
+    @Test
+    @Tag("soak")
+    void aTaskResumesWhenTheWitnessIsBackAndTheLostManagerIsNot(Lab lab) {
+        Scene scene = new Scene(lab);
+        Dockerd leader = SwarmCluster.awaitLeader(scene.engines, SOON);
+        Host gateway = lab.hosts().getFirst();
+        scene.awaitWitnessKnown();
+        scene.engines.stream()
+                .filter(engine -> !List.of(leader, scene.home).contains(engine))
+                .forEach(engine -> engine.host().link().cut());
+        gateway.link().cut();
+        scene.awaitTasks("frozen", 1);
+        gateway.link().mend();
+        scene.awaitSameTask();
     }
 
     @Test

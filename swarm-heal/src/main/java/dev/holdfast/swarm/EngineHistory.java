@@ -11,7 +11,7 @@ import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 
 /**
- * Saves the last node id and the engine's data folder in {@code everInSwarm-in-swarm}. The file shows that this host has been
+ * Saves the last node id and the engine's data folder in {@code ever-in-swarm}. The file shows that this host has been
  * in a Swarm.
  */
 final class EngineHistory {

@@ -14,6 +14,7 @@ import dev.holdfast.swarm.journal.ForceAttempts;
 import dev.holdfast.swarm.journal.ForceResult;
 import dev.holdfast.swarm.journal.Journal;
 import dev.holdfast.swarm.managers.Maintenance;
+import dev.holdfast.swarm.once.PartitionTieBreaker;
 import dev.holdfast.swarm.peer.PeerReply;
 import dev.holdfast.swarm.peer.PeerRequest;
 import dev.holdfast.swarm.peer.PeerRequestHandler;
@@ -494,6 +495,12 @@ public final class SwarmHealer implements AutoCloseable {
     /** {@return the latest poll of the engine, null before the first} */
     public @Nullable Poll latest() {
         return engine.latest();
+    }
+
+    /** {@return what the guard of once tasks needs to know} */
+    public PartitionTieBreaker.View onceView() {
+        Poll poll = engine.latest();
+        return new PartitionTieBreaker.View(settings.config().heal(), poll == null ? null : poll.snapshot());
     }
 
     /** {@return whether another agent sees a leader, or is MASTER and can heal} Blocks for two seconds at most. */

@@ -29,7 +29,9 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Locale;
+import java.util.Map;
 import java.util.Objects;
+import java.util.TreeMap;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.FutureTask;
 import java.util.concurrent.TimeUnit;
@@ -67,7 +69,7 @@ final class DockerApi implements AutoCloseable {
     /** Error messages are cut to this length. */
     private static final int MAX_MESSAGE = 500;
 
-    static final String TOO_LONG = "the answer is too large for this agent's memory";
+    private static final String TOO_LONG = "the answer is too large for this agent's memory";
     private static final Logger LOG = LoggerFactory.getLogger(DockerApi.class);
 
     private final URI dockerHost;
@@ -192,7 +194,17 @@ final class DockerApi implements AutoCloseable {
 
     /** {@return the query string for one filter} */
     static String filter(String name, String value) {
-        return "?filters=" + URLEncoder.encode("{\"" + name + "\":[\"" + value + "\"]}", StandardCharsets.UTF_8);
+        return filter(Map.of(name, List.of(value)));
+    }
+
+    /** {@return a query for items that have one of the values of each name} */
+    static String filter(Map<String, List<String>> filters) {
+        return "?filters="
+                + URLEncoder.encode(JSON.valueToTree(new TreeMap<>(filters)).toString(), StandardCharsets.UTF_8);
+    }
+
+    static boolean isTooLong(ApiReply<?> reply) {
+        return reply instanceof ApiReply.Failed<?> failed && failed.detail().equals(TOO_LONG);
     }
 
     static String text(JsonNode node, String field) {

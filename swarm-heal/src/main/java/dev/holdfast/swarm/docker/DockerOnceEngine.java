@@ -24,6 +24,7 @@ import java.util.Objects;
 import java.util.Set;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /** Asks the engine's HTTP API. Managers forward requests about nodes, services and tasks to the leader. */
@@ -32,6 +33,7 @@ public final class DockerOnceEngine implements OnceEngine {
     /** Shorter than an election: the next request may find the new leader. */
     private static final Duration TIMEOUT = Duration.ofSeconds(2);
 
+    private static final List<String> WANTED = List.of("ready", "running");
     private static final Set<String> UNWANTED = Set.of("shutdown", "remove");
 
     /** In all other states a container may still run: one that breaks a placement rule is "rejected" at once. */
@@ -90,7 +92,7 @@ public final class DockerOnceEngine implements OnceEngine {
             return new TaskAssignments("", List.of(), List.of(), Map.of(), services, period);
         }
         Node nodeInfo = value(node);
-        List<Task> tasks = tasksOf("node", nodeId);
+        List<Task> tasks = tasksOn(nodeId, services.keySet());
         if (nodeInfo == null || tasks == null || !isLeaderTrusted()) {
             return null;
         }
@@ -102,7 +104,9 @@ public final class DockerOnceEngine implements OnceEngine {
                 continue;
             }
             List<Task> wanted = tasksByService
-                    .computeIfAbsent(old.service(), id -> Objects.requireNonNullElse(tasksOf("service", id), List.of()))
+                    .computeIfAbsent(
+                            old.service(),
+                            id -> Objects.requireNonNullElse(value(tasks(Map.of("service", List.of(id)))), List.of()))
                     .stream()
                     .filter(next -> next.slot() == old.slot() && next.isWanted())
                     .toList();
@@ -156,9 +160,25 @@ public final class DockerOnceEngine implements OnceEngine {
         return text.isEmpty() ? Instant.EPOCH : Instant.parse(text);
     }
 
-    private @Nullable List<Task> tasksOf(String kind, String id) {
-        return value(api.get(
-                "/tasks" + filter(kind, id),
+    /** If the node's history is too long to read, it lists ended tasks only for the once services. */
+    private @Nullable List<Task> tasksOn(String nodeId, Set<String> services) {
+        List<String> node = List.of(nodeId);
+        ApiReply<List<Task>> all = tasks(Map.of("node", node));
+        if (!DockerApi.isTooLong(all)) {
+            return value(all);
+        }
+        List<Task> wanted = value(tasks(Map.of("node", node, "desired-state", WANTED)));
+        List<Task> once =
+                services.isEmpty() ? List.of() : value(tasks(Map.of("node", node, "service", List.copyOf(services))));
+        return wanted == null || once == null
+                ? null
+                : Stream.concat(wanted.stream().filter(task -> !services.contains(task.service())), once.stream())
+                        .toList();
+    }
+
+    private ApiReply<List<Task>> tasks(Map<String, List<String>> filters) {
+        return api.get(
+                "/tasks" + filter(filters),
                 list -> items(
                         list,
                         task -> new Task(
@@ -172,7 +192,7 @@ public final class DockerOnceEngine implements OnceEngine {
                                                 .path("RestartPolicy")
                                                 .path("Delay")
                                                 .asLong(DEFAULT_RESTART_DELAY_NANOS)
-                                        / 1_000_000))));
+                                        / 1_000_000)));
     }
 
     @Override

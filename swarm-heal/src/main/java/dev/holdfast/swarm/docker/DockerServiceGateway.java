@@ -10,7 +10,6 @@ import com.fasterxml.jackson.databind.node.ObjectNode;
 import dev.holdfast.swarm.api.ApiReply;
 import dev.holdfast.swarm.api.ServiceGateway;
 import dev.holdfast.swarm.cluster.CheckResult;
-import dev.holdfast.swarm.cluster.ConnectionFault;
 import dev.holdfast.swarm.cluster.Placements;
 import dev.holdfast.swarm.cluster.SwarmService;
 import dev.holdfast.swarm.cluster.SwarmTask;
@@ -38,7 +37,7 @@ public final class DockerServiceGateway implements ServiceGateway {
     private static final long EXEC_PROCESSES = 16;
 
     /** Leaves out ended tasks. The engine keeps five of them for each running task. */
-    private static final String ONLY_WANTED_TASKS = filter("desired-state", "running");
+    private static final String ONLY_WANTED_TASKS = filter(Map.of("desired-state", List.of("ready", "running")));
 
     private final DockerApi api;
     private final DockerApi execApi;
@@ -72,9 +71,7 @@ public final class DockerServiceGateway implements ServiceGateway {
     @Override
     public ApiReply<List<SwarmTask>> tasks() {
         ApiReply<List<SwarmTask>> tasks = tasks(historyIsLong ? ONLY_WANTED_TASKS : "");
-        if (!historyIsLong
-                && tasks instanceof ApiReply.Failed<List<SwarmTask>>(ConnectionFault _, String detail)
-                && detail.equals(DockerApi.TOO_LONG)) {
+        if (!historyIsLong && DockerApi.isTooLong(tasks)) {
             historyIsLong = true;
             return tasks(ONLY_WANTED_TASKS);
         }

@@ -9,6 +9,7 @@ import dev.holdfast.swarm.peer.Peers;
 import dev.holdfast.swarm.peer.StateVersion;
 import dev.holdfast.swarm.probe.ManagerProbe;
 import java.util.List;
+import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
 
 /**
@@ -20,6 +21,7 @@ import java.util.function.Supplier;
  * @param managers whether a manager can be reached from here
  * @param addresses this host's addresses
  * @param clock time, on {@link System#nanoTime()} where there are other agents
+ * @param mayBeSplit whether a silent manager may be alive on the other side of a split network, with the witness
  */
 public record KeeperDependencies(
         SwarmAdministration administration,
@@ -27,7 +29,8 @@ public record KeeperDependencies(
         Supplier<StateVersion> stateVersion,
         ManagerProbe managers,
         LocalAddresses addresses,
-        HealClock clock) {
+        HealClock clock,
+        BooleanSupplier mayBeSplit) {
 
     /** {@return the reports of the other agents that count and were heard recently} */
     List<AgentReport> heard() {

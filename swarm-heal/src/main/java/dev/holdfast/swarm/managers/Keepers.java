@@ -53,12 +53,19 @@ public final class Keepers implements Maintenance, PeerRequestHandler, AutoClose
         keepers.put(MaintenanceTask.UNLOCK, new UnlockKeeper(folder, repairs));
         keepers.put(MaintenanceTask.REJOIN, new RejoinKeeper(ports, folder, repairs, this::advertiseForRejoin));
         keepers.put(MaintenanceTask.BOOTSTRAP, bootstrap);
-        keepers.put(
-                MaintenanceTask.MANAGERS, new ManagerCountKeeper(ManagerCountPolicy::decide, ports.peers(), repairs));
+        keepers.put(MaintenanceTask.MANAGERS, new ManagerCountKeeper(this::countManagers, ports.peers(), repairs));
         keepers.put(
                 MaintenanceTask.OLD_ENTRIES, new ManagerCountKeeper(StaleNodePolicy::decide, ports.peers(), repairs));
         keepers.put(MaintenanceTask.REBALANCE, new TaskRebalanceKeeper(ports.administration(), repairs));
         this.status = describe(config);
+    }
+
+    /** A manager that may be alive is not replaced. A new manager would not know of it, and would let once tasks run. */
+    private Plan countManagers(ManagerCountPolicy.Inputs inputs) {
+        Plan plan = ManagerCountPolicy.decide(inputs);
+        return plan instanceof Plan.Act && ports.mayBeSplit().getAsBoolean()
+                ? new Plan.Refuse(Reason.WITNESS_SILENT, "the silent manager may be alive")
+                : plan;
     }
 
     private AdvertiseAddress advertise(String nodeAddress) {

@@ -80,6 +80,7 @@ public final class OnceKeeper implements PeerRequestHandler, AutoCloseable {
     private final StateFolder folder;
     private final HostUptime clock;
     private final Freezer freezer;
+    private final PartitionTieBreaker tieBreaker;
     private final OncePolicy policy;
     private @Nullable Thread thread;
     private Known saved;
@@ -109,6 +110,9 @@ public final class OnceKeeper implements PeerRequestHandler, AutoCloseable {
     /** The agents that have asked the leader for this one. */
     private final Set<String> helpers = new HashSet<>();
 
+    /** Whether the leader's last answer was dropped, because there may be another leader.  */
+    private volatile boolean leaderDistrusted;
+
     private volatile boolean closed;
 
     /**
@@ -117,8 +121,20 @@ public final class OnceKeeper implements PeerRequestHandler, AutoCloseable {
      * @param nodeId this node's id in the Swarm; empty if there is none
      * @param peers the other agents, which a worker needs
      */
-    public OnceKeeper(OnceEngine engine, Supplier<String> nodeId, Peers peers, StateFolder folder) {
-        this(engine, nodeId, peers, folder, HostUptime.ofThisHost(), new CgroupFreezer(folder.pathOf(FILE)));
+    public OnceKeeper(
+            OnceEngine engine,
+            Supplier<String> nodeId,
+            Peers peers,
+            PartitionTieBreaker tieBreaker,
+            StateFolder folder) {
+        this(
+                engine,
+                nodeId,
+                peers,
+                tieBreaker,
+                folder,
+                HostUptime.ofThisHost(),
+                new CgroupFreezer(folder.pathOf(FILE)));
     }
 
     /** For simulations, with their own clock and freezer. */
@@ -126,12 +142,14 @@ public final class OnceKeeper implements PeerRequestHandler, AutoCloseable {
             OnceEngine engine,
             Supplier<String> nodeId,
             Peers peers,
+            PartitionTieBreaker tieBreaker,
             StateFolder folder,
             HostUptime clock,
             Freezer freezer) {
         this.engine = engine;
         this.nodeId = nodeId;
         this.peers = peers;
+        this.tieBreaker = tieBreaker;
         this.folder = folder;
         this.clock = clock;
         this.freezer = freezer;
@@ -157,6 +175,7 @@ public final class OnceKeeper implements PeerRequestHandler, AutoCloseable {
                 .name("swarm-once-new")
                 .start(() ->
                         repeat(this::guardNewContainers, () -> isInUse() ? NEW_CONTAINERS_INTERVAL : IDLE_INTERVAL));
+        Thread.ofVirtual().name("swarm-once-witness").start(() -> repeat(tieBreaker::check, tieBreaker::pause));
     }
 
     private void save(Known now) {
@@ -196,7 +215,7 @@ public final class OnceKeeper implements PeerRequestHandler, AutoCloseable {
             return;
         }
         long askedAt = clock.sinceBoot().toMillis();
-        TaskAssignments assignments = engine.ask(node);
+        TaskAssignments assignments = askLeader(node);
         if (assignments != null) {
             manager = true;
         } else {
@@ -213,6 +232,14 @@ public final class OnceKeeper implements PeerRequestHandler, AutoCloseable {
             }
         }
         save(apply(askedAt, assignments));
+    }
+
+    /** {@return the leader's answer, unless another leader may start the same tasks} Workers get no answer then either. */
+    private @Nullable TaskAssignments askLeader(String node) {
+        TaskAssignments assignments = engine.ask(node);
+        boolean distrusted = assignments != null && tieBreaker.hasRival();
+        leaderDistrusted = distrusted;
+        return distrusted ? null : assignments;
     }
 
     /**
@@ -302,7 +329,7 @@ public final class OnceKeeper implements PeerRequestHandler, AutoCloseable {
     private ManagersStatus.Task describe(TaskContainer task) {
         boolean isFrozen = frozen.contains(task.container());
         Reason reason = isFrozen
-                ? Reason.ONCE_CUT_OFF
+                ? (leaderDistrusted ? Reason.ONCE_WITNESS_LOST : Reason.ONCE_CUT_OFF)
                 : !answered
                         ? Reason.ONCE_NOBODY_TO_ASK
                         : unfreezable.contains(task.container()) ? Reason.ONCE_NOT_PERMITTED : Reason.AS_IT_SHOULD_BE;
@@ -339,8 +366,12 @@ public final class OnceKeeper implements PeerRequestHandler, AutoCloseable {
                 .toList();
         TaskAssignments other = null;
         for (String agent : agents) {
-            if (peers.ask(agent, new PeerRequest.Word(node), PEER_TIMEOUT)
-                    instanceof PeerReply.Word(TaskAssignments assignments)) {
+            PeerReply reply = peers.ask(agent, new PeerRequest.Word(node), PEER_TIMEOUT);
+            if (reply instanceof PeerReply.Refused refused
+                    && refused.reason().equals(Reason.ONCE_WITNESS_LOST.label())) {
+
+                leaderDistrusted = true;
+            } else if (reply instanceof PeerReply.Word(TaskAssignments assignments)) {
                 helpers.add(agent);
                 // If the Swarm has forked, prefer the copy in which this node is ready.
                 if (assignments.isReady()) {
@@ -352,6 +383,10 @@ public final class OnceKeeper implements PeerRequestHandler, AutoCloseable {
         if (other != null) {
             return other;
         }
+        if (!managers.isEmpty()) {
+            // The agent of a former manager will never answer again.
+            helpers.retainAll(managerAgents);
+        }
         // All those agents were stopped on purpose, so their silence says nothing about the leader.
         if (!helpers.isEmpty() && left.containsAll(helpers)) {
             answered = false;
@@ -361,8 +396,10 @@ public final class OnceKeeper implements PeerRequestHandler, AutoCloseable {
 
     @Override
     public PeerReply answer(String from, PeerRequest request) {
-        TaskAssignments assignments = request instanceof PeerRequest.Word(String nodeId) ? engine.ask(nodeId) : null;
-        return assignments == null ? PeerReply.refused(Reason.NO_LEADER, "") : new PeerReply.Word(assignments);
+        TaskAssignments assignments = request instanceof PeerRequest.Word(String nodeId) ? askLeader(nodeId) : null;
+        return assignments != null
+                ? new PeerReply.Word(assignments)
+                : PeerReply.refused(leaderDistrusted ? Reason.ONCE_WITNESS_LOST : Reason.NO_LEADER, "");
     }
 
     /** {@return the tasks here that must not run twice} */

@@ -193,6 +193,9 @@ public enum Reason implements LabelledEnum {
     // Tasks that must not run twice.
 
     ONCE_CUT_OFF("it is frozen: this host has lost contact with the leader, which may start it elsewhere"),
+    ONCE_WITNESS_LOST(
+            "it is frozen: the witness and a manager are both out of reach, and that manager may force and start it too."
+                    + " If you know that that manager is off, run `holdfast heal observe` on the others"),
     ONCE_NOBODY_TO_ASK("no agent on a manager answers, so this worker cannot ask the leader"),
     /** The agent cannot access the task's cgroup, as is usual inside a container. */
     ONCE_NOT_PERMITTED("this process may not freeze it, or can't run bash and setsid");

@@ -38,8 +38,8 @@ public final class ServiceListReader {
             return null;
         }
         List<SwarmTask> marked = stopped == null ? tasks : stopped.marked(services, tasks);
-        List<CheckResult> checks = new ArrayList<>(
-                ServiceCheck.tasks(services, SwarmTask.markUnknownOnUnreadyNodes(marked, seen.nodes()), now));
+        List<CheckResult> checks = new ArrayList<>(ServiceCheck.tasks(
+                checkable(gateway, services, marked), SwarmTask.markUnknownOnUnreadyNodes(marked, seen.nodes()), now));
         checks.addAll(ServiceCheck.nodes(seen));
         return new ServiceList(services, tasks, seen.readyNodes(), checks);
     }
@@ -100,5 +100,14 @@ public final class ServiceListReader {
                 && list.checks().stream()
                         .allMatch(check ->
                                 check.kind() == CheckResult.Kind.TASKS || check.kind() == CheckResult.Kind.NODE);
+    }
+
+    /** Without the ended tasks, a service that has completed would look like one that lacks its task. */
+    private static List<SwarmService> checkable(
+            ServiceGateway gateway, List<SwarmService> services, List<SwarmTask> tasks) {
+        return services.stream()
+                .filter(service -> gateway.listsEndedTasks()
+                        || tasks.stream().anyMatch(task -> task.serviceId().equals(service.id())))
+                .toList();
     }
 }

@@ -191,4 +191,20 @@ class DockerOnceEngineTest {
                         List.of(new Endpoint("m1", 2377)), line.strip().split("\\s+", -1)))
                 .isEqualTo(works);
     }
+
+    @Test
+    void aHistoryThatIsTooLongToReadIsNotTakenForASilentLeader() {
+        answers.put("/tasks" + OF_NODE, "[" + "[],".repeat(400_000) + "[]]");
+        answers.put(
+                "/tasks{\"desired-state\":[\"ready\",\"running\"],\"node\":[\"n1\"]}",
+                "[{\"ID\":\"page\",\"ServiceID\":\"web\",\"DesiredState\":\"running\"}]");
+        answers.put("/tasks{\"node\":[\"n1\"],\"service\":[\"db\"]}", """
+                [{"ID":"new","ServiceID":"db","Slot":1,"DesiredState":"running","Status":{"State":"running"}},
+                 {"ID":"old","ServiceID":"db","Slot":2,"DesiredState":"shutdown","Status":{"State":"running"}}]
+                """);
+        assertThat(engine.ask("n1")).isNotNull().satisfies(answer -> {
+            assertThat(answer.wanted()).containsExactly("page", "new");
+            assertThat(answer.replaced()).containsExactly("old");
+        });
+    }
 }

@@ -126,7 +126,8 @@ class KeepersRealEngineTest {
                         () -> lineage,
                         everybody,
                         addresses,
-                        clock),
+                        clock,
+                        () -> false),
                 new Journal(StateFolder.in(stateDir), HealClock.system()));
         HealDependencies ports = new HealDependencies(
                 gateway,

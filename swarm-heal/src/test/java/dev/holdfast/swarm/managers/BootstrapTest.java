@@ -89,7 +89,8 @@ class BootstrapTest {
                             () -> StateVersion.NONE,
                             endpoint -> true,
                             () -> Set.of(InetAddress.ofLiteral("10.0.0." + number)),
-                            clock),
+                            clock,
+                            () -> false),
                     new Journal(StateFolder.in(stateDir), clock));
         }
 

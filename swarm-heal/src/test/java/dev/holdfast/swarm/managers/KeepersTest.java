@@ -17,9 +17,11 @@ import dev.holdfast.swarm.managers.ManagersConfig.MaintenanceMode;
 import dev.holdfast.swarm.managers.ManagersConfig.RejoinMode;
 import dev.holdfast.swarm.managers.ManagersStatus.MaintenanceTask;
 import dev.holdfast.swarm.peer.NoPeers;
+import dev.holdfast.swarm.peer.StateVersion;
 import dev.holdfast.swarm.plan.Action;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.Set;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -72,6 +74,19 @@ class KeepersTest {
                 manager(3),
                 Looks.worker(4, "pause", "ready"));
         assertThat(administration.calls).isEmpty();
+    }
+
+    @Test
+    void aManagerThatMayBeAliveWithTheWitnessIsNotReplaced() {
+        Keepers keepers = new Keepers(
+                new ManagersConfig(3, MaintenanceMode.ON, Duration.ofMinutes(1), RejoinMode.AUTO, null, false, false),
+                Looks.SWARM,
+                new KeeperDependencies(
+                        administration, NoPeers.NONE, () -> StateVersion.NONE, _ -> true, Set::of, clock, () -> true),
+                new Journal(StateFolder.in(stateDir), clock));
+        lookFor(keepers, Duration.ofMinutes(5), true, manager(1), manager(2), gone(3), worker(4));
+        assertThat(administration.calls).isEmpty();
+        assertThat(task(keepers).reason()).isEqualTo("witness-silent");
     }
 
     @Test

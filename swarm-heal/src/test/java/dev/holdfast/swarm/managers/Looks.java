@@ -54,7 +54,8 @@ final class Looks {
                 () -> StateVersion.NONE,
                 endpoint -> true,
                 () -> Set.of(InetAddress.ofLiteral("10.0.0.1")),
-                clock);
+                clock,
+                () -> false);
     }
 
     static SwarmNode manager(int number, String reachability, boolean leader) {

@@ -114,7 +114,8 @@ class LyingAgentTest {
                             }
                         },
                         (LocalAddresses) () -> Set.of(InetAddress.ofLiteral("10.0.0.1")),
-                        clock),
+                        clock,
+                        () -> false),
                 new Journal(StateFolder.in(directory), clock));
     }
 

@@ -248,7 +248,8 @@ class RejoinTest {
         keepers = new Keepers(
                 ManagersConfig.defaults(),
                 Looks.SWARM,
-                new KeeperDependencies(fallen, toLeader, () -> StateVersion.NONE, _ -> false, onlyLan, clock),
+                new KeeperDependencies(
+                        fallen, toLeader, () -> StateVersion.NONE, _ -> false, onlyLan, clock, () -> false),
                 new Journal(StateFolder.in(directory.resolve("fallen")), clock));
         SwarmNode[] three = {Looks.gone(1), Looks.manager(2, "reachable", true), Looks.manager(3, "reachable", false)};
         List<Manager> known = Looks.poll(0, three).managers();

@@ -30,6 +30,7 @@ class OnceKeeperTest {
 
     private final StateFolder folder = new MemoryFiles();
     private final List<String> managers = new ArrayList<>(List.of("m1", "m2"));
+    private final List<String> raftMembers = new ArrayList<>(managers);
     private final List<String> left = new ArrayList<>();
     private final List<String> ended = new ArrayList<>();
     private Map<String, Long> followed = Map.of();
@@ -49,7 +50,13 @@ class OnceKeeperTest {
 
     private OnceKeeper keeper() {
         return new OnceKeeper(
-                new Worker(), () -> "worker", new Managers(), folder, () -> Duration.ofMillis(now), new Recorder());
+                new Worker(),
+                () -> "worker",
+                new Managers(),
+                PartitionTieBreakerTest.idle(folder),
+                folder,
+                () -> Duration.ofMillis(now),
+                new Recorder());
     }
 
     private void lookAfter(long millis) {
@@ -188,6 +195,18 @@ class OnceKeeperTest {
     }
 
     @Test
+    void doesNotWaitForTheAgentOfAFormerManager() {
+        lookAfter(0);
+        managers.remove("m1");
+        raftMembers.remove("m1");
+        lookAfter(1_000);
+        managers.clear();
+        left.add("m2");
+        lookAfter(1_000);
+        assertThat(guarded).isEmpty();
+    }
+
+    @Test
     void runsOnWhereNoManagerHasAnAgentYet() {
         managers.clear();
         lookAfter(0);
@@ -279,7 +298,9 @@ class OnceKeeperTest {
 
         @Override
         public List<Endpoint> managers() {
-            return isManager ? List.of() : List.of(new Endpoint("m1", 2377), new Endpoint("m2", 2377));
+            return isManager
+                    ? List.of()
+                    : raftMembers.stream().map(name -> new Endpoint(name, 2377)).toList();
         }
 
         @Override

@@ -289,7 +289,14 @@ final class OnceWorld {
             if (agent == null) {
                 FakeFreezer freezer = new FakeFreezer();
                 guards.add(freezer);
-                agent = new OnceKeeper(this, () -> "", NoPeers.NONE, folder, () -> Duration.ofMillis(clock), freezer);
+                agent = new OnceKeeper(
+                        this,
+                        () -> "",
+                        NoPeers.NONE,
+                        PartitionTieBreakerTest.idle(folder),
+                        folder,
+                        () -> Duration.ofMillis(clock),
+                        freezer);
                 guardedFrom = Math.min(guardedFrom, now + 3_000 + TICK);
             }
             looking = true;

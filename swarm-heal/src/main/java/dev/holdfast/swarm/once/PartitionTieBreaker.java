@@ -1,0 +1,225 @@
+package dev.holdfast.swarm.once;
+
+import dev.holdfast.swarm.cluster.AdvertiseAddress;
+import dev.holdfast.swarm.cluster.Endpoint;
+import dev.holdfast.swarm.cluster.Manager;
+import dev.holdfast.swarm.cluster.SwarmSnapshot;
+import dev.holdfast.swarm.cluster.SwarmState;
+import dev.holdfast.swarm.config.HealConfig;
+import dev.holdfast.swarm.config.HealMode;
+import dev.holdfast.swarm.host.HealClock;
+import dev.holdfast.swarm.host.StateFolder;
+import dev.holdfast.swarm.probe.ManagerProbe;
+import dev.holdfast.swarm.probe.WitnessProbe;
+import java.net.InetAddress;
+import java.time.Duration;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+import java.util.function.Supplier;
+import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Decides which side of a split network may run once tasks: the side with the witness.
+ *
+ * <p>Under policy {@code guarded}, a manager that reaches the witness and nobody else forces. Each side then has a
+ * leader. So a manager that has lost both the witness and another manager must not trust its own leader.
+ */
+public final class PartitionTieBreaker {
+    private static final Logger LOG = LoggerFactory.getLogger(PartitionTieBreaker.class);
+    private static final String FILE = "once-partition.json";
+    private static final Duration IDLE_INTERVAL = Duration.ofSeconds(6);
+    private static final Duration ALERT_INTERVAL = Duration.ofSeconds(1);
+
+    /** Longer than a few lost packets. A force and the start of its tasks take over a minute. */
+    private static final Duration WITNESS_LOST_AFTER = Duration.ofSeconds(8);
+
+    /** Longer than a force keeps a manager's port closed. */
+    private static final Duration MANAGER_GONE_AFTER = Duration.ofSeconds(15);
+
+    /**
+     * What the healer knows.
+     *
+     * @param config with the policy in effect
+     * @param snapshot the latest poll; null before the first
+     */
+    public record View(HealConfig config, @Nullable SwarmSnapshot snapshot) {}
+
+    /**
+     * This manager's place in the Swarm, as a leader last listed it. It is saved, because the engine may be down or starting during a split.
+     *
+     * @param address this node's; empty if it is no manager
+     * @param others the other managers
+     */
+    private record Place(String cluster, String address, Set<Endpoint> others) {
+        static final Place NONE = new Place("", "", Set.of());
+    }
+
+    /**
+     * What is on disk.
+     *
+     * @param witnesses the configured witnesses, if one of them has ever answered. Nobody can force with other ones
+     * @param rivals the managers that were silent while the witnesses were
+     */
+    private record Saved(Place place, String witnesses, Set<Endpoint> rivals) {}
+
+    private final Supplier<@Nullable View> views;
+    private final WitnessProbe witnesses;
+    private final ManagerProbe managers;
+    private final StateFolder folder;
+    private final HealClock clock;
+
+    /** When each rival last answered, or could not be judged. */
+    private final Map<Endpoint, Long> suspectedAt = new HashMap<>();
+
+    private volatile Saved saved;
+
+    /** When the witnesses count as lost; null while one answers. */
+    private @Nullable Long witnessLostAt;
+
+    /** @param views null until the healer exists */
+    public PartitionTieBreaker(
+            Supplier<@Nullable View> views,
+            WitnessProbe witnesses,
+            ManagerProbe managers,
+            StateFolder folder,
+            HealClock clock) {
+        this.views = views;
+        this.witnesses = witnesses;
+        this.managers = managers;
+        this.folder = folder;
+        this.clock = clock;
+        this.saved =
+                Objects.requireNonNullElse(folder.loadOrNull(FILE, Saved.class), new Saved(Place.NONE, "", Set.of()));
+        // No grace after a start: the network may have split long ago.
+        this.witnessLostAt = saved.witnesses().isEmpty() ? null : clock.nanos();
+        saved.rivals().forEach(rival -> suspectedAt.put(rival, clock.nanos()));
+    }
+
+    /** {@return whether a manager may have forced out of this host's sight} May be called from any thread. */
+    public boolean hasRival() {
+        return !saved.rivals().isEmpty();
+    }
+
+    /** {@return how long to wait before the next {@link #check}} */
+    Duration pause() {
+        return witnessLostAt == null && !hasRival() ? IDLE_INTERVAL : ALERT_INTERVAL;
+    }
+
+    /** Probes once, and blocks for some seconds. It runs without a once service too: a manager does not know the labels of other hosts' containers. */
+    void check() {
+        View view = views.get();
+        if (view == null) {
+            return;
+        }
+        Place place = place(view.snapshot());
+        String proven = saved.witnesses();
+        if (!place.cluster().equals(saved.place().cluster())) {
+            suspectedAt.clear();
+            proven = "";
+        }
+        String configured = view.config().effectiveWitnesses().toString();
+        InetAddress own = AdvertiseAddress.literal(place.address());
+        if (view.config().mode() != HealMode.GUARDED || own == null) {
+            witnessLostAt = null;
+            suspectedAt.clear();
+        } else if (anyWitnessAnswers(view.config(), own)) {
+            proven = configured;
+            witnessLostAt = null;
+            List.copyOf(suspectedAt.keySet()).forEach(rival -> clearIfHarmless(rival, view.snapshot()));
+        } else if (proven.equals(configured)) {
+            suspectSilentManagers(place, view.snapshot());
+        } else {
+            witnessLostAt = null;
+            suspectedAt.clear();
+        }
+        save(new Saved(place, proven, Set.copyOf(suspectedAt.keySet())));
+    }
+
+    private Place place(@Nullable SwarmSnapshot snapshot) {
+        if (snapshot != null && snapshot.state() == SwarmState.WORKER) {
+            return Place.NONE;
+        }
+        if (snapshot == null || snapshot.state() != SwarmState.HAS_LEADER || snapshot.cluster() == null) {
+            return saved.place();
+        }
+        return new Place(
+                snapshot.cluster().id(),
+                snapshot.nodeAddress(),
+                snapshot.managers().stream()
+                        .filter(manager -> !manager.id().equals(snapshot.nodeId()))
+                        .map(Manager::endpoint)
+                        .filter(Objects::nonNull)
+                        .collect(Collectors.toSet()));
+    }
+
+    /** A force needs all witnesses, so one on this side is enough. */
+    private boolean anyWitnessAnswers(HealConfig config, InetAddress own) {
+        return config.effectiveWitnesses().stream()
+                .anyMatch(witness -> witnesses.ask(witness, own).outcome() == WitnessProbe.Outcome.ANSWERED);
+    }
+
+    private void suspectSilentManagers(Place place, @Nullable SwarmSnapshot snapshot) {
+        long lostAt = Objects.requireNonNullElse(witnessLostAt, clock.nanos() + WITNESS_LOST_AFTER.toNanos());
+        witnessLostAt = lostAt;
+        for (Endpoint other : place.others()) {
+            if (clock.nanos() - lostAt >= 0 && !suspectedAt.containsKey(other) && !managers.answers(other)) {
+                suspectedAt.put(other, clock.nanos());
+            }
+        }
+        // Just after a cut, the leader still lists a manager as reachable.
+        suspectedAt
+                .keySet()
+                .removeIf(
+                        rival -> isWorker(rival, snapshot) || (isReached(rival, snapshot) && managers.answers(rival)));
+        suspectedAt.replaceAll((_, _) -> clock.nanos());
+    }
+
+    /** A rival is harmless if it follows this leader, or if it stays silent although the witness is back. */
+    private void clearIfHarmless(Endpoint rival, @Nullable SwarmSnapshot snapshot) {
+        if (isReached(rival, snapshot)) {
+            suspectedAt.remove(rival);
+        } else if (managers.answers(rival)) {
+            suspectedAt.put(rival, clock.nanos());
+        } else {
+            suspectedAt.computeIfPresent(
+                    rival, (_, at) -> clock.nanos() - at < MANAGER_GONE_AFTER.toNanos() ? at : null);
+        }
+    }
+
+    private boolean isReached(Endpoint manager, @Nullable SwarmSnapshot snapshot) {
+        return snapshot != null
+                && !snapshot.isStale(clock.nanos())
+                && snapshot.reachedManagers().stream().anyMatch(one -> manager.equals(one.endpoint()));
+    }
+
+    /** {@return whether it was demoted, and sends its heartbeats to this leader} */
+    private boolean isWorker(Endpoint manager, @Nullable SwarmSnapshot snapshot) {
+        return snapshot != null
+                && !snapshot.isStale(clock.nanos())
+                && snapshot.nodes().stream()
+                        .anyMatch(node -> node.isReady()
+                                && node.manager() == null
+                                && node.address().equals(manager.host()));
+    }
+
+    private void save(Saved now) {
+        Saved before = saved;
+        saved = now;
+        if (now.rivals().isEmpty() && !before.rivals().isEmpty()) {
+            LOG.info("Swarm: no other manager can have forced; once tasks may run again");
+        } else if (!before.rivals().containsAll(now.rivals())) {
+            LOG.warn(
+                    "Swarm: neither a witness nor {} answers, so the network may be split; once tasks may not run here",
+                    now.rivals());
+        }
+        if (!now.equals(before)) {
+            folder.trySave(FILE, now);
+        }
+    }
+}

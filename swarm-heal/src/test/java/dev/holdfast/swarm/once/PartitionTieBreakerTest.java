@@ -1,0 +1,211 @@
+package dev.holdfast.swarm.once;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.holdfast.swarm.FakeClock;
+import dev.holdfast.swarm.MemoryFiles;
+import dev.holdfast.swarm.cluster.ClusterFacts;
+import dev.holdfast.swarm.cluster.Endpoint;
+import dev.holdfast.swarm.cluster.Manager;
+import dev.holdfast.swarm.cluster.SwarmNode;
+import dev.holdfast.swarm.cluster.SwarmSnapshot;
+import dev.holdfast.swarm.cluster.SwarmState;
+import dev.holdfast.swarm.config.HealConfig;
+import dev.holdfast.swarm.config.HealMode;
+import dev.holdfast.swarm.config.Witness;
+import dev.holdfast.swarm.host.StateFolder;
+import dev.holdfast.swarm.probe.WitnessProbe;
+import java.net.InetAddress;
+import java.time.Duration;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Set;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
+
+/** On manager a, which keeps its leader. Manager b is the one that may force. */
+class PartitionTieBreakerTest {
+    private static final Witness GATEWAY = new Witness.Gateway();
+    private static final Witness SWITCH = new Witness.Host(InetAddress.ofLiteral("10.0.0.9"));
+
+    private static final SwarmNode WORKER_B =
+            new SwarmNode("b", "b", "worker", "active", "ready", "b", 1, Set.of(), null);
+
+    private final FakeClock clock = new FakeClock();
+    private final StateFolder folder = new MemoryFiles();
+    private final Set<Witness> answering = new HashSet<>(Set.of(GATEWAY, SWITCH));
+    private List<Witness> witnesses = List.of(GATEWAY);
+    private HealMode mode = HealMode.GUARDED;
+    private boolean portOpen = true;
+    private boolean followsLeader = true;
+    private boolean engineRuns = true;
+    private List<SwarmNode> nodes = List.of();
+    private String cluster = "c1";
+    private PartitionTieBreaker tieBreaker = start();
+
+    /** One that never finds a rival. */
+    static PartitionTieBreaker idle(StateFolder folder) {
+        return new PartitionTieBreaker(
+                () -> null,
+                (witness, _) -> new WitnessProbe.Answer(witness, WitnessProbe.Outcome.ANSWERED, ""),
+                _ -> true,
+                folder,
+                new FakeClock());
+    }
+
+    private PartitionTieBreaker start() {
+        return new PartitionTieBreaker(
+                this::view,
+                (witness, _) -> new WitnessProbe.Answer(
+                        witness,
+                        answering.contains(witness) ? WitnessProbe.Outcome.ANSWERED : WitnessProbe.Outcome.SILENT,
+                        ""),
+                manager -> manager.host().equals("c") || (manager.host().equals("b") && portOpen),
+                folder,
+                clock);
+    }
+
+    private PartitionTieBreaker.View view() {
+        Duration any = Duration.ofSeconds(30);
+        List<Manager> managers = List.of(manager("a", true), manager("b", followsLeader), manager("c", true));
+        return new PartitionTieBreaker.View(
+                new HealConfig(mode, any, witnesses, any, any, 3, any, any, any, List.of()),
+                !engineRuns
+                        ? null
+                        : new SwarmSnapshot(
+                                SwarmState.HAS_LEADER,
+                                "",
+                                null,
+                                "a",
+                                "10.0.0.1",
+                                managers,
+                                nodes,
+                                new ClusterFacts(cluster, false, 0, null),
+                                clock.nanos()));
+    }
+
+    private static Manager manager(String name, boolean reached) {
+        return new Manager(
+                name, name, new Endpoint(name, 2377), reached ? "reachable" : "unreachable", name.equals("c"));
+    }
+
+    private boolean hasRivalAfter(int seconds) {
+        for (int i = 0; i < seconds; i++) {
+            clock.advance(Duration.ofSeconds(1));
+            tieBreaker.check();
+        }
+        return tieBreaker.hasRival();
+    }
+
+    private void split() {
+        assertThat(hasRivalAfter(1)).isFalse();
+        answering.remove(GATEWAY);
+        portOpen = false;
+        followsLeader = false;
+    }
+
+    @Test
+    void aManagerThatIsLostWithTheWitnessIsARivalUntilItFollowsTheLeader() {
+        split();
+        assertThat(hasRivalAfter(8)).isFalse();
+        assertThat(hasRivalAfter(1)).isTrue();
+        answering.add(GATEWAY);
+        portOpen = true;
+        assertThat(hasRivalAfter(600)).as("it may lead a copy of its own").isTrue();
+        followsLeader = true;
+        assertThat(hasRivalAfter(1)).isFalse();
+    }
+
+    @Test
+    void aManagerThatStaysSilentAfterTheWitnessIsBackIsOff() {
+        split();
+        assertThat(hasRivalAfter(600)).isTrue();
+        answering.add(GATEWAY);
+        assertThat(hasRivalAfter(14)).isTrue();
+        assertThat(hasRivalAfter(1)).isFalse();
+    }
+
+    @Test
+    void aManagerThatReturnsWithoutTheWitnessIsNoRival() {
+        split();
+        assertThat(hasRivalAfter(60)).isTrue();
+        portOpen = true;
+        followsLeader = true;
+        assertThat(hasRivalAfter(1)).isFalse();
+    }
+
+    @Test
+    void aLostWitnessAloneChangesNothing() {
+        split();
+        portOpen = true;
+        followsLeader = true;
+        assertThat(hasRivalAfter(600)).isFalse();
+    }
+
+    @Test
+    void oneWitnessOnThisSideIsEnough() {
+        witnesses = List.of(GATEWAY, SWITCH);
+        split();
+        assertThat(hasRivalAfter(600)).isFalse();
+    }
+
+    @Test
+    void aWitnessThatHasNeverAnsweredIsNotMissed() {
+        answering.clear();
+        split();
+        assertThat(hasRivalAfter(600)).isFalse();
+    }
+
+    @ParameterizedTest
+    @EnumSource(names = "GUARDED", mode = EnumSource.Mode.EXCLUDE)
+    void anotherPolicyEndsIt(HealMode other) {
+        split();
+        assertThat(hasRivalAfter(60)).isTrue();
+        mode = other;
+        assertThat(hasRivalAfter(1)).isFalse();
+    }
+
+    /** The probe can't tell then that the witness is on another network than the Swarm. */
+    @Test
+    void anAnswerBeforeTheNodesAddressIsKnownProvesNothing() {
+        engineRuns = false;
+        split();
+        engineRuns = true;
+        assertThat(hasRivalAfter(600)).isFalse();
+    }
+
+    @Test
+    void aHostThatStartsDuringASplitKnowsItBeforeItsEngineAnswers() {
+        split();
+        engineRuns = false;
+        tieBreaker = start();
+        assertThat(hasRivalAfter(1)).isTrue();
+    }
+
+    @Test
+    void aManagerThatIsDemotedWhileTheWitnessIsOffIsNoRival() {
+        split();
+        assertThat(hasRivalAfter(60)).isTrue();
+        nodes = List.of(WORKER_B);
+        assertThat(hasRivalAfter(1)).isFalse();
+    }
+
+    @Test
+    void aRivalOfAnotherSwarmIsForgotten() {
+        split();
+        assertThat(hasRivalAfter(60)).isTrue();
+        cluster = "new";
+        assertThat(hasRivalAfter(1)).isFalse();
+    }
+
+    @Test
+    void aRestartForgetsNeitherTheWitnessNorTheRival() {
+        split();
+        tieBreaker = start();
+        assertThat(hasRivalAfter(9)).isTrue();
+        tieBreaker = start();
+        assertThat(hasRivalAfter(0)).isTrue();
+        assertThat(hasRivalAfter(600)).isTrue();
+    }
+}
