@@ -5,6 +5,8 @@ services:
     container_name: holdfast
     # The agent manages the host's addresses and packets.
     network_mode: host
+    # Process trackers and scripts such as "pgrep haproxy" look for the host's processes. The host also reaps what a script leaves behind.
+    pid: host
     cap_drop: [ALL]
     # SETUID, SETGID and KILL are only for scripts with "user = NAME".
     cap_add: [NET_ADMIN, NET_RAW, SYS_NICE, SETUID, SETGID, KILL]

@@ -138,8 +138,7 @@ public final class Agent {
         this.transitions = new TransitionLog(timeline, mastership, trackers, this::publish);
         this.priorityChanges = new PriorityLog(transitions::state, events::publish);
         this.engine = engines.apply(transitions);
-        Lazy<HttpStatusProbe> probe =
-                new Lazy<>(() -> new HttpStatusProbe(views::forHealing, StateFolder.in(stateDir)));
+        Lazy<HttpStatusProbe> probe = new Lazy<>(() -> new HttpStatusProbe(views, StateFolder.in(stateDir)));
         this.swarm = new SwarmSupervisor(
                 stateDir,
                 mastership,
@@ -223,7 +222,7 @@ public final class Agent {
         if (rehearsesFirst) {
             engine.rehearse(REHEARSALS_UNTIL_COMPILED);
         }
-        await(engine.apply(config.vrrp().engineSpec()), START_TIMEOUT);
+        await(engine.apply(config.vrrp().engineSpec(), config.vrrp().trackedInstances()), START_TIMEOUT);
         applied = true;
         if (!rehearsesFirst) {
             // Runs in parallel with the rest of the start, which takes longer.
@@ -328,7 +327,7 @@ public final class Agent {
         // Removed instances still run their stop hooks, new ones already have theirs.
         notifier.addHooks(NotifyHooks.bySubject(next));
         try {
-            await(engine.apply(next.vrrp().engineSpec()), ENGINE_TIMEOUT);
+            await(engine.apply(next.vrrp().engineSpec(), next.vrrp().trackedInstances()), ENGINE_TIMEOUT);
         } catch (IllegalArgumentException | EngineException e) {
             notifier.replaceHooks(NotifyHooks.bySubject(config));
             refuseReload(e);
@@ -342,6 +341,7 @@ public final class Agent {
         var _ = engine.limitAnnouncements(next.vrrp().announcementsPerSecond());
         trackers.apply(next.vrrp());
         notifier.replaceHooks(NotifyHooks.bySubject(next));
+        events.retainSubjects(NotifyHooks.bySubject(next).keySet());
         events.writeTo(next.vrrp().fifo());
         applySwarmAndPeers(next);
         if (http != null && !before.http().equals(next.http())) {

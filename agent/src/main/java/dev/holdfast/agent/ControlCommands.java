@@ -41,7 +41,7 @@ final class ControlCommands {
         commands.put("status-all", _ -> required(views.all()));
         commands.put("test", _ -> {
             ObjectNode result = TestCommandHandler.run(
-                    () -> views.forHealing(List.of()),
+                    () -> views.ask(List.of()),
                     swarmPolls.latest(),
                     config.get().swarm().dockerHost(),
                     peers.peers(),

@@ -53,6 +53,11 @@ final class HttpStatusProbe implements PublicStatusProbe {
          * @param extraAddresses addresses to ask in addition to the known agents
          */
         ObjectNode ask(List<InetAddress> extraAddresses) throws InterruptedException;
+
+        /** {@return the addresses from which an agent with this name has introduced itself} Anybody can do that. */
+        default List<InetAddress> addressesOf(String hostname) {
+            return List.of();
+        }
     }
 
     /** What is on disk. */
@@ -85,6 +90,10 @@ final class HttpStatusProbe implements PublicStatusProbe {
                 extraAddresses.stream().map(InetAddress::getHostAddress).collect(Collectors.toSet());
         // Only for current managers. Otherwise one forged answer could block healing forever.
         managerAddresses.forEach(agentAddress -> extraAddresses.addAll(addressesReportedBy(agentAddress)));
+        // An agent that listens only on another network never tells its addresses. Its answer can only prevent a force.
+        managers.stream()
+                .filter(manager -> !hasReportedAddresses(manager))
+                .forEach(manager -> extraAddresses.addAll(source.addressesOf(manager.hostname())));
         try {
             List<AgentReport> reports = new ArrayList<>();
             source.ask(List.copyOf(extraAddresses))
@@ -124,6 +133,12 @@ final class HttpStatusProbe implements PublicStatusProbe {
             Thread.currentThread().interrupt();
             return true;
         }
+    }
+
+    private boolean hasReportedAddresses(Manager manager) {
+        Endpoint endpoint = manager.endpoint();
+        InetAddress own = endpoint == null ? null : endpoint.address();
+        return own != null && !addressesReportedBy(own.getHostAddress()).isEmpty();
     }
 
     /** Whether this is the manager's address in the Swarm, or one that the agent there has named. */

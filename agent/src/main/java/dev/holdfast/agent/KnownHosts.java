@@ -31,7 +31,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * Remembers all hosts that this agent has heard of, so that it can report a silent one. A BACKUP sends no adverts. So
  * each agent regularly asks the agents that it knows, above all the MASTER, for their lists, and that request registers
- * it there. The data is not trusted, and healing does not use it.
+ * it there. The data is not trusted: healing uses it only to find reasons not to force.
  */
 final class KnownHosts {
     /** The request header with the name of the asking agent. */

@@ -22,7 +22,7 @@ import java.util.Set;
 import java.util.function.Supplier;
 
 /** The views of the status that commands, pages and healing read: of this agent alone, or together with the other agents. */
-final class StatusViews implements StatusPageFeed.Source, AutoCloseable {
+final class StatusViews implements StatusPageFeed.Source, HttpStatusProbe.Source, AutoCloseable {
     /** The timeout for another agent's answer. */
     static final Duration PEER_TIMEOUT = Duration.ofSeconds(2);
 
@@ -31,6 +31,8 @@ final class StatusViews implements StatusPageFeed.Source, AutoCloseable {
 
     /** The interval while no other host is known. */
     private static final Duration FIRST_HOST_REFRESH_INTERVAL = Duration.ofSeconds(2);
+
+    private static final int MAX_ADDRESSES_PER_NAME = 2;
 
     private final Supplier<Optional<AgentStatus>> snapshots;
     private final Supplier<HoldfastConfig> config;
@@ -98,7 +100,8 @@ final class StatusViews implements StatusPageFeed.Source, AutoCloseable {
     }
 
     /** The status of all agents, without {@link KnownHosts}. An empty object if the event loop does not answer. */
-    ObjectNode forHealing(List<InetAddress> extraAddresses) throws InterruptedException {
+    @Override
+    public ObjectNode ask(List<InetAddress> extraAddresses) throws InterruptedException {
         AgentStatus status = snapshot().orElse(null);
         return status == null
                 ? JsonNodeFactory.instance.objectNode()
@@ -106,12 +109,26 @@ final class StatusViews implements StatusPageFeed.Source, AutoCloseable {
                         .gather(json(status), discovery.addresses(status, extraAddresses), port());
     }
 
+    @Override
+    public List<InetAddress> addressesOf(String hostname) {
+        return hosts().addresses().stream()
+                .filter(address -> !hostname.isEmpty()
+                        && shortName(hosts().name(address.getHostAddress())).equalsIgnoreCase(shortName(hostname)))
+                .limit(MAX_ADDRESSES_PER_NAME)
+                .toList();
+    }
+
+    private static String shortName(String hostname) {
+        return hostname.replaceFirst("\\..*", "");
+    }
+
     /** The public status, with the addresses at which this agent can be asked. */
     private ObjectNode json(AgentStatus status) {
         ObjectNode node = StatusJson.of(status);
         ArrayNode addresses = node.putArray("addresses");
         List<InetAddress> own = discovery.own(status);
-        own.forEach(address -> addresses.add(address.getHostAddress()));
+        // A scope names an interface of this host, which means nothing to another one.
+        own.forEach(address -> addresses.add(address.getHostAddress().replaceFirst("%.*", "")));
         facts.addTo(node, config.get(), own);
         return node;
     }

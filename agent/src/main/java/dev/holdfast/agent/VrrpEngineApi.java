@@ -13,6 +13,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
@@ -24,7 +25,7 @@ interface VrrpEngineApi {
 
     CompletableFuture<Void> limitAnnouncements(int framesPerSecond);
 
-    CompletableFuture<Void> apply(EngineSpec spec);
+    CompletableFuture<Void> apply(EngineSpec spec, Set<String> tracked);
 
     CompletableFuture<Void> track(String instance, EffectivePriority now);
 
@@ -80,8 +81,8 @@ interface VrrpEngineApi {
             }
 
             @Override
-            public CompletableFuture<Void> apply(EngineSpec spec) {
-                return engine.apply(spec);
+            public CompletableFuture<Void> apply(EngineSpec spec, Set<String> tracked) {
+                return engine.apply(spec, tracked);
             }
 
             @Override

@@ -22,6 +22,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 
@@ -95,7 +96,7 @@ final class FakeVrrpHost implements VrrpEngineApi {
     }
 
     @Override
-    public CompletableFuture<Void> apply(EngineSpec all) {
+    public CompletableFuture<Void> apply(EngineSpec all, Set<String> tracked) {
         List<InstanceSpec> wanted = all.instances();
         if (refusal.isPresent()) {
             return CompletableFuture.failedFuture(refusal.get());

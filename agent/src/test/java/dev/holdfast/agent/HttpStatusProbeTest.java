@@ -117,4 +117,28 @@ class HttpStatusProbeTest {
         answeringAt("10.1.0.66").ask(MANAGERS);
         assertThat(asked).containsExactly(InetAddress.ofLiteral("10.1.0.2"));
     }
+
+    @Test
+    void anAgentThatNeverAnsweredOnTheSwarmsNetworkIsAskedWhereItIntroducedItself() {
+        InetAddress lan = InetAddress.ofLiteral("192.168.1.2");
+        HttpStatusProbe.Source source = new HttpStatusProbe.Source() {
+            @Override
+            public ObjectNode ask(List<InetAddress> more) {
+                asked.clear();
+                asked.addAll(more);
+                return json("{}");
+            }
+
+            @Override
+            public List<InetAddress> addressesOf(String hostname) {
+                return hostname.equals("b") ? List.of(lan) : List.of();
+            }
+        };
+        new HttpStatusProbe(source, StateFolder.in(folder)).ask(MANAGERS);
+        assertThat(asked).contains(lan);
+
+        answeringAt("10.1.0.2").ask(MANAGERS);
+        new HttpStatusProbe(source, StateFolder.in(folder)).ask(MANAGERS);
+        assertThat(asked).as("once the manager has told its addresses").doesNotContain(lan);
+    }
 }

@@ -21,6 +21,10 @@ final class ShellCommandConverter {
 
     private static final Pattern QUOTED = Pattern.compile("'[^']*'|\"[^\"]*\"|\\\\.");
 
+    /** As in HAProxy's {@code /stats;csv}. */
+    private static final Pattern URL_PARAMETER =
+            Pattern.compile("(://[^\\s;]{1,500});(?=(csv|json|up|norefresh)\\b)[\\w;]+");
+
     private ShellCommandConverter() {}
 
     static Optional<Item> convert(String line, Position at, String label, Diagnostics diagnostics) {
@@ -35,7 +39,8 @@ final class ShellCommandConverter {
             diagnostics.fault(FaultReason.MISSING, at, label, "", "a command");
             return Optional.empty();
         }
-        String unquoted = QUOTED.matcher(line).replaceAll("_");
+        String unquoted =
+                URL_PARAMETER.matcher(QUOTED.matcher(line).replaceAll("_")).replaceAll("$1_");
         List<String> argv = new ArrayList<>();
         if (SHELL_SYNTAX.matcher(unquoted).find()) {
             String shell = BASH_SYNTAX.matcher(unquoted).find() ? "/bin/bash" : "/bin/sh";

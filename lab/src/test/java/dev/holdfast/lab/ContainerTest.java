@@ -122,6 +122,7 @@ class ContainerTest {
                 "--detach",
                 "--name=holdfast",
                 "--network=host",
+                "--pid=host",
                 "--restart=unless-stopped",
                 "--stop-timeout=40"));
         command.addAll(rights);

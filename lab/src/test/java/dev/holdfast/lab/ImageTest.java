@@ -219,8 +219,8 @@ class ImageTest {
     /** systemd's own judgement of the unit: 10 is a program without any lock. */
     @Test
     void theUnitExposesLittle() {
-        // 3.1 of 10. It needs real time, compiled code, packet sockets, control groups, and to read a Docker under
-        // /home.
+        // 3.3 of 10. It needs real time, compiled code, packet sockets, control groups, and to read a Docker under
+        // /home. Its scripts must see the processes of other users.
         assumeTrue(
                 Command.run("sh", "-c", "command -v systemd-analyze").ok(),
                 "there is no systemd-analyze on this machine");
@@ -229,7 +229,7 @@ class ImageTest {
                 "security",
                 "--offline=true",
                 "--no-pager",
-                "--threshold=31",
+                "--threshold=33",
                 ROOT.resolve("deploy/holdfast.service").toString());
 
         assertThat(judged.ok()).as(judged.out() + judged.err()).isTrue();

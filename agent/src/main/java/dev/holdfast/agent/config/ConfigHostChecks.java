@@ -53,6 +53,13 @@ public final class ConfigHostChecks {
         for (ScriptConfig script : loaded.config().vrrp().scripts()) {
             checks.script(script);
         }
+        for (TrackerConfig tracker : loaded.config().vrrp().trackers()) {
+            if (tracker instanceof TrackerConfig.FileConfig file) {
+                String key = "holdfast.vrrp.files." + HoconSection.keyOf(file.name());
+                checks.sharedFile(key, file.file(), file.initValue().isPresent());
+            }
+        }
+        loaded.config().vrrp().fifo().ifPresent(fifo -> checks.sharedFile("holdfast.vrrp.notify.fifo", fifo, true));
         InetAddress advertise = loaded.config().swarm().advertiseAddress();
         if (advertise != null && loaded.config().swarm().enabled()) {
             checks.address("holdfast.swarm.advertise-address", advertise);
@@ -144,6 +151,22 @@ public final class ConfigHostChecks {
         String key = "holdfast.vrrp.scripts." + HoconSection.keyOf(script.name());
         command(key + ".command", script.command());
         checkUserAndPermissions(key, script.command(), script.user(), script.writers());
+    }
+
+    /** Checks a file that other programs use too. Only a process under the systemd unit finds something. */
+    private void sharedFile(String key, Path file, boolean created) {
+        String remedy = "; use a path in /run/holdfast, or allow it with `systemctl edit holdfast`: ";
+        if ((file.startsWith("/tmp") || file.startsWith("/var/tmp")) && host.hasPrivateTmp()) {
+            warn(
+                    WarningReason.PATH_RESTRICTED,
+                    key,
+                    "other programs see another " + file + " than the agent" + remedy + "PrivateTmp=no");
+        } else if (created && !host.hasFile(file) && file.getParent() != null && host.isReadOnly(file.getParent())) {
+            warn(
+                    WarningReason.PATH_RESTRICTED,
+                    key,
+                    "the agent can't create " + file + remedy + "ReadWritePaths=" + file.getParent());
+        }
     }
 
     private void networkInterface(String key, String name) {
@@ -244,6 +267,20 @@ public final class ConfigHostChecks {
 
         /** The beginning of the file; empty if it can't be read or is not there. */
         Optional<String> beginningOf(Path path);
+
+        /** Whether systemd has given this process its own /tmp. */
+        default boolean hasPrivateTmp() {
+            return beginningOf(Path.of("/proc/self/mountinfo"))
+                    .filter(Pattern.compile("/systemd-private-\\S+ /tmp ").asPredicate())
+                    .isPresent();
+        }
+
+        /** Whether this process runs as root, like the agent, and still can't write in the folder. */
+        default boolean isReadOnly(Path folder) {
+            return "root".equals(System.getProperty("user.name"))
+                    && Files.isDirectory(folder)
+                    && !Files.isWritable(folder);
+        }
 
         /** The host that this process runs on. */
         static Host ofThisHost() {

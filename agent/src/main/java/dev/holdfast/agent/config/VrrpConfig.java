@@ -9,6 +9,8 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /**
  * The virtual routers of this host.
@@ -44,6 +46,15 @@ public record VrrpConfig(
         instances = List.copyOf(instances);
         trackers = List.copyOf(trackers);
         groups = List.copyOf(groups);
+    }
+
+    /** {@return the names of the instances that have a tracker, also through their group} */
+    public Set<String> trackedInstances() {
+        return groupedInstances().stream()
+                .filter(instance -> Stream.of(TrackerKind.values())
+                        .anyMatch(kind -> !instance.track().of(kind).isEmpty()))
+                .map(InstanceConfig::name)
+                .collect(Collectors.toSet());
     }
 
     /** The configuration for the VRRP engine. */

@@ -9,6 +9,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.atomic.LongAdder;
 import org.jspecify.annotations.Nullable;
 
@@ -48,6 +49,11 @@ public final class EventPublisher implements AutoCloseable {
         if (fifo != null) {
             fifo.backlog().add(stamped);
         }
+    }
+
+    /** Forgets the last transitions of all other subjects. A renamed instance sends no STOP. */
+    public synchronized void retainSubjects(Set<String> subjects) {
+        lastTransitions.keySet().retainAll(subjects);
     }
 
     /** Sets the FIFO, or none, and creates it if needed. Does nothing if the path is unchanged. */

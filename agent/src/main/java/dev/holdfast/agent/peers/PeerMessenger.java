@@ -33,6 +33,7 @@ import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Predicate;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
@@ -62,12 +63,15 @@ public final class PeerMessenger implements Peers, AutoCloseable {
     private final PeerCounters counters = new PeerCounters();
     private final RequestCounts requests = new RequestCounts();
     private final PeerReports reports = new PeerReports();
-    private final Set<InetSocketAddress> ownAddresses = ConcurrentHashMap.newKeySet();
+
     private final Set<String> reportsInFlight = ConcurrentHashMap.newKeySet();
     private final Semaphore wake = new Semaphore(0);
     private volatile @Nullable Settings settings;
     private volatile @Nullable PeerChannel channel;
     private volatile ConfiguredPeers configuredPeers = ConfiguredPeers.EMPTY;
+    /** This agent's entry in the list, if that is not a local address. */
+    private volatile @Nullable InetSocketAddress translatedAddress;
+
     private volatile String fault = "";
     private volatile boolean closed;
     private @Nullable Thread thread;
@@ -152,7 +156,7 @@ public final class PeerMessenger implements Peers, AutoCloseable {
 
     private synchronized void reopen(Settings current) {
         closeChannel();
-        ownAddresses.clear();
+        translatedAddress = null;
         if (closed || !current.config().isOn()) {
             configuredPeers = ConfiguredPeers.EMPTY;
             return;
@@ -182,22 +186,34 @@ public final class PeerMessenger implements Peers, AutoCloseable {
             return;
         }
         List<PeerState> states = open.peers();
-        states.stream()
-                .filter(state -> state.refusal() == PeerRefusal.SELF)
-                .map(PeerState::address)
-                .forEach(ownAddresses::add);
         reports.makeRoom(
                 states.stream().map(PeerState::name).filter(Objects::nonNull).collect(Collectors.toSet()));
         Set<InetAddress> localAddresses = local.get();
         int port = current.config().listen().getPort();
         Set<InetAddress> others = new HashSet<>(swarm.get());
         others.removeAll(current.virtualAddresses());
+        Predicate<InetSocketAddress> isLocal =
+                address -> address.getPort() == port && localAddresses.contains(address.getAddress());
+        List<InetSocketAddress> listed = current.config().agents();
+        // Behind NAT, an agent finds itself only by dialling. But a stranger can send a connection back to its caller,
+        // so that counts only once, and only if the list has no local address.
+        InetSocketAddress found = translatedAddress;
+        if (listed.stream().anyMatch(isLocal)) {
+            translatedAddress = null;
+        } else if (found == null || !listed.contains(found)) {
+            translatedAddress = states.stream()
+                    .filter(state -> state.refusal() == PeerRefusal.SELF && listed.contains(state.address()))
+                    .map(PeerState::address)
+                    .findFirst()
+                    .orElse(null);
+        }
+        Endpoint inSwarm = Endpoint.parse(own.get().nodeAddress(), port);
+        others.remove(inSwarm == null ? null : inSwarm.address());
         ConfiguredPeers next = ConfiguredPeers.of(
                 current.config(),
                 current.unicastPeers(),
                 others,
-                address -> ownAddresses.contains(address)
-                        || (address.getPort() == port && localAddresses.contains(address.getAddress())));
+                isLocal.or(address -> address.equals(translatedAddress)));
         configuredPeers = next;
         open.connect(next.all());
         states.stream()

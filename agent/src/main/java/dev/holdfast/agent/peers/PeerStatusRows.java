@@ -26,7 +26,7 @@ final class PeerStatusRows {
                 heard.stream().collect(Collectors.toMap(one -> one.report().agent(), Function.identity()));
         Map<String, PeersStatus.Peer> rows = new TreeMap<>();
         states.stream()
-                .filter(state -> state.refusal() != PeerRefusal.SELF)
+
                 // Prefer an address that counts for a majority, then one that is connected.
                 .sorted(Comparator.comparing((PeerState state) -> !counting.contains(state.address()))
                         .thenComparing(state -> !state.connected()))

@@ -11,8 +11,12 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.FutureTask;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
 import java.util.function.Consumer;
 
 /**
@@ -24,6 +28,9 @@ public final class ScriptRunner {
 
     /** How long to wait for stderr after a script exits. The full wait happens only if a child keeps stderr open. */
     private static final Duration STDERR_WAIT = Duration.ofMillis(100);
+
+    /** The first preparation loads classes, which must not count as a hang under a very short timeout. */
+    private static final Duration MIN_PREPARATION = Duration.ofSeconds(2);
 
     private ScriptRunner() {}
 
@@ -45,26 +52,31 @@ public final class ScriptRunner {
             Duration timeout,
             Consumer<? super ScriptResult> outcome)
             throws InterruptedException {
+        // Its own thread: a path on a dead mount, or a user in a dead directory service, can block for ever.
+        FutureTask<List<String>> preparation = new FutureTask<>(() -> prepare(command, user, writers));
+        Thread preparer = Thread.ofPlatform().daemon().name("script-start").start(preparation);
+        boolean ownGroup = findTool("setsid").isPresent();
         Process process;
-        boolean ownGroup;
         StderrTail errors;
         try {
-            Posix.User runAs = user(user);
-            Optional<UnsafeScriptPath> unsafe = runAs.isRoot()
-                    ? UnsafeScriptPath.of(command).filter(found -> !writers.accept(found.who()))
-                    : Optional.empty();
-            if (unsafe.isPresent()) {
-                outcome.accept(new ScriptResult.Unsafe(
-                        unsafe.get().text() + "; " + unsafe.get().remedy()));
-                return;
-            }
-            Optional<String> setsid = findTool("setsid");
-            ownGroup = setsid.isPresent();
-            List<String> line = commandLine(command, runAs, setsid);
+            List<String> line =
+                    preparation.get(Math.max(timeout.toNanos(), MIN_PREPARATION.toNanos()), TimeUnit.NANOSECONDS);
             errors = new StderrTail();
             try (errors) {
                 process = start(line, errors.sink());
             }
+        } catch (TimeoutException e) {
+            outcome.accept(new ScriptResult.TimedOut(timeout, "not started: looking up its paths or its user hangs"));
+            preparer.join();
+            return;
+        } catch (ExecutionException e) {
+            String why =
+                    String.valueOf(Objects.requireNonNullElse(e.getCause(), e).getMessage());
+            outcome.accept(
+                    e.getCause() instanceof UnsafeException
+                            ? new ScriptResult.Unsafe(why)
+                            : new ScriptResult.NotStarted(why));
+            return;
         } catch (IOException e) {
             outcome.accept(new ScriptResult.NotStarted(String.valueOf(e.getMessage())));
             return;
@@ -84,6 +96,27 @@ public final class ScriptRunner {
         kill(process, ownGroup);
         outcome.accept(new ScriptResult.TimedOut(timeout, errors.lastLine(Duration.ZERO)));
         process.waitFor();
+    }
+
+    /** {@return the command line to start, after checking who may change the script} */
+    private static List<String> prepare(Command command, Optional<String> user, ScriptWritePolicy writers)
+            throws IOException, UnsafeException {
+        Posix.User runAs = user(user);
+        if (runAs.isRoot() && writers != ScriptWritePolicy.EVERYBODY) {
+            UnsafeScriptPath unsafe = UnsafeScriptPath.of(command).orElse(null);
+            if (unsafe != null && !writers.accept(unsafe.who())) {
+                throw new UnsafeException(unsafe.text() + "; " + unsafe.remedy());
+            }
+        }
+        return commandLine(command, runAs, findTool("setsid"));
+    }
+
+    private static final class UnsafeException extends Exception {
+        private static final long serialVersionUID = 1;
+
+        UnsafeException(String message) {
+            super(message);
+        }
     }
 
     private static Process start(List<String> commandLine, File errors) throws IOException {

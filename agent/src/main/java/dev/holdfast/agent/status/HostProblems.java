@@ -40,6 +40,7 @@ public final class HostProblems {
             WarningReason.SCRIPT_NOT_EXECUTABLE,
             WarningReason.SCRIPT_WRITABLE_BY_OTHERS,
             WarningReason.SCRIPT_FORCES_SWARM,
+            WarningReason.PATH_RESTRICTED,
             WarningReason.KEY_MISSING,
             WarningReason.USER_MISSING);
 

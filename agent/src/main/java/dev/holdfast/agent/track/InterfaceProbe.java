@@ -57,7 +57,8 @@ final class InterfaceProbe implements Probe {
 
         /** Records the new state of an interface. Never blocks for long. */
         synchronized void changed(String name, LinkState state) {
-            states.put(name, state);
+            // Each container start brings new names, so the ones that are gone must not stay.
+            states.compute(name, (_, _) -> state == LinkState.ABSENT ? null : state);
             notifyAll();
         }
 

@@ -87,9 +87,12 @@ record TcpHttpProbe(CheckConfig config) implements Probe.Configured {
         http.setInstanceFollowRedirects(false);
         http.setRequestProperty("User-Agent", "holdfast");
         http.setRequestProperty("Connection", "close");
-        if (http instanceof HttpsURLConnection https && !check.tlsVerify()) {
+        if (http instanceof HttpsURLConnection https) {
             SSLContext context = SSLContext.getInstance("TLS");
-            context.init(null, new TrustManager[] {new TrustEverybody()}, null);
+            context.init(
+                    null,
+                    check.tlsVerify() ? HostCertificates.trustManagers() : new TrustManager[] {new TrustEverybody()},
+                    null);
             https.setSSLSocketFactory(context.getSocketFactory());
         }
         try {

@@ -129,6 +129,23 @@ class ConfigHostChecksTest {
         assertThat(ConfigHostChecks.of(loaded(), host)).isEmpty();
     }
 
+    @ParameterizedTest
+    @CsvSource({"systemd-private-1-holdfast.service-x/tmp, 2", "elsewhere, 0"})
+    void filesInAPrivateTmpAreWarnedAbout(String source, int warnings) throws ConfigException {
+        Host host = new FakeHost(
+                Set.of("eth0", "eth1"),
+                Set.of("10.0.0.60"),
+                Set.of("checker"),
+                Map.of(Path.of("/proc/self/mountinfo"), "90 70 8:1 /tmp/" + source + " /tmp rw - ext4 /dev/sda1 rw\n"),
+                Set.of());
+        LoadedConfig loaded = new HoconLoader(Map.of(), () -> "h").load("test.conf", CONFIG + """
+                holdfast.vrrp { files.drain.file = /tmp/drain, notify.fifo = /var/tmp/events }
+                """);
+        assertThat(ConfigHostChecks.of(loaded, host))
+                .filteredOn(warning -> warning.reason() == WarningReason.PATH_RESTRICTED)
+                .hasSize(warnings);
+    }
+
     /** The agent refuses such a script, so the check must warn of it. */
     @ParameterizedTest
     @CsvSource({"0:5, true", "5:0, true", "5:5, false"})

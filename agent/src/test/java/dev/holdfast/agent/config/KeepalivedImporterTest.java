@@ -324,6 +324,13 @@ class KeepalivedImporterTest {
         });
     }
 
+    @Test
+    void aSemicolonInTheUrlOfHaproxysStatisticsNeedsNoShell() throws ConfigException {
+        assertThat(load(INSTANCE.formatted("notify_master \"/usr/bin/curl http://127.0.0.1:8404/stats;csv\""))
+                        .warnings())
+                .isEmpty();
+    }
+
     @ParameterizedTest
     @CsvSource({
         "advert_int 2, 2000",

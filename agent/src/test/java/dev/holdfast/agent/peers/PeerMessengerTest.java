@@ -202,4 +202,25 @@ class PeerMessengerTest {
                 });
         assertThat(links.get(0).configured()).isEqualTo(3);
     }
+
+    /** The second entry is this agent under another name, as when a stranger sends the connection back. */
+    @Test
+    void aConnectionThatComesBackDoesNotLowerTheCount() throws IOException {
+        int port;
+        try (ServerSocket free = new ServerSocket(0)) {
+            port = free.getLocalPort();
+        }
+        PeerMessenger link = link("d");
+        links.add(link);
+        link.apply(
+                "d",
+                new PeersConfig(
+                        new InetSocketAddress(port),
+                        List.of(SECRET),
+                        List.of(new InetSocketAddress(HERE, port), new InetSocketAddress("127.0.0.2", port))),
+                List.of(),
+                Set.of());
+        await().atMost(SOON).until(() -> link.roster().silent().toString().contains("self"));
+        await().during(Duration.ofSeconds(3)).atMost(SOON).until(() -> link.configured() == 2);
+    }
 }

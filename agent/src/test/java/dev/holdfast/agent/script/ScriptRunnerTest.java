@@ -16,6 +16,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicReference;
 import org.junit.jupiter.api.Test;
@@ -48,6 +49,30 @@ class ScriptRunnerTest {
         List<String> started = read(pids).lines().toList();
         assertThat(started).hasSize(3);
         started.forEach(pid -> await().until(() -> isGone(pid)));
+    }
+
+    /** The lock stands for a directory service or a mount that does not answer. */
+    @Test
+    void aLookupThatHangsBeforeTheStartIsATimeOut() throws InterruptedException {
+        List<ScriptResult> results = new CopyOnWriteArrayList<>();
+        Thread runner;
+        synchronized (Posix.class) {
+            runner = Thread.ofPlatform().start(() -> {
+                try {
+                    ScriptRunner.run(
+                            sh("exit 0"),
+                            Optional.of("nobody"),
+                            ScriptWritePolicy.EVERYBODY,
+                            Duration.ofSeconds(1),
+                            results::add);
+                } catch (InterruptedException e) {
+                    Thread.currentThread().interrupt();
+                }
+            });
+            await().until(() -> !results.isEmpty());
+        }
+        runner.join();
+        assertThat(results).singleElement().isInstanceOf(ScriptResult.TimedOut.class);
     }
 
     @Test

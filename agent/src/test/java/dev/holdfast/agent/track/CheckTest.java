@@ -26,13 +26,16 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.KeyStore;
+import java.security.cert.X509Certificate;
 import java.time.Duration;
+import java.util.Base64;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicInteger;
 import javax.net.ssl.KeyManagerFactory;
 import javax.net.ssl.SSLContext;
+import javax.net.ssl.X509TrustManager;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -188,6 +191,20 @@ class CheckTest {
         } finally {
             server.stop(0);
         }
+    }
+
+    @Test
+    void anAuthorityInTheHostsBundleIsTrusted(@TempDir Path folder) throws Exception {
+        X509Certificate authority = trusted(List.of())[0];
+        Path bundle = Files.writeString(
+                folder.resolve("ca.crt"),
+                "# A comment, as on RHEL\n-----BEGIN CERTIFICATE-----\n%s\n-----END CERTIFICATE-----\n"
+                        .formatted(Base64.getMimeEncoder().encodeToString(authority.getEncoded())));
+        assertThat(trusted(List.of(folder.resolve("none"), bundle))).containsExactly(authority);
+    }
+
+    private static X509Certificate[] trusted(List<Path> bundles) throws Exception {
+        return ((X509TrustManager) HostCertificates.trustManagers(bundles)[0]).getAcceptedIssuers();
     }
 
     @Test

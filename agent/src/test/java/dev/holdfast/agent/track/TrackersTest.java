@@ -189,7 +189,7 @@ class TrackersTest {
         trackers.apply(ConfigFixtures.vrrp(List.of(missing, loopback), List.of()));
         awaitOutcome(new EffectivePriority(100, List.of("interface nowhere0")));
         await().until(() -> trackers.contributions("VI_2").getFirst().tracker().state() == RiseFall.State.UP);
-        assertThat(outcomes).containsEntry("VI_2", new EffectivePriority(100, List.of()));
+        await().until(() -> new EffectivePriority(100, List.of()).equals(outcomes.get("VI_2")));
 
         trackers.linkChanged("eth1", LinkState.NO_CARRIER);
         await().until(() -> new EffectivePriority(100, List.of("interface eth1")).equals(outcomes.get("VI_2")));

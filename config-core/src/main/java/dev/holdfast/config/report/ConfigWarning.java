@@ -71,6 +71,8 @@ public record ConfigWarning(WarningReason reason, Position position, String key,
         SCRIPT_WRITABLE_BY_OTHERS,
         /** The script re-forms a Swarm by force, which destroys a healthy one while it elects a leader. */
         SCRIPT_FORCES_SWARM,
+        /** The systemd unit hides a track file or the FIFO, or does not allow creating it. */
+        PATH_RESTRICTED,
         /** This process can't read an HMAC key that the agent needs. */
         KEY_MISSING,
         /** This host has no such user. */

@@ -37,6 +37,7 @@ import dev.holdfast.vrrp.engine.status.EngineStatus;
 import dev.holdfast.vrrp.engine.status.HandOverResult;
 import dev.holdfast.vrrp.engine.status.InstanceStatus;
 import dev.holdfast.vrrp.engine.status.SafeListener;
+import dev.holdfast.vrrp.fsm.RouterSettings;
 import dev.holdfast.vrrp.net.IpAddress;
 import dev.holdfast.vrrp.net.IpFamily;
 import dev.holdfast.vrrp.policy.EffectivePriority;
@@ -260,7 +261,7 @@ final class InstanceManager {
     // ---- Configuration and commands
 
     /** See {@link VrrpEngine#apply}. */
-    void apply(EngineSpec all) {
+    void apply(EngineSpec all, Set<String> tracked) {
         if (stopped) {
             throw new EngineException("the engine is stopped");
         }
@@ -314,6 +315,12 @@ final class InstanceManager {
             instances.put(spec.name(), instance);
         });
         groups.form(all.groups(), instances);
+        fresh.stream()
+                .filter(instance -> tracked.contains(instance.spec().name()))
+                // The owner has the addresses in any case, so it must say so at once.
+                .filter(instance -> instance.spec().priority() != RouterSettings.OWNER_PRIORITY)
+                .forEach(instance ->
+                        instance.track(new EffectivePriority(instance.spec().priority(), List.of(), false)));
         boolean begun = startUpDelay.set(all.startupDelay(), EngineLoop.now());
         // Until then the instances only listen.
         fresh.forEach(begun ? Instance::start : Instance::hostChanged);

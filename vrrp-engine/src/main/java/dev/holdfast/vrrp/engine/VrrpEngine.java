@@ -17,6 +17,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
@@ -77,7 +78,16 @@ public final class VrrpEngine implements AutoCloseable {
      *     spec
      */
     public CompletableFuture<Void> apply(EngineSpec spec) {
-        return run(() -> manager.apply(spec));
+        return apply(spec, Set.of());
+    }
+
+    /**
+     * As {@link #apply(EngineSpec)}.
+     *
+     * @param tracked names of the instances that have trackers. A new one, unless it is the owner, does not preempt until {@link #track} allows it
+     */
+    public CompletableFuture<Void> apply(EngineSpec spec, Set<String> tracked) {
+        return run(() -> manager.apply(spec, tracked));
     }
 
     /** As {@link #apply(EngineSpec)}, for instances without groups that start at once. */

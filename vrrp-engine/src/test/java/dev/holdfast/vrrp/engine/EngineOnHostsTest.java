@@ -11,6 +11,7 @@ import dev.holdfast.vrrp.engine.loop.FloodLimiter;
 import dev.holdfast.vrrp.engine.neighbours.NeighbourSendSocket;
 import dev.holdfast.vrrp.engine.raw.RawSocket;
 import dev.holdfast.vrrp.engine.spec.AnnounceSpec;
+import dev.holdfast.vrrp.engine.spec.EngineSpec;
 import dev.holdfast.vrrp.engine.spec.InstanceSpec;
 import dev.holdfast.vrrp.engine.spec.VipAddress;
 import dev.holdfast.vrrp.engine.status.HandOverResult;
@@ -30,6 +31,7 @@ import java.net.NetworkInterface;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -44,8 +46,8 @@ class EngineOnHostsTest extends TwoEngines {
 
     private void electFirst() {
         one.apply(List.of(spec().priority(200).v3(TENTH).build())).join();
-        two.apply(List.of(spec().priority(100).v3(TENTH).build())).join();
         awaitState(one, VrrpState.MASTER);
+        two.apply(List.of(spec().priority(100).v3(TENTH).build())).join();
         assertThat(status(two).state()).isEqualTo(VrrpState.BACKUP);
     }
 
@@ -97,7 +99,7 @@ class EngineOnHostsTest extends TwoEngines {
 
     @Test
     void anAddressThatSomebodyRemovesIsPutBack() {
-        electFirst();
+        electWithoutRenewals();
         net.on(11, "ip addr del 10.77.0.100/24 dev eth0");
         await().until(() -> net.hasAddress(11, VIP));
         assertThat(first.troubles)
@@ -109,7 +111,7 @@ class EngineOnHostsTest extends TwoEngines {
 
     @Test
     void anAddressThatSomebodyRemovesAgainAndAgainIsPutBackOnceASecond() {
-        electFirst();
+        electWithoutRenewals();
         long beforeTheLastAtOnce = 0;
         for (int i = 0; i < AddressRepairLimit.AT_ONCE; i++) {
             await().until(() -> net.hasAddress(11, VIP));
@@ -503,5 +505,24 @@ class EngineOnHostsTest extends TwoEngines {
         one.apply(List.of()).join();
         assertThat(net.hasAddress(11, "10.77.0.200")).isFalse();
         assertThat(net.hasAddress(11, VIP)).isFalse();
+    }
+
+    /** A renewal right after a deletion would put the address back before the engine sees that it is gone. */
+    private void electWithoutRenewals() {
+        one.apply(List.of(spec().v3(TENTH).vipLifetime(Duration.ZERO).build())).join();
+        awaitState(one, VrrpState.MASTER);
+    }
+
+    @Test
+    void aNewInstanceWithTrackersDoesNotPreemptBeforeTheirFirstResult() {
+        one.apply(List.of(spec().v3(TENTH.multipliedBy(3)).priority(100).build()))
+                .join();
+        awaitState(one, VrrpState.MASTER);
+        InstanceSpec better = spec().v3(TENTH.multipliedBy(3)).priority(200).build();
+        two.apply(EngineSpec.of(List.of(better)), Set.of(better.name())).join();
+        await().until(() -> status(two).advertsReceived() > 6);
+        assertThat(status(two).state()).isEqualTo(VrrpState.BACKUP);
+        two.track(better.name(), new EffectivePriority(200, List.of())).join();
+        awaitState(two, VrrpState.MASTER);
     }
 }
