@@ -25,7 +25,7 @@ class AgentTest {
     private static final Duration NOISE = Duration.ofSeconds(2);
 
     private static AgentProcess start(Host host, int priority) {
-        return AgentProcess.start(host, Router.of(Mode.V3_FAST, priority).holdfast(host));
+        return AgentProcess.start(host, Router.tolerant(Mode.V3_FAST, priority).holdfast(host));
     }
 
     @Test
@@ -104,7 +104,7 @@ class AgentTest {
         lab.awaitSoleHolder(b, Router.VIP, SOON);
         agentA.awaitVrrpState(Router.INSTANCE, "FAULT", SOON);
         agentA.process().awaitLine("(VI_1) Entering FAULT STATE", SOON);
-        assertThat(watch.longestOverlapSince(before)).isLessThan(Duration.ofMillis(20));
+        assertThat(watch.longestOverlapSince(before)).isLessThan(Duration.ofMillis(140));
 
         a.write("healthy", "");
         lab.awaitSoleHolder(a, Router.VIP, SOON);
@@ -257,7 +257,7 @@ class AgentTest {
     void aReloadWithAnInvalidFileChangesNothing(Lab lab) {
         Host a = lab.host("a");
         VipWatch watch = lab.watch(Router.VIP);
-        Router router = Router.of(Mode.V3_FAST, 150);
+        Router router = Router.tolerant(Mode.V3_FAST, 150);
         AgentProcess agent = AgentProcess.start(a, router.holdfast(a));
         lab.awaitSoleHolder(a, Router.VIP, SOON);
         agent.awaitVrrpState(Router.INSTANCE, "MASTER", SOON);

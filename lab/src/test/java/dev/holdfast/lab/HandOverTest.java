@@ -55,10 +55,10 @@ class HandOverTest {
         Host a = lab.host("a");
         Host b = lab.host("b");
         Host client = lab.host("client");
-        AgentProcess master = AgentProcess.start(a, Router.of(mode, HIGH).holdfast(a));
+        AgentProcess master = AgentProcess.start(a, Router.tolerant(mode, HIGH).holdfast(a));
         switch (successor) {
-            case HOLDFAST -> AgentProcess.start(b, Router.of(mode, LOW).holdfast(b));
-            case KEEPALIVED -> Keepalived.start(b, Router.of(mode, LOW).keepalived(b));
+            case HOLDFAST -> AgentProcess.start(b, Router.tolerant(mode, LOW).holdfast(b));
+            case KEEPALIVED -> Keepalived.start(b, Router.tolerant(mode, LOW).keepalived(b));
         }
         lab.awaitSoleHolder(a, Router.VIP, SOON);
         Probe probe = new Probe(client, Router.VIP, List.of(a, b));
@@ -83,7 +83,7 @@ class HandOverTest {
                 // Longer than a preemption takes.
                 Await.holdsFor(
                         "a obeys a lower priority",
-                        Duration.ofMillis(mode.masterDownMillis(HIGH) + 500),
+                        Duration.ofMillis(4L * Router.tolerant(mode, HIGH).intervalMillis() + 500),
                         () -> master.vrrpState(Router.INSTANCE).equals("BACKUP"));
                 assertThat(master.log())
                         .contains("(VI_1) Entering BACKUP STATE: handed over on request")

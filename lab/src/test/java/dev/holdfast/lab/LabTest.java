@@ -48,10 +48,11 @@ class LabTest {
         lab.closeWithLab(probe);
         Await.until("answers from a", SOON, () -> probe.answering().equals(Optional.of("a")));
 
+        Instant beforeCut = Instant.now();
         Instant cut = a.link().cut();
-        Instant taken = watch.awaitTakenBy(b, cut, SOON);
+        Instant taken = watch.awaitTakenBy(b, beforeCut, SOON);
         Await.until("answers from b", SOON, () -> probe.answering().equals(Optional.of("b")));
-        Probe.Gap gap = probe.longestGapSince(cut);
+        Probe.Gap gap = probe.longestGapSince(beforeCut);
         Instant answered = Instant.now();
         assertThat(client.neighbour(VIP)).contains(b.mac());
         assertThat(lab.holders(VIP)).containsExactly(a, b);
@@ -60,7 +61,7 @@ class LabTest {
         Instant announced = Await.value(
                 "b to say where the address is",
                 SOON,
-                () -> firstArp(sniffer, b, cut).orElse(null));
+                () -> firstArp(sniffer, b, beforeCut).orElse(null));
         Instant lastAdvert = sniffer.lastAdvertOf(a).orElseThrow().at();
         assertThat(Duration.between(lastAdvert, taken))
                 .as("Master_Down_Interval: three intervals and a skew")

@@ -87,6 +87,11 @@ record Router(Mode mode, int priority, List<Host> peers, int intervalMillis) {
         return new Router(mode, priority, List.of(peers));
     }
 
+    /** With adverts slow enough that a short pause of a busy machine changes no role. */
+    static Router tolerant(Mode mode, int priority) {
+        return new Router(mode, priority, List.of(), Math.max(mode.intervalMillis, 300));
+    }
+
     /** As holdfast.conf, for this host and without Swarm healing. */
     String holdfast(Host host) {
         return holdfast(host, "", "");

@@ -25,7 +25,7 @@ class SignedAdvertsTest {
     }
 
     private static String config(Host host, Mode mode, int priority, String authentication) {
-        return Router.of(mode, priority).holdfast(host, "authentication { " + authentication + " }", "");
+        return Router.tolerant(mode, priority).holdfast(host, "authentication { " + authentication + " }", "");
     }
 
     private static String key(int id, String secret) {

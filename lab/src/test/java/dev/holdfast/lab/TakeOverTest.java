@@ -59,7 +59,8 @@ class TakeOverTest {
         assertThat(client.succeeds("ping", "-c1", "-W2", Router.VIP)).isTrue();
         assertThat(client.neighbour(Router.VIP)).contains(a.mac());
 
-        Instant cut = a.link().cut();
+        Instant cut = Instant.now();
+        a.link().cut();
         Instant taken = watch.awaitTakenBy(b, cut, SOON);
         Await.until(
                 "the client to send to b",

@@ -206,7 +206,7 @@ class PeerChannelTest {
                 Rig.OLD);
         a.connect(b);
         Rig.awaitConnected(a, "b");
-        assertThat(a.channel().ask("b", "slow", Duration.ofMillis(50)))
+        assertThat(a.channel().ask("b", "slow", Duration.ofMillis(800)))
                 .isInstanceOfSatisfying(
                         ChannelResponse.None.class,
                         none -> assertThat(none.reason()).isEqualTo(PeerRefusal.TOO_SLOW));

@@ -91,7 +91,11 @@ class AddressOptionsTest extends TwoEngines {
 
     @Test
     void itIsPutBackAndAnnouncedOnItsOwnDevice() {
-        one.apply(List.of(spec().v3(TENTH).and(onEth1()).build())).join();
+        one.apply(List.of(spec().v3(TENTH)
+                        .vipLifetime(Duration.ZERO)
+                        .and(onEth1())
+                        .build()))
+                .join();
         awaitState(one, VrrpState.MASTER);
         await().until(() -> has(11));
         net.on(13, "ip addr add 10.78.0.13/24 dev eth1");

@@ -75,7 +75,7 @@ class AnnouncementsOnHostsTest extends TwoEngines {
             one.apply(IntStream.range(0, instances)
                             .mapToObj(i -> spec().name("VI_" + i)
                                     .vrid(i + 1)
-                                    .v3(TENTH)
+                                    .v3(Duration.ofSeconds(1))
                                     .addresses(vips.get(i) + "/24")
                                     .announcements(once(repeat, Duration.ZERO, Duration.ZERO))
                                     .build())
@@ -110,6 +110,7 @@ class AnnouncementsOnHostsTest extends TwoEngines {
     void twoOnAnInterfaceKeepTheirDistance() {
         List<String> vips = List.of("fd00:77::101", "fd00:77::102", "fd00:77::103");
         try (Tap tap = new Tap(net, 13, IpFamily.IPV6, vips)) {
+            long start = System.nanoTime();
             one.apply(List.of(spec().ipv6(TENTH)
                             .addresses(vips.stream().map(vip -> vip + "/64").toArray(String[]::new))
                             .announcements(once(1, Duration.ZERO, Duration.ofMillis(300)))
@@ -122,8 +123,9 @@ class AnnouncementsOnHostsTest extends TwoEngines {
                             .map(vip -> IpAddress.parse(vip).toString())
                             .toList());
             for (int i = 1; i < 3; i++) {
-                assertThat(tap.heard.get(i).atNanos() - tap.heard.get(i - 1).atNanos())
-                        .isGreaterThan(Duration.ofMillis(250).toNanos());
+                // From the start, because one frame may be late. The take-over needs 300 ms itself.
+                assertThat(tap.heard.get(i).atNanos() - start)
+                        .isGreaterThan(Duration.ofMillis(300L + 300L * i).toNanos());
             }
         }
     }

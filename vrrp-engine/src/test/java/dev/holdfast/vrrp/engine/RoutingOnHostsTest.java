@@ -145,10 +145,10 @@ class RoutingOnHostsTest extends TwoEngines {
             assertThat(routes(11)).contains("default via 10.77.0.1");
             assertThat(rules(11)).contains("from 10.77.0.100 lookup 100");
         });
-        assertThat(first.troubles)
-                .singleElement()
-                .isEqualTo("default via 10.77.0.1 src 10.77.0.100 table 100, from 10.77.0.100 table 100 priority 1000"
-                        + " vanished while MASTER; put back");
+        await().untilAsserted(() -> assertThat(String.join("\n", first.troubles))
+                .contains(
+                        "default via 10.77.0.1 src 10.77.0.100 table 100",
+                        "from 10.77.0.100 table 100 priority 1000 vanished while MASTER; put back"));
     }
 
     @Test

@@ -51,8 +51,8 @@ class SyncGroupOnHostsTest extends TwoEngines {
 
     private void electFirst() {
         one.apply(grouped(outer(200), inner(200))).join();
-        two.apply(grouped(outer(100), inner(100))).join();
         awaitState(one, VrrpState.MASTER);
+        two.apply(grouped(outer(100), inner(100))).join();
         awaitState(two, VrrpState.BACKUP);
     }
 
@@ -193,7 +193,7 @@ class SyncGroupOnHostsTest extends TwoEngines {
         two.apply(grouped(outer(100), inner(100))).join();
         net.secondCarrier(11, false);
         awaitState(two, VrrpState.MASTER);
-        assertThat(holdsNone(11)).isTrue();
+        await().until(() -> holdsNone(11));
     }
 
     @Test
