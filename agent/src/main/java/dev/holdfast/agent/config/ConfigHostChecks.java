@@ -160,7 +160,8 @@ public final class ConfigHostChecks {
             warn(
                     WarningReason.PATH_RESTRICTED,
                     key,
-                    "other programs see another " + file + " than the agent" + remedy + "PrivateTmp=no");
+                    "other programs see another " + file + " than the agent" + remedy
+                            + "PrivateTmp=no and ReadWritePaths=/tmp /var/tmp");
         } else if (created && !host.hasFile(file) && file.getParent() != null && host.isReadOnly(file.getParent())) {
             warn(
                     WarningReason.PATH_RESTRICTED,

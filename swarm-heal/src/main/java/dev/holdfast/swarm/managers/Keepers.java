@@ -64,7 +64,7 @@ public final class Keepers implements Maintenance, PeerRequestHandler, AutoClose
     private Plan countManagers(ManagerCountPolicy.Inputs inputs) {
         Plan plan = ManagerCountPolicy.decide(inputs);
         return plan instanceof Plan.Act && ports.mayBeSplit().getAsBoolean()
-                ? new Plan.Refuse(Reason.WITNESS_SILENT, "the silent manager may be alive")
+                ? new Plan.Refuse(Reason.WITNESS_SILENT, "or it did not when a manager went silent, which may be alive")
                 : plan;
     }
 

@@ -123,6 +123,8 @@ public final class PartitionTieBreaker {
             suspectedAt.clear();
             proven = "";
         }
+        // An operator has decided: by a force here, or by demoting it.
+        suspectedAt.keySet().retainAll(place.others());
         String configured = view.config().effectiveWitnesses().toString();
         InetAddress own = AdvertiseAddress.literal(place.address());
         if (view.config().mode() != HealMode.GUARDED || own == null) {
@@ -173,10 +175,7 @@ public final class PartitionTieBreaker {
             }
         }
         // Just after a cut, the leader still lists a manager as reachable.
-        suspectedAt
-                .keySet()
-                .removeIf(
-                        rival -> isWorker(rival, snapshot) || (isReached(rival, snapshot) && managers.answers(rival)));
+        suspectedAt.keySet().removeIf(rival -> isReached(rival, snapshot) && managers.answers(rival));
         suspectedAt.replaceAll((_, _) -> clock.nanos());
     }
 
@@ -196,16 +195,6 @@ public final class PartitionTieBreaker {
         return snapshot != null
                 && !snapshot.isStale(clock.nanos())
                 && snapshot.reachedManagers().stream().anyMatch(one -> manager.equals(one.endpoint()));
-    }
-
-    /** {@return whether it was demoted, and sends its heartbeats to this leader} */
-    private boolean isWorker(Endpoint manager, @Nullable SwarmSnapshot snapshot) {
-        return snapshot != null
-                && !snapshot.isStale(clock.nanos())
-                && snapshot.nodes().stream()
-                        .anyMatch(node -> node.isReady()
-                                && node.manager() == null
-                                && node.address().equals(manager.host()));
     }
 
     private void save(Saved now) {

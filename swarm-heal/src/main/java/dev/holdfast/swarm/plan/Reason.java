@@ -194,8 +194,8 @@ public enum Reason implements LabelledEnum {
 
     ONCE_CUT_OFF("it is frozen: this host has lost contact with the leader, which may start it elsewhere"),
     ONCE_WITNESS_LOST(
-            "it is frozen: the witness and a manager are both out of reach, and that manager may force and start it too."
-                    + " If you know that that manager is off, run `holdfast heal observe` on the others"),
+            "it is frozen: a manager was out of reach together with the witness, so it may have forced and started the task too."
+                    + " `docker node ls` lists it as unreachable. If you are sure that its Docker is off, demote it"),
     ONCE_NOBODY_TO_ASK("no agent on a manager answers, so this worker cannot ask the leader"),
     /** The agent cannot access the task's cgroup, as is usual inside a container. */
     ONCE_NOT_PERMITTED("this process may not freeze it, or can't run bash and setsid");

@@ -7,7 +7,6 @@ import dev.holdfast.swarm.MemoryFiles;
 import dev.holdfast.swarm.cluster.ClusterFacts;
 import dev.holdfast.swarm.cluster.Endpoint;
 import dev.holdfast.swarm.cluster.Manager;
-import dev.holdfast.swarm.cluster.SwarmNode;
 import dev.holdfast.swarm.cluster.SwarmSnapshot;
 import dev.holdfast.swarm.cluster.SwarmState;
 import dev.holdfast.swarm.config.HealConfig;
@@ -29,9 +28,6 @@ class PartitionTieBreakerTest {
     private static final Witness GATEWAY = new Witness.Gateway();
     private static final Witness SWITCH = new Witness.Host(InetAddress.ofLiteral("10.0.0.9"));
 
-    private static final SwarmNode WORKER_B =
-            new SwarmNode("b", "b", "worker", "active", "ready", "b", 1, Set.of(), null);
-
     private final FakeClock clock = new FakeClock();
     private final StateFolder folder = new MemoryFiles();
     private final Set<Witness> answering = new HashSet<>(Set.of(GATEWAY, SWITCH));
@@ -40,7 +36,7 @@ class PartitionTieBreakerTest {
     private boolean portOpen = true;
     private boolean followsLeader = true;
     private boolean engineRuns = true;
-    private List<SwarmNode> nodes = List.of();
+    private boolean isManager = true;
     private String cluster = "c1";
     private PartitionTieBreaker tieBreaker = start();
 
@@ -68,7 +64,9 @@ class PartitionTieBreakerTest {
 
     private PartitionTieBreaker.View view() {
         Duration any = Duration.ofSeconds(30);
-        List<Manager> managers = List.of(manager("a", true), manager("b", followsLeader), manager("c", true));
+        List<Manager> managers = isManager
+                ? List.of(manager("a", true), manager("b", followsLeader), manager("c", true))
+                : List.of(manager("a", true), manager("c", true));
         return new PartitionTieBreaker.View(
                 new HealConfig(mode, any, witnesses, any, any, 3, any, any, any, List.of()),
                 !engineRuns
@@ -80,7 +78,7 @@ class PartitionTieBreakerTest {
                                 "a",
                                 "10.0.0.1",
                                 managers,
-                                nodes,
+                                List.of(),
                                 new ClusterFacts(cluster, false, 0, null),
                                 clock.nanos()));
     }
@@ -184,10 +182,10 @@ class PartitionTieBreakerTest {
     }
 
     @Test
-    void aManagerThatIsDemotedWhileTheWitnessIsOffIsNoRival() {
+    void aNodeThatIsNoManagerAnyMoreIsNoRival() {
         split();
         assertThat(hasRivalAfter(60)).isTrue();
-        nodes = List.of(WORKER_B);
+        isManager = false;
         assertThat(hasRivalAfter(1)).isFalse();
     }
 
