@@ -53,6 +53,7 @@ class ScriptRunnerTest {
 
     /** The lock stands for a directory service or a mount that does not answer. */
     @Test
+    @SuppressWarnings("LockOnNonEnclosingClassLiteral")
     void aLookupThatHangsBeforeTheStartIsATimeOut() throws InterruptedException {
         List<ScriptResult> results = new CopyOnWriteArrayList<>();
         Thread runner;
