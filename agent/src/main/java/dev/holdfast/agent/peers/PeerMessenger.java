@@ -239,6 +239,12 @@ public final class PeerMessenger implements Peers, AutoCloseable {
     }
 
     @Override
+    public boolean isOff() {
+        Settings current = settings;
+        return current != null && !current.config().isOn();
+    }
+
+    @Override
     public boolean counts(String agent) {
         PeerChannel open = channel;
         return open != null

@@ -6,9 +6,14 @@ import static dev.holdfast.swarm.docker.DockerApi.text;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import dev.holdfast.swarm.api.ApiReply;
+import dev.holdfast.swarm.api.EngineReplies;
+import dev.holdfast.swarm.api.SwarmClassifier;
 import dev.holdfast.swarm.cluster.Endpoint;
+import dev.holdfast.swarm.cluster.Manager;
 import dev.holdfast.swarm.cluster.SwarmNode;
 import dev.holdfast.swarm.cluster.SwarmService;
+import dev.holdfast.swarm.cluster.SwarmSnapshot;
+import dev.holdfast.swarm.cluster.SwarmState;
 import dev.holdfast.swarm.cluster.TaskContainer;
 import dev.holdfast.swarm.host.ProcNet;
 import dev.holdfast.swarm.once.OnceEngine;
@@ -87,7 +92,11 @@ public final class DockerOnceEngine implements OnceEngine {
         }
         long period = Duration.ofNanos(heartbeat).toMillis();
         ApiReply<Node> node = api.get(
-                "/nodes/" + nodeId, found -> new Node(text(found.path("Status"), "State"), time(found, "UpdatedAt")));
+                "/nodes/" + nodeId,
+                found -> new Node(
+                        text(found.path("Status"), "State"),
+                        text(found.path("Spec"), "Availability").equals("drain"),
+                        time(found, "UpdatedAt")));
         if (node instanceof ApiReply.Refused<Node>(int status, String _) && status == NO_SUCH_NODE) {
             return new TaskAssignments("", List.of(), List.of(), Map.of(), services, period);
         }
@@ -116,8 +125,10 @@ public final class DockerOnceEngine implements OnceEngine {
                     replaced.add(old.id());
                 } else {
                     // If the leader considers the task ended or had lost the node, it waits only for the
-                    // restart delay. A lost node that returned has a newer update time.
-                    boolean waits = old.isRunning() && nodeInfo.changed().isBefore(next.created());
+                    // restart delay. A lost node that returned has a newer update time. So has a
+                    // drained node that a script demotes next.
+                    boolean waits = old.isRunning()
+                            && (nodeInfo.drained() || nodeInfo.changed().isBefore(next.created()));
                     replacementDelays.put(old.id(), waits ? OLD_TASK_TIMEOUT_MILLIS : next.delayMillis());
                 }
             });
@@ -138,7 +149,7 @@ public final class DockerOnceEngine implements OnceEngine {
     }
 
     /** @param changed on the leader's clock, like all times here */
-    private record Node(String state, Instant changed) {}
+    private record Node(String state, boolean drained, Instant changed) {}
 
     /**
      * @param slot 0 for a task of a global service, which has one on every node
@@ -197,18 +208,15 @@ public final class DockerOnceEngine implements OnceEngine {
 
     @Override
     public List<Endpoint> managers() {
-        List<Endpoint> managers = value(api.get("/info", info -> {
-            JsonNode swarm = info.path("Swarm");
-            boolean worker = text(swarm, "LocalNodeState").equals("active")
-                    && !swarm.path("ControlAvailable").asBoolean();
-            return swarm.path("RemoteManagers")
-                    .valueStream()
-                    .filter(_ -> worker)
-                    .map(manager -> Endpoint.parse(text(manager, "Addr"), Endpoint.SWARM_PORT))
-                    .filter(Objects::nonNull)
-                    .toList();
-        }));
-        return managers == null ? List.of() : managers;
+        EngineReplies replies =
+                new EngineReplies(api.get("/info", DockerSwarmGateway::info), new ApiReply.NotAsked<>());
+        SwarmSnapshot seen = SwarmClassifier.classify(replies, 0);
+        return seen.state() == SwarmState.WORKER
+                ? seen.managers().stream()
+                        .map(Manager::endpoint)
+                        .filter(Objects::nonNull)
+                        .toList()
+                : List.of();
     }
 
     @Override

@@ -17,13 +17,16 @@ import dev.holdfast.swarm.plan.Reason;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Comparator;
+import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -46,6 +49,15 @@ public final class OnceKeeper implements PeerRequestHandler, AutoCloseable {
     private static final long SILENCE_MILLIS = 4_000;
     /** Time for a starting agent to get the leader's first answer, in milliseconds. */
     private static final long FIRST_POLL_MILLIS = 3_000;
+
+    /** A worker's agent must open its channel first. It gets this long while the engine is connected, in milliseconds. */
+    private static final long CHANNEL_START_MILLIS = 10_000;
+
+    /** A new leader waits longer than this for a node that it has not heard yet, in milliseconds. */
+    private static final long FIRST_HEARTBEAT_MILLIS = 15_000;
+
+    /** Longer than a returning manager is a worker, in milliseconds. */
+    private static final long ABANDONED_MILLIS = 120_000;
 
     private static final Duration PEER_TIMEOUT = Duration.ofSeconds(1);
     private static final int MAX_PEERS = 3;
@@ -107,10 +119,19 @@ public final class OnceKeeper implements PeerRequestHandler, AutoCloseable {
     /** When this worker's connection to a manager last worked; null if it was never found. */
     private @Nullable Long connectedAt;
 
-    /** The agents that have asked the leader for this one. */
-    private final Set<String> helpers = new HashSet<>();
+    /** The agents that have asked the leader for this one, and their managers. */
+    private final Map<String, Endpoint> helpers = new HashMap<>();
 
-    /** Whether the leader's last answer was dropped, because there may be another leader.  */
+    /** Whether the engine was a worker at the last poll. */
+    private boolean worker;
+
+    /** Until when this agent may still be opening its channel; 0 after the first answer. */
+    private long startsUntil;
+
+    /** Since when a frozen task has nobody to answer for it although the engine is connected; otherwise null. */
+    private @Nullable Long abandonedAt;
+
+    /** Whether the leader's last answer was dropped, because there may be another leader. */
     private volatile boolean leaderDistrusted;
 
     private volatile boolean closed;
@@ -160,8 +181,10 @@ public final class OnceKeeper implements PeerRequestHandler, AutoCloseable {
         this.answered = manager || !saved.guarded().isEmpty();
         long now = clock.sinceBoot().toMillis();
         this.policy = new OncePolicy(saved.services(), saved.until(), now);
+        this.startsUntil = now + CHANNEL_START_MILLIS;
+        policy.allowUntil(now + FIRST_POLL_MILLIS);
         // The first poll may take long if the engine hangs.
-        freezer.freezeAt(Math.max(policy.until(), now + FIRST_POLL_MILLIS), containers(saved.guarded()));
+        freezer.freezeAt(policy.until(), containers(saved.guarded()));
     }
 
     /** Starts the threads. Call once. */
@@ -208,19 +231,20 @@ public final class OnceKeeper implements PeerRequestHandler, AutoCloseable {
         List<TaskContainer> seen = engine.tasks();
         // An engine that does not answer can't say what has ended.
         running = seen != null ? seen : running.stream().filter(this::exists).toList();
-        // A host without containers asks too: it may be pulling the image of a task when it is cut off.
-        String node = running.isEmpty() ? nodeId.get() : running.getFirst().nodeId();
+        String node = ownNode();
         if (node.isEmpty()) {
             guardNothing();
             return;
         }
+        // A worker's engine takes a second to refuse, so it is asked only once.
+        List<Endpoint> managers = worker ? engine.managers() : List.of();
         long askedAt = clock.sinceBoot().toMillis();
-        TaskAssignments assignments = askLeader(node);
+        TaskAssignments assignments = managers.isEmpty() ? askLeader(node) : null;
         if (assignments != null) {
             manager = true;
+            helpers.clear();
         } else {
-            List<Endpoint> managers = engine.managers();
-            // A worker's engine takes a second to refuse, which must not shorten the answer's validity.
+            managers = worker ? managers : engine.managers();
             askedAt = managers.isEmpty() ? askedAt : clock.sinceBoot().toMillis();
             assignments = askOthers(node, managers);
             askedAt =
@@ -231,7 +255,40 @@ public final class OnceKeeper implements PeerRequestHandler, AutoCloseable {
                 answered = assignments != null;
             }
         }
+        worker = !managers.isEmpty();
+        if (assignments == null && worker) {
+            handleSilence(askedAt, managers);
+        }
         save(apply(askedAt, assignments));
+    }
+
+    /**
+     * A once task names its node: the healer learns of a new id only at its next poll, and a plain container may have copied labels. A host
+     * without tasks asks too, because it may be pulling an image when it is cut off.
+     */
+    private synchronized String ownNode() {
+        return Stream.concat(policy.guarded(running).stream(), running.stream())
+                .map(TaskContainer::nodeId)
+                .findFirst()
+                .orElseGet(nodeId);
+    }
+
+    /** No agent has answered this worker. That need not be a cut, if its engine is connected. */
+    private synchronized void handleSilence(long now, List<Endpoint> managers) {
+        boolean starting = now < startsUntil && answered;
+        boolean abandoned = !answered && !frozen.isEmpty();
+        boolean connected = (starting || abandoned) && engine.isConnected(managers);
+        if (starting && connected) {
+            policy.allowUntil(now + FIRST_POLL_MILLIS);
+        }
+        Long since = abandoned && connected ? Objects.requireNonNullElse(abandonedAt, now) : null;
+        abandonedAt = since;
+        if (since != null && now - since >= ABANDONED_MILLIS) {
+            // It may run elsewhere, so it can't resume. Swarm starts it again if it is still wanted.
+            LOG.warn("Swarm: a frozen task is killed, because no agent can tell whether it may resume");
+            frozen.forEach(freezer::kill);
+            abandonedAt = null;
+        }
     }
 
     /** {@return the leader's answer, unless another leader may start the same tasks} Workers get no answer then either. */
@@ -282,8 +339,16 @@ public final class OnceKeeper implements PeerRequestHandler, AutoCloseable {
     }
 
     private synchronized Known apply(long askedAt, @Nullable TaskAssignments assignments) {
-        answered |= assignments != null;
-        nodeLost = assignments == null ? nodeLost : assignments.isLost();
+        if (assignments != null) {
+            if (!answered) {
+                // The old deadline has passed while nobody guarded. An answer "ready" or "down" replaces this one.
+                policy.allowUntil(askedAt + FIRST_HEARTBEAT_MILLIS);
+            }
+            answered = true;
+            nodeLost = assignments.isLost();
+            startsUntil = 0;
+            abandonedAt = null;
+        }
         OncePolicy.Step step = policy.next(
                 askedAt, assignments, running, task -> !task.paused() && frozenAtLastPoll.contains(task.container()));
         List<TaskContainer> guarded = answered ? step.guarded() : List.of();
@@ -356,12 +421,13 @@ public final class OnceKeeper implements PeerRequestHandler, AutoCloseable {
     private @Nullable TaskAssignments askOthers(String node, List<Endpoint> managers) {
         long now = System.nanoTime();
         Set<String> left = peers.left().keySet();
-        Set<String> managerAgents = managers.stream().map(peers::agentAt).collect(Collectors.toSet());
+        Map<String, Endpoint> managerAgents = new HashMap<>();
+        managers.forEach(one -> managerAgents.put(peers.agentAt(one), one));
         List<String> agents = peers.heard().stream()
                 .filter(heard -> heard.report().state() == SwarmState.HAS_LEADER)
                 .sorted(Comparator.comparingLong(heard -> now - heard.atNanos()))
                 .map(heard -> heard.report().agent())
-                .filter(agent -> managerAgents.contains(agent) && !left.contains(agent))
+                .filter(agent -> managerAgents.containsKey(agent) && !left.contains(agent))
                 .limit(MAX_PEERS)
                 .toList();
         TaskAssignments other = null;
@@ -369,10 +435,9 @@ public final class OnceKeeper implements PeerRequestHandler, AutoCloseable {
             PeerReply reply = peers.ask(agent, new PeerRequest.Word(node), PEER_TIMEOUT);
             if (reply instanceof PeerReply.Refused refused
                     && refused.reason().equals(Reason.ONCE_WITNESS_LOST.label())) {
-
                 leaderDistrusted = true;
             } else if (reply instanceof PeerReply.Word(TaskAssignments assignments)) {
-                helpers.add(agent);
+                helpers.put(agent, managerAgents.get(agent));
                 // If the Swarm has forked, prefer the copy in which this node is ready.
                 if (assignments.isReady()) {
                     return assignments;
@@ -383,12 +448,13 @@ public final class OnceKeeper implements PeerRequestHandler, AutoCloseable {
         if (other != null) {
             return other;
         }
+        boolean hadHelpers = !helpers.isEmpty();
         if (!managers.isEmpty()) {
             // The agent of a former manager will never answer again.
-            helpers.retainAll(managerAgents);
+            helpers.values().retainAll(managers);
         }
-        // All those agents were stopped on purpose, so their silence says nothing about the leader.
-        if (!helpers.isEmpty() && left.containsAll(helpers)) {
+        // An operator has caused this silence, so it says nothing about the leader.
+        if ((hadHelpers && left.containsAll(helpers.keySet())) || (!managers.isEmpty() && peers.isOff())) {
             answered = false;
         }
         return null;

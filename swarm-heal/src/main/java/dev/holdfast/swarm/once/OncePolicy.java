@@ -141,6 +141,11 @@ final class OncePolicy {
                                 .toList());
     }
 
+    /** Lets the tasks run at least until then, unless the leader says otherwise. */
+    void allowUntil(long millis) {
+        until = Math.max(until, millis);
+    }
+
     /** {@return the tasks that must not run twice} */
     List<TaskContainer> guarded(List<TaskContainer> running) {
         return running.stream()

@@ -20,6 +20,11 @@ public interface Peers {
     /** {@return how many agents the configuration names, this one included; 0 if there is no channel, or nobody is named} */
     int configured();
 
+    /** {@return whether the configuration has no channel} False while a channel is only closed, or not open yet. */
+    default boolean isOff() {
+        return false;
+    }
+
     /**
      * {@return whether this agent is one of those that {@link #configured()} counts} Others are heard and may be asked, but
      * belong to no majority.

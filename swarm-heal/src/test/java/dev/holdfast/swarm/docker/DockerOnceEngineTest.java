@@ -121,6 +121,13 @@ class DockerOnceEngineTest {
     }
 
     @Test
+    void aDrainedNodeThatIsChangedAgainKeepsItsMinute() {
+        answers.put("/nodes/n1", """
+            {"UpdatedAt":"2026-01-01T10:00:01Z","Spec":{"Availability":"drain"},"Status":{"State":"ready"}}""");
+        assertThat(engine.ask("n1").followed()).containsEntry("updated", 60_000L);
+    }
+
+    @Test
     void withoutALeaderThereIsNoWord() {
         answers.remove("/nodes/n1");
         assertThat(engine.ask("n1")).isNull();
@@ -166,10 +173,14 @@ class DockerOnceEngineTest {
     @Test
     void aWorkerIsToldFromAManager() {
         String info = """
-                {"Swarm":{"LocalNodeState":"active","ControlAvailable":false,
+                {"Swarm":{"LocalNodeState":"active","NodeID":"n1","ControlAvailable":false,
                  "RemoteManagers":[{"NodeID":"m1","Addr":"10.0.0.1:2377"},{"NodeID":"m2","Addr":"[fd00::2]:2377"}]}}""";
         answers.put("/info", info);
         assertThat(engine.managers()).containsExactly(new Endpoint("10.0.0.1", 2377), new Endpoint("fd00::2", 2377));
+        answers.put("/info", info.replace("active", "error"));
+        assertThat(engine.managers())
+                .as("the engine says that for ever once its node has restarted")
+                .hasSize(2);
         answers.put("/info", info.replace("false", "true"));
         assertThat(engine.managers()).isEmpty();
     }

@@ -44,6 +44,10 @@ class OnceKeeperTest {
     private boolean isManager;
     private boolean hasLeader = true;
     private String state = "ready";
+    private boolean channelOff;
+    private boolean frozen;
+    private boolean foreignContainer;
+    private int askedOwnEngine;
     private long until;
     private long now = START;
     private OnceKeeper keeper = keeper();
@@ -276,18 +280,148 @@ class OnceKeeperTest {
         assertThat(until).isEqualTo(START + 7_000);
     }
 
+    @Test
+    void aPromotedWorkerGuardsWhateverTheOtherAgentsDo() {
+        lookAfter(0);
+        isManager = true;
+        lookAfter(1_000);
+        left.addAll(managers);
+        hasLeader = false;
+        lookAfter(1_000);
+        assertThat(guarded).containsExactly("db");
+    }
+
+    @Test
+    void runsOnWhenTheChannelIsSwitchedOff() {
+        lookAfter(0);
+        channelOff = true;
+        lookAfter(1_000);
+        assertThat(guarded).isEmpty();
+    }
+
+    @Test
+    void runsOnWhenTheOnlyManagerWithAnAgentIsDemoted() {
+        managers.remove("m2");
+        lookAfter(0);
+        managers.clear();
+        raftMembers.remove("m1");
+        lookAfter(1_000);
+        assertThat(guarded).isEmpty();
+    }
+
+    @Test
+    void aFrozenTaskThatNobodyWillAnswerForIsKilledOnceTheEngineHasItsManagersAgain() {
+        isManager = true;
+        managers.clear();
+        lookAfter(0);
+        frozen = true;
+        isManager = false;
+        connected = false;
+        lookAfter(1_000);
+        lookAfter(300_000);
+        assertThat(ended).as("no manager would replace it").isEmpty();
+        connected = true;
+        lookAfter(1_000);
+        lookAfter(119_000);
+        assertThat(ended).isEmpty();
+        lookAfter(1_000);
+        assertThat(ended).containsExactly("db");
+    }
+
+    @Test
+    void aTaskThatIsFrozenByABlockedChannelIsNotKilled() {
+        lookAfter(0);
+        managers.clear();
+        frozen = true;
+        lookAfter(10_000);
+        lookAfter(10_000);
+        lookAfter(300_000);
+        assertThat(ended).isEmpty();
+    }
+
+    @Test
+    void aNewAgentWaitsForItsChannelOnlyWhileTheEngineIsConnected() {
+        lookAfter(0);
+        keeper.close();
+        managers.clear();
+        now += 30_000;
+        keeper = keeper();
+        lookAfter(2_000);
+        lookAfter(2_000);
+        assertThat(until).isEqualTo(now + 3_000);
+        connected = false;
+        lookAfter(2_000);
+        assertThat(until).isEqualTo(now + 1_000);
+        connected = true;
+        lookAfter(10_000);
+        assertThat(until).as("not for ever").isLessThan(now);
+    }
+
+    @Test
+    void aNewAgentKeepsItsFirstSecondsAfterAFailedPoll() {
+        isManager = true;
+        lookAfter(0);
+        keeper.close();
+        hasLeader = false;
+        now += 30_000;
+        keeper = keeper();
+        lookAfter(1_000);
+        assertThat(until).isEqualTo(now + 2_000);
+    }
+
+    @Test
+    void isNotFrozenBecauseTheOnlyManagerHasBooted() {
+        lookAfter(0);
+        left.addAll(managers);
+        lookAfter(1_000);
+        left.clear();
+        state = "unknown";
+        lookAfter(60_000);
+        long granted = until;
+        assertThat(granted).isGreaterThan(now + 8_000);
+        lookAfter(1_000);
+        assertThat(until).isEqualTo(granted);
+    }
+
+    @Test
+    void aContainerWithTheLabelsOfAnotherNodeDoesNotMakeThisOneLost() {
+        isManager = true;
+        foreignContainer = true;
+        lookAfter(0);
+        assertThat(until).isEqualTo(START + 7_000);
+    }
+
+    /** The refusal takes a second. */
+    @Test
+    void aWorkersEngineIsNotAskedAgainUntilItIsPromoted() {
+        lookAfter(0);
+        lookAfter(1_000);
+        assertThat(askedOwnEngine).isOne();
+        isManager = true;
+        managers.clear();
+        lookAfter(1_000);
+        assertThat(until).isEqualTo(now + 7_000);
+    }
+
     private final class Worker implements OnceEngine {
         @Override
         public List<TaskContainer> tasks() {
-            return started
-                    ? List.of(new TaskContainer("db", "task", "db", "db", "worker", containerLabel, false))
-                    : List.of();
+            List<TaskContainer> tasks = new ArrayList<>();
+            if (foreignContainer) {
+                tasks.add(new TaskContainer("copy", "t", "s", "s", "removed", false, false));
+            }
+            if (started) {
+                tasks.add(new TaskContainer("db", "task", "db", "db", "worker", containerLabel, false));
+            }
+            return tasks;
         }
 
         @Override
         public @Nullable TaskAssignments ask(String nodeId) {
+            askedOwnEngine++;
             return isManager && hasLeader
-                    ? new TaskAssignments(state, wanted, List.of(), followed, services, 5_000)
+                    ? new TaskAssignments(
+                            nodeId.equals("worker") ? state : "", wanted, List.of(), followed, services, 5_000)
                     : null;
         }
 
@@ -314,8 +448,13 @@ class OnceKeeperTest {
         }
 
         @Override
+        public boolean isOff() {
+            return channelOff;
+        }
+
+        @Override
         public List<Heard> heard() {
-            return List.of(heard("liar", "m1"), heard("m1", "m1"), heard("m2", "m2"));
+            return channelOff ? List.of() : List.of(heard("liar", "m1"), heard("m1", "m1"), heard("m2", "m2"));
         }
 
         private static Heard heard(String name, String node) {
@@ -365,7 +504,7 @@ class OnceKeeperTest {
 
         @Override
         public boolean isFrozen(String container) {
-            return false;
+            return frozen;
         }
 
         @Override
