@@ -383,3 +383,21 @@ tests:
             exp_annotations:
               summary: "A task that must not run twice is frozen on b:9651"
               description: "holdfast heal status there says why."
+
+  - name: services that are not checked
+    interval: 1m
+    input_series:
+      - series: holdfast_problem{job="unlisted", instance="a:9651", code="services-not-whole"}
+        values: 1x20
+      - series: holdfast_problem{job="missing", instance="b:9651", code="services-not-whole"}
+        values: 1x20
+      - series: holdfast_swarm_services_missing{job="missing", instance="b:9651"}
+        values: 1x20
+    alert_rule_test:
+      - alertname: HoldfastServicesNotWhole
+        eval_time: 15m
+        exp_alerts:
+          - exp_labels: {severity: warning, job: unlisted}
+            exp_annotations:
+              summary: "A node of the Swarm is down, or the services can't be checked"
+              description: "holdfast test says which."

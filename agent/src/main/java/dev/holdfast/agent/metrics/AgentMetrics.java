@@ -263,7 +263,7 @@ public final class AgentMetrics {
             }
             ServiceHealth services = heal.services();
             Outage outage = heal.outage();
-            if (services != null) {
+            if (services != null && services.isKnown()) {
                 missing.add(services.missing().size());
                 network.add(services.networkUp() ? 1 : 0);
                 faults.add(services.unreached());

@@ -5,6 +5,7 @@ import dev.holdfast.config.report.ConfigWarning;
 import dev.holdfast.config.report.ConfigWarning.WarningReason;
 import dev.holdfast.swarm.HealStatus;
 import dev.holdfast.swarm.cluster.CheckResult;
+import dev.holdfast.swarm.cluster.ConnectionFault;
 import dev.holdfast.swarm.cluster.Manager;
 import dev.holdfast.swarm.cluster.SwarmState;
 import dev.holdfast.swarm.condition.BrokenNodeDiagnosis;
@@ -16,6 +17,8 @@ import dev.holdfast.vrrp.engine.status.InstanceStatus;
 import dev.holdfast.vrrp.engine.status.InstanceStatus.RefusedSender;
 import dev.holdfast.vrrp.fsm.VrrpState;
 import dev.holdfast.vrrp.wire.RejectReason;
+import java.time.Duration;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.EnumSet;
@@ -28,6 +31,9 @@ import java.util.stream.Stream;
 /** Finds the problems of this host in its agent's status. Has no side effects. */
 public final class HostProblems {
     private static final String DOCTOR = "sudo holdfast doctor";
+
+    /** A manager that returns needs up to a minute. */
+    private static final Duration MAX_START = Duration.ofMinutes(2);
 
     /** The warnings of {@code check} that count as problems. The others are only notes. */
     private static final Set<WarningReason> PROBLEM_WARNINGS = EnumSet.of(
@@ -207,6 +213,13 @@ public final class HostProblems {
                     "the Swarm has no leader, so nothing can be started or moved"
                             + (swarm.master() ? "; healing: " + swarm.plan().explanation() : ""),
                     "sudo holdfast heal status");
+        } else if (state == SwarmState.ELECTING || (state == SwarmState.STARTING && hasLasted(swarm, MAX_START))) {
+            add(
+                    ProblemKind.SWARM_NO_LEADER,
+                    "swarm",
+                    "Docker on " + status.node()
+                            + " can't tell whether the Swarm has a leader; an election takes about 20 s",
+                    "sudo holdfast heal status");
         } else if (state == SwarmState.LOCKED) {
             add(
                     ProblemKind.SWARM_NODE_SICK,
@@ -219,6 +232,13 @@ public final class HostProblems {
                     status.node(),
                     "the Swarm node on " + status.node() + " reports an error",
                     "docker info; journalctl -u docker");
+        } else if (swarm.fault() == ConnectionFault.PERMISSION_DENIED) {
+            add(
+                    ProblemKind.DOCKER_DOWN,
+                    status.node(),
+                    "the agent on " + status.node()
+                            + " may not use Docker's socket, so it neither watches nor heals the Swarm",
+                    DOCTOR);
         } else if (state == SwarmState.DOCKER_DOWN && !swarm.managers().isEmpty()) {
             add(
                     ProblemKind.DOCKER_DOWN,
@@ -246,6 +266,12 @@ public final class HostProblems {
                             "sudo holdfast test"));
         }
         checkManagers(swarm);
+    }
+
+    private static boolean hasLasted(HealStatus swarm, Duration time) {
+        Instant since = swarm.stateSince();
+        Instant latest = swarm.observedAt();
+        return since != null && latest != null && since.plus(time).isBefore(latest);
     }
 
     private void checkOnceTask(ManagersStatus.Task task) {

@@ -6,14 +6,24 @@ import dev.holdfast.agent.notify.HookCounters;
 import dev.holdfast.config.report.ConfigWarning;
 import dev.holdfast.config.report.ConfigWarning.WarningReason;
 import dev.holdfast.config.report.Position;
+import dev.holdfast.swarm.HealStatus;
+import dev.holdfast.swarm.cluster.ConnectionFault;
+import dev.holdfast.swarm.cluster.SwarmState;
+import dev.holdfast.swarm.config.HealMode;
 import dev.holdfast.swarm.managers.ManagersConfig;
 import dev.holdfast.swarm.managers.ManagersStatus;
+import dev.holdfast.swarm.peer.StateVersion;
+import dev.holdfast.swarm.plan.Plan;
 import dev.holdfast.vrrp.engine.status.EngineStatus;
+import java.time.Instant;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /** What an agent calls wrong with its own host; the engine's part is in the tests on hosts. */
 class HostProblemsTest {
@@ -21,6 +31,15 @@ class HostProblemsTest {
             AgentStatus.Configuration configuration,
             List<HookCounters.Totals.Failing> failing,
             boolean httpOpen,
+            ManagersStatus.Task... tasks) {
+        return status(configuration, failing, httpOpen, Optional.empty(), tasks);
+    }
+
+    private static AgentStatus status(
+            AgentStatus.Configuration configuration,
+            List<HookCounters.Totals.Failing> failing,
+            boolean httpOpen,
+            Optional<HealStatus> swarm,
             ManagersStatus.Task... tasks) {
         return new AgentStatus(
                 "a",
@@ -31,7 +50,7 @@ class HostProblemsTest {
                 Map.of(),
                 List.of(),
                 new HookCounters.Totals(Map.of(), Map.of(), Map.of(), failing),
-                Optional.empty(),
+                swarm,
                 Optional.of(new ManagersStatus(ManagersConfig.MaintenanceMode.OFF, 0, List.of(tasks), Map.of())),
                 PeersStatus.OFF,
                 new AgentStatus.ProcessCounters(0, 0, 0, 0, 0, httpOpen, Map.of()),
@@ -74,5 +93,50 @@ class HostProblemsTest {
                         new AgentStatus.Configuration("h.conf", List.of(), Optional.empty()), List.of(), true, tasks)))
                 .extracting(problem -> problem.kind().label())
                 .containsExactly("task-frozen", "task-not-guarded");
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        "ELECTING, , 0, swarm-no-leader",
+        "STARTING, , 60, ''",
+        "STARTING, , 121, swarm-no-leader",
+        "DOCKER_DOWN, PERMISSION_DENIED, 0, docker-down",
+        "DOCKER_DOWN, NOT_RUNNING, 600, ''"
+    })
+    void anEngineThatSaysNothingOfTheSwarmIsNotWell(
+            SwarmState state, ConnectionFault fault, int seconds, String problem) {
+        HealStatus swarm = new HealStatus(
+                state,
+                "",
+                fault,
+                Instant.EPOCH,
+                Instant.EPOCH.plusSeconds(seconds),
+                HealMode.GUARDED,
+                false,
+                Plan.allWell(),
+                null,
+                0,
+                Map.of(),
+                Map.of(),
+                "",
+                "",
+                List.of(),
+                null,
+                HealMode.GUARDED,
+                null,
+                null,
+                StateVersion.NONE,
+                null,
+                null,
+                Plan.allWell(),
+                Map.of(),
+                null,
+                List.of(),
+                null);
+        var file = new AgentStatus.Configuration("h.conf", List.of(), Optional.empty());
+        assertThat(HostProblems.of(status(file, List.of(), true, Optional.of(swarm))).stream()
+                        .map(found -> found.kind().label())
+                        .collect(Collectors.joining()))
+                .isEqualTo(problem);
     }
 }

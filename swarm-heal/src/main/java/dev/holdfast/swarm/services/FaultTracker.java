@@ -23,6 +23,9 @@ final class FaultTracker {
     private static final String RESTART_FILE = "engine-restart.json";
     private final StateFolder folder;
     private final Map<String, ServiceHealth.Fault> faults = new LinkedHashMap<>();
+    /** The keys of the faults that were there in the round before, too. */
+    private final Set<String> repeated = new HashSet<>();
+
     private Map<String, Long> versions = Map.of();
     private Set<String> worked = new HashSet<>();
     private Restart restart;
@@ -69,7 +72,13 @@ final class FaultTracker {
             boolean network = check.kind() == CheckResult.Kind.NETWORK;
             if (!check.good()) {
                 ServiceHealth.Fault known = before.get(check.key());
-                long since = known == null || !known.check().target().equals(check.target()) ? now : known.sinceNanos();
+                boolean again = known != null && known.check().target().equals(check.target());
+                long since = known != null && again ? known.sinceNanos() : now;
+                if (again) {
+                    repeated.add(check.key());
+                } else {
+                    repeated.remove(check.key());
+                }
                 boolean passed =
                         network ? !restart.inVain() : isCurable.test(check.key()) && passedKeys.contains(check.key());
                 faults.put(check.key(), new ServiceHealth.Fault(check, since, now, passed));
@@ -77,6 +86,7 @@ final class FaultTracker {
                 saveRestart(new Restart(false));
             }
         }
+        repeated.retainAll(faults.keySet());
         if (hasBlockedGossip(before.values()) && !hasBlockedGossip(faults.values())) {
             // Gossip needs time after a firewall was opened.
             resetTimers(now);
@@ -120,6 +130,7 @@ final class FaultTracker {
 
     /** Restarts all fault timers after a node came or went. */
     void resetTimers(long now) {
+        repeated.clear();
         faults.replaceAll((_, fault) -> withTimerReset(fault, now));
     }
 
@@ -139,6 +150,11 @@ final class FaultTracker {
         if (worked.removeIf(key -> subjects.contains(key.split(" ", -1)[1]))) {
             folder.trySave(FILE, new Worked(worked));
         }
+    }
+
+    /** {@return whether the check has failed twice in a row} Its timer can't tell: an update that is paused holds it at zero. */
+    boolean isRepeated(ServiceHealth.Fault fault) {
+        return repeated.contains(fault.check().key());
     }
 
     List<ServiceHealth.Fault> faults() {

@@ -26,7 +26,7 @@ import java.util.stream.Collectors;
 
 /**
  * Checks the services as a client on this host: every published port on every node that should answer there, and names
- * from inside of containers. A worker leaves the published ports, also its own, to the managers.
+ * from inside of containers. A worker tries only its own ingress ports.
  */
 public final class ServiceCheck {
 
@@ -57,6 +57,18 @@ public final class ServiceCheck {
             ports.put(
                     CheckResult.of(CheckResult.Kind.NETWORK, seen.nodeId(), true, "overlay network of this worker"),
                     new Endpoint(seen.nodeAddress(), ServiceWatcher.NETWORK_PORT));
+            // Only this host can tell whether a connection ends here.
+            for (SwarmService service : seen.nodeAddress().contains(":") ? List.<SwarmService>of() : services) {
+                service.ports()
+                        .forEach(port -> ports.put(
+                                new CheckResult(
+                                        CheckResult.Kind.MESH,
+                                        service.id(),
+                                        seen.nodeId() + ":" + port.port(),
+                                        true,
+                                        service.name() + " at this worker, port " + port.port()),
+                                new Endpoint(seen.nodeAddress(), port.port())));
+            }
         }
         for (SwarmNode node : seen.nodes()) {
             String host = node.hostAddress();
@@ -196,8 +208,8 @@ public final class ServiceCheck {
     }
 
     /**
-     * A global service has a task for each node that may run it. A service whose newest tasks have completed passes. One whose
-     * tasks keep failing does not, even if they run right now.
+     * A global service has a task for each node that may run it. A service whose newest tasks have completed passes, unless it
+     * publishes a port. One whose tasks keep failing does not, even if they run right now.
      */
     private static CheckResult tasks(SwarmService service, List<SwarmTask> tasks, Instant now) {
         List<SwarmTask> own = tasks.stream()
@@ -232,7 +244,10 @@ public final class ServiceCheck {
                         .stream()
                         .anyMatch(failures -> failures >= REPEATED_FAILURES);
         long betweenRuns = own.stream().filter(task -> isBetweenRuns(task, own)).count();
-        boolean good = !failed && (done || (running + betweenRuns >= wanted && !failing));
+        boolean unplaced = service.replicas() == SwarmService.GLOBAL && own.isEmpty();
+        boolean portDead =
+                (done || unplaced) && service.wantsTasks() && !service.ports().isEmpty();
+        boolean good = !failed && !portDead && (done || (running + betweenRuns >= wanted && !failing));
         String why = own.stream()
                 .filter(task -> !task.isRunning() && !task.message().isEmpty())
                 .max(Comparator.comparing(SwarmTask::at))
@@ -246,6 +261,8 @@ public final class ServiceCheck {
                 service.name()
                         + (wanted > 0 ? " " + running + "/" + wanted : "")
                         + (failed ? ", failed" : done ? ", done" : betweenRuns > 0 ? ", waits for its next run" : "")
+                        + (unplaced ? ", no node takes a task" : "")
+                        + (portDead ? ", so its port is dead" : "")
                         + (failing ? ", fails again and again" : "")
                         + (good ? "" : why));
     }

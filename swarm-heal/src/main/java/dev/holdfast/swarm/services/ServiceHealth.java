@@ -23,6 +23,8 @@ public record ServiceHealth(
         List<String> notChecked,
         @Nullable Instant checkedAt) {
 
+    static final String NOT_LISTED = "the engine does not list the services or their tasks, so nothing is checked";
+
     /**
      * A check that failed.
      *
@@ -39,6 +41,11 @@ public record ServiceHealth(
 
     public ServiceHealth(int services, List<Fault> faults) {
         this(services, faults, Set.of(), List.of(), null);
+    }
+
+    /** {@return whether anything was checked} */
+    public boolean isKnown() {
+        return !texts(CheckResult.Kind.NODE).contains(NOT_LISTED);
     }
 
     /** {@return the services with fewer running tasks than wanted, by name, with both numbers} */

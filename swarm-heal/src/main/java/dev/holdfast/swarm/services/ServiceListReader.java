@@ -27,6 +27,9 @@ public final class ServiceListReader {
     private static final int MAX_AGENTS_ASKED = 7;
     private static final int MAX_FAULTS = 20;
 
+    /** For each service. Docker's firewall rules get lost together, so a few ports are enough. */
+    private static final int MAX_PORTS = 2;
+
     private ServiceListReader() {}
 
     /** {@return the list from this node's engine; null without a leader} */
@@ -70,7 +73,7 @@ public final class ServiceListReader {
                                 s.name(),
                                 s.replicas(),
                                 Map.of(),
-                                List.of(),
+                                servedIngressPorts(s, list),
                                 s.version(),
                                 s.changing(),
                                 s.refreshed(),
@@ -88,11 +91,28 @@ public final class ServiceListReader {
                         .toList());
     }
 
+    private static List<SwarmService.PublishedPort> servedIngressPorts(SwarmService service, ServiceList list) {
+        boolean runs = list.tasks().stream()
+                .anyMatch(task -> task.isRunning() && task.serviceId().equals(service.id()));
+        return service.ports().stream()
+                .filter(port -> runs && isIngress(port))
+                .limit(MAX_PORTS)
+                .toList();
+    }
+
+    private static boolean isIngress(SwarmService.PublishedPort port) {
+        return port.ingress() && port.protocol().equals("tcp") && port.port() > 0 && port.port() <= 65_535;
+    }
+
     /** Another agent may lie. Its names and addresses become arguments of commands, and its checks must not start a cure. */
     private static boolean isWellFormed(ServiceList list) {
         return list.services().stream().allMatch(service -> service.name().matches("\\w[\\w-]*"))
                 && list.services().stream().map(SwarmService::id).distinct().count()
                         == list.services().size()
+                && list.services().stream()
+                        .map(SwarmService::ports)
+                        .allMatch(ports ->
+                                ports.size() <= MAX_PORTS && ports.stream().allMatch(ServiceListReader::isIngress))
                 && list.tasks().stream()
                         .flatMap(task -> task.addresses().values().stream())
                         .allMatch(address -> address.matches("\\d{1,3}(\\.\\d{1,3}){3}|[0-9a-f:]+"))

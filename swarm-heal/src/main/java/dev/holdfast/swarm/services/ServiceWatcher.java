@@ -205,9 +205,8 @@ public final class ServiceWatcher {
         runChecksIfDue(seen, list, now);
         // A worker's list is some seconds old, so a check must fail twice there.
         Map<Boolean, List<ServiceHealth.Fault>> confirmed = tracker.faults().stream()
-                .collect(Collectors.partitioningBy(fault -> !worker
-                        || CHECKED_EVERY_POLL.contains(fault.check().kind())
-                        || fault.seenNanos() - fault.sinceNanos() > 0));
+                .collect(Collectors.partitioningBy(fault ->
+                        !worker || CHECKED_EVERY_POLL.contains(fault.check().kind()) || tracker.isRepeated(fault)));
         List<String> skipped = new ArrayList<>(notChecked);
         List<ServiceHealth.Fault> unconfirmed = confirmed.getOrDefault(false, List.of());
         unconfirmed.forEach(
@@ -231,11 +230,7 @@ public final class ServiceWatcher {
         long since = Objects.requireNonNullElse(unlistedNanos, now);
         unlistedNanos = since;
         if (now - since >= MAX_RECHECK_INTERVAL.toNanos()) {
-            CheckResult failed = CheckResult.of(
-                    CheckResult.Kind.NODE,
-                    seen.nodeId(),
-                    false,
-                    "the engine does not list the services or their tasks, so nothing is checked");
+            CheckResult failed = CheckResult.of(CheckResult.Kind.NODE, seen.nodeId(), false, ServiceHealth.NOT_LISTED);
             health = new ServiceHealth(0, List.of(new ServiceHealth.Fault(failed, since, now, false)));
         }
     }
@@ -369,8 +364,7 @@ public final class ServiceWatcher {
     private void reportUnreached() {
         List<String> before = unreached;
         unreached = tracker.faults().stream()
-                .filter(fault -> !CHECKED_EVERY_POLL.contains(fault.check().kind())
-                        && fault.seenNanos() - fault.sinceNanos() > 0)
+                .filter(fault -> !CHECKED_EVERY_POLL.contains(fault.check().kind()) && tracker.isRepeated(fault))
                 .map(fault -> fault.check().text())
                 .toList();
         unreached.stream()

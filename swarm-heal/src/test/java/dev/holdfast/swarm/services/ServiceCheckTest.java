@@ -17,13 +17,15 @@ class ServiceCheckTest {
     private final List<SwarmTask> tasks = new ArrayList<>();
     private int slot = 1;
 
+    private List<SwarmService.PublishedPort> ports = List.of();
+
     private void task(String desired, String state, int secondsAgo, String error) {
         tasks.add(new SwarmTask(
                 "t" + tasks.size(), "web", "n1", slot, desired, state, error, NOW.minusSeconds(secondsAgo), Map.of()));
     }
 
     private List<String> checked(int replicas) {
-        SwarmService service = new SwarmService("web", "web", replicas, Map.of(), List.of(), 1, false, false, false);
+        SwarmService service = new SwarmService("web", "web", replicas, Map.of(), ports, 1, false, false, false);
         return ServiceCheck.tasks(List.of(service), tasks, NOW).stream()
                 .map(check -> (check.good() ? "good: " : "bad: ") + check.text())
                 .toList();
@@ -130,6 +132,20 @@ class ServiceCheckTest {
     void oneThatHasDoneItsWorkIsGood() {
         task("shutdown", "complete", 7, "");
         assertThat(checked(1)).containsExactly("good: web 0/1, done");
+    }
+
+    @Test
+    void oneThatPublishesAPortIsNeverDone() {
+        ports = List.of(new SwarmService.PublishedPort("tcp", 80, true));
+        assertThat(checked(SwarmService.GLOBAL)).containsExactly("bad: web, no node takes a task, so its port is dead");
+        task("shutdown", "complete", 7, "");
+        assertThat(checked(1)).containsExactly("bad: web 0/1, done, so its port is dead");
+        assertThat(checked(0)).isEmpty();
+    }
+
+    @Test
+    void aGlobalServiceWithoutATaskSaysSo() {
+        assertThat(checked(SwarmService.GLOBAL)).containsExactly("good: web, no node takes a task");
     }
 
     @Test

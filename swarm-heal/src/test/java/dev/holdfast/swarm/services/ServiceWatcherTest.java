@@ -46,6 +46,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Three nodes, n1 being this one: web runs on n1 and n2, db on n3 alone. */
 class ServiceWatcherTest {
@@ -589,6 +590,23 @@ class ServiceWatcherTest {
         }
     }
 
+    /** From another host, that socket looks like the service. */
+    @Test
+    void aWorkerFindsItsOwnDeadIngressPort() throws IOException {
+        try (ServerSocket placeholder = new ServerSocket(0, 8, InetAddress.ofLiteral("127.0.0.1"))) {
+            var ports = List.of(new SwarmService.PublishedPort("tcp", placeholder.getLocalPort(), true));
+            services.set(0, new SwarmService("web", "web", 2, Map.of(), ports, 1, false, false, false));
+            ServiceList list = ServiceListReader.forWorkers(new ServiceList(services, tasks, Set.of(), List.of()));
+            SwarmSnapshot seen =
+                    new SwarmSnapshot(SwarmState.WORKER, "", null, "n2", "127.0.0.1", List.of(), List.of(), null, 0);
+            assertThat(ServiceCheck.run(
+                            new FakeServices(), seen, list, new ManagerProbe.TcpManagerProbe(), Runnable::run))
+                    .filteredOn(check -> check.subject().equals("web"))
+                    .singleElement()
+                    .matches(check -> !check.good() && check.text().contains("restart Docker"));
+        }
+    }
+
     @Test
     void aSplitIsCuredOnlyOnceUntilTheNamesWereWholeAgain() {
         FaultTracker tracker = new FaultTracker(StateFolder.in(folder));
@@ -654,11 +672,12 @@ class ServiceWatcherTest {
         assertThat(checks).as("none for 15 s, then one every 5 s").hasSize(1 + 9);
     }
 
-    @Test
-    void aWorkerConfirmsAFaultBeforeItAnswersARequest() {
+    @ParameterizedTest(name = "an update is paused: {0}")
+    @ValueSource(booleans = {false, true})
+    void aWorkerConfirmsAFaultBeforeItAnswersARequest(boolean paused) {
         var task = new SwarmTask(
                 "webn1", "web", "n2", 1, "running", "running", "", Instant.EPOCH, Map.of("net", "10.0.1.1"));
-        var web = new SwarmService("web", "web", 1, Map.of(), List.of(), 1, false, false, false);
+        var web = new SwarmService("web", "web", 1, Map.of(), List.of(), 1, paused, false, false);
         healthOfWorker(new PeerReply.Services(new ServiceList(List.of(web), List.of(task), Set.of("n2"), List.of())));
         clock.advance(ServiceWatcher.SETTLE);
         pollAsWorker();
