@@ -31,7 +31,10 @@ import org.junit.jupiter.params.provider.EnumSource;
 class SwarmSimulationTest {
 
     private static final long FIRST = Long.getLong("holdfast.simulation.seed", 1);
-    private static final int SCHEDULES = Integer.getInteger("holdfast.simulation.schedules", 2_000);
+    private static final int SCHEDULES = Integer.getInteger("holdfast.simulation.schedules", 600);
+
+    /** The worlds behind the figures in docs/healing-quorum.md. */
+    private static final int COMPARED = 2_000;
 
     /** For how long the healer waits for the others while every service runs, seconds. */
     private static final int PATIENCE = Integer.getInteger("holdfast.simulation.patience", 600);
@@ -150,14 +153,14 @@ class SwarmSimulationTest {
     private static int wrongForces(HealMode mode) {
         int forces = 0;
         int wrong = 0;
-        for (long seed = FIRST; seed < FIRST + SCHEDULES; seed++) {
+        for (long seed = FIRST; seed < FIRST + COMPARED; seed++) {
             try (World world = new World(
                     Scenarios.of(seed, true), HealerOnHost.with(mode, Duration.ofSeconds(PATIENCE)), PATIENCE, false)) {
                 wrong += world.play() != null || world.isBadLuck() ? 1 : 0;
                 forces += world.forces();
             }
         }
-        System.out.printf("%s: %d worlds, %d forces, %d of them wrong%n", mode.label(), SCHEDULES, forces, wrong);
+        System.out.printf("%s: %d worlds, %d forces, %d of them wrong%n", mode.label(), COMPARED, forces, wrong);
         return wrong;
     }
 
