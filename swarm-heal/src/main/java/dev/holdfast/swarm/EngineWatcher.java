@@ -138,7 +138,6 @@ final class EngineWatcher {
      * timer; a stopped engine resets it.
      */
     private void watchBoot(EngineReplies observation, SwarmSnapshot current) {
-
         if (observation.info() instanceof ApiReply.Ok<EngineInfo>(EngineInfo info)) {
             // If the node restarts itself while it is pending, the engine reports "error" from then on.
             boolean starting = info.localNodeState().equalsIgnoreCase("pending")

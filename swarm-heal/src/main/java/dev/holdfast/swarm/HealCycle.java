@@ -167,7 +167,6 @@ final class HealCycle {
         recorder.finish(snapshot);
         services.polled(snapshot);
         diagnoses.polled(snapshot, authority.config().vips(), recorder.attempts());
-
         return snapshot;
     }
 

@@ -92,7 +92,6 @@ final class HealRecorder {
     void forced(String id, ForceResult result, long pauseNanos, String detail) {
         attempts = attempts.with(new ForceAttempts.Call(clock.nanos(), result, pauseNanos));
         forces.merge(result, 1L, Long::sum);
-
         unfinished = null;
         journal.after(id, Action.FORCE, result, Duration.ofNanos(pauseNanos), detail);
         switch (result) {

@@ -4,6 +4,7 @@ import dev.holdfast.swarm.cluster.Endpoint;
 import dev.holdfast.swarm.cluster.Manager;
 import dev.holdfast.swarm.cluster.SwarmSnapshot;
 import dev.holdfast.swarm.cluster.SwarmState;
+import dev.holdfast.swarm.condition.Conditions;
 import dev.holdfast.swarm.condition.Situation.PeerEvidence;
 import dev.holdfast.swarm.config.HealConfig;
 import dev.holdfast.swarm.config.HealMode;
@@ -12,6 +13,8 @@ import dev.holdfast.swarm.peer.PeerReply;
 import dev.holdfast.swarm.peer.PeerRequest;
 import dev.holdfast.swarm.peer.Peers;
 import dev.holdfast.swarm.peer.StateVersion;
+import dev.holdfast.swarm.plan.Plan;
+import dev.holdfast.swarm.plan.Reason;
 import dev.holdfast.swarm.promise.PromiseState.LocalSwarmView;
 import dev.holdfast.swarm.promise.PromiseStore;
 import dev.holdfast.swarm.services.ReportedServices;
@@ -147,7 +150,7 @@ final class PeerCoordinator {
                 .filter(engine::isSameCluster)
                 .toList();
         boolean leaderless = reports.stream().noneMatch(report -> report.state() == SwarmState.HAS_LEADER);
-        PeerEvidence.BetterCandidate better = config.mode() == HealMode.EAGER
+        Plan better = config.mode() == HealMode.EAGER
                 ? null
                 : Optional.ofNullable(bestCandidate(config, requestHeal && leaderless))
                         .or(() -> stoppedWithNewerCopy(reports))
@@ -161,8 +164,8 @@ final class PeerCoordinator {
                 services.heard());
     }
 
-    /** {@return the agent with the newest copy, null if nobody's is newer than this node's} This node wins a tie. */
-    private PeerEvidence.@Nullable BetterCandidate bestCandidate(HealConfig config, boolean requestHeal) {
+    /** {@return what to do about the newest copy, null if nobody's is newer than this node's} This node wins a tie. */
+    private @Nullable Plan bestCandidate(HealConfig config, boolean requestHeal) {
         long now = dependencies.clock().nanos();
         // An agent that is silent for the hold time counts as gone.
         long goneAfterNanos =
@@ -179,20 +182,21 @@ final class PeerCoordinator {
         AgentReport report = best.report();
         long age = now - best.atNanos();
         if (age > SwarmSnapshot.MAX_AGE.toNanos()) {
-            return new PeerEvidence.BetterCandidate(
-                    report.agent(), "it was last heard " + age / 1_000_000_000L + " s ago", null);
+            return leaveTo(report, "it was last heard " + age / 1_000_000_000L + " s ago");
         }
-        if (report.state() != SwarmState.NO_LEADER) {
-            return new PeerEvidence.BetterCandidate(
-                    report.agent(),
-                    report.state() == SwarmState.DOCKER_DOWN ? START_DOCKER : "its engine is " + report.state(),
-                    null);
-        }
-        return requestHeal ? ask(report.agent()) : new PeerEvidence.BetterCandidate(report.agent(), "not asked", null);
+        return switch (report.state()) {
+            case NO_LEADER -> requestHeal ? ask(report) : leaveTo(report, "not asked");
+            case DOCKER_DOWN -> leaveTo(report, START_DOCKER);
+            case null, default -> leaveTo(report, "its engine is " + report.state());
+        };
+    }
+
+    private static Plan leaveTo(AgentReport newer, String detail) {
+        return new Plan.Refuse(Reason.BETTER_CANDIDATE, newer.agent() + ": " + detail);
     }
 
     /** Finds a manager that kept working without this node, and whose engine has stopped since. A force here would lose its changes. */
-    private Optional<PeerEvidence.BetterCandidate> stoppedWithNewerCopy(List<AgentReport> reports) {
+    private Optional<Plan> stoppedWithNewerCopy(List<AgentReport> reports) {
         StateVersion own = versions.stateVersion();
         return reports.stream()
                 .filter(report -> report.state() == SwarmState.DOCKER_DOWN)
@@ -201,7 +205,7 @@ final class PeerCoordinator {
                         && report.lineage().index() > own.index())
                 .filter(report -> !engine.mayBeAsNewAs(report))
                 .findFirst()
-                .map(report -> new PeerEvidence.BetterCandidate(report.agent(), START_DOCKER, null));
+                .map(report -> leaveTo(report, START_DOCKER));
     }
 
     /**
@@ -213,12 +217,12 @@ final class PeerCoordinator {
                 || (report.runsWithoutLeader() && report.lineage().compareTo(own) > 0);
     }
 
-    private PeerEvidence.BetterCandidate ask(String agent) {
-        PeerReply reply = dependencies.peers().ask(agent, new PeerRequest.Heal(), HEAL_WITHIN);
+    private Plan ask(AgentReport newer) {
+        PeerReply reply = dependencies.peers().ask(newer.agent(), new PeerRequest.Heal(), HEAL_WITHIN);
+        long next = dependencies.clock().nanos() + Conditions.URGENT_POLL.toNanos();
         return reply instanceof PeerReply.Done(String detail)
-                ? new PeerEvidence.BetterCandidate(
-                        agent, detail, dependencies.clock().nanos())
-                : new PeerEvidence.BetterCandidate(agent, reply.objection(), null);
+                ? new Plan.Wait(Reason.BETTER_CANDIDATE, newer.agent() + " says: " + detail, next)
+                : leaveTo(newer, reply.objection());
     }
 
     /** {@return what this agent sees, as the rules for promises need it; may be called from any thread} */

@@ -187,7 +187,7 @@ class ConditionsTest {
         return new Row(name, change, "force", Reason.QUORUM_LOST.label());
     }
 
-    private static PeerEvidence evidence(int agents, PeerEvidence.@Nullable BetterCandidate better, String promised) {
+    private static PeerEvidence evidence(int agents, @Nullable Plan better, String promised) {
         List<AgentReport> reports = IntStream.rangeClosed(2, 5)
                 .mapToObj(number -> report(number, false, SwarmState.NO_LEADER, 0))
                 .toList();
@@ -226,8 +226,8 @@ class ConditionsTest {
                 .collect(Collectors.toSet());
     }
 
-    private static Consumer<Case> better(String answer, @Nullable Long agreed) {
-        return s -> s.peers = evidence(2, new PeerEvidence.BetterCandidate("b", answer, agreed), "");
+    private static Consumer<Case> newerCopy(Plan plan) {
+        return s -> s.peers = evidence(2, plan, "");
     }
 
     private static Consumer<Case> engine(EngineInfo info, ApiReply<List<SwarmNode>> nodes) {
@@ -426,13 +426,14 @@ class ConditionsTest {
                         "another agent sees a leader",
                         Reason.PEER_SEES_LEADER,
                         agents(report(4, false, SwarmState.HAS_LEADER, 0))),
-                wait("another agent was asked", Reason.BETTER_CANDIDATE, better("", 0L)),
-                refuse("another agent was asked in vain", Reason.BETTER_CANDIDATE, better("policy-observe", null)),
-                refuse("another agent would be asked", Reason.BETTER_CANDIDATE, better("not asked", null)),
-                refuse(
-                        "another agent has not been gone for long",
+                wait(
+                        "another agent was asked",
                         Reason.BETTER_CANDIDATE,
-                        better("it was last heard 20 s ago", null)),
+                        newerCopy(new Plan.Wait(Reason.BETTER_CANDIDATE, "b says: yes", Long.MAX_VALUE))),
+                refuse(
+                        "another agent was asked in vain",
+                        Reason.BETTER_CANDIDATE,
+                        newerCopy(new Plan.Refuse(Reason.BETTER_CANDIDATE, "b: policy-observe"))),
                 refuse(
                         "another agent has a promise",
                         Reason.PROMISE_OUTSTANDING,

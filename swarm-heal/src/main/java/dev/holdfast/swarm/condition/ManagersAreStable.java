@@ -29,12 +29,10 @@ final class ManagersAreStable implements OverridableCondition {
                         situation.nowNanos(), situation.config().hold().toNanos())));
         List<Sighting> stillAnswering = answering.getOrDefault(true, List.of());
         // A manager that returns may be back in the cluster after a force elsewhere. Then this node rejoins by itself,
-        // and a force would make a
-        // second cluster. A manager that has answered all the time has no leader either.
+        // and a force would make a second cluster. A manager that has answered all the time has no leader either.
         Plan returnGrace = graceAfter(stillAnswering, Sighting::backNanos, Reason.RETURN_GRACE, situation);
         // One manager went silent while another still answers. A force may have happened elsewhere: the old managers
-        // then close their ports for
-        // most of a minute and rejoin, and so will this node.
+        // then close their ports for most of a minute and rejoin, and so will this node.
         return returnGrace != null || stillAnswering.isEmpty()
                 ? returnGrace
                 : graceAfter(

@@ -15,17 +15,8 @@ final class NewestCopyHere implements OverridableCondition {
     @Override
     public @Nullable Plan objection(Situation situation) {
         Situation.PeerEvidence peers = situation.peers();
-        Situation.PeerEvidence.BetterCandidate better = peers.better();
-        if (better != null) {
-            return better.agreedNanos() == null
-                    ? new Plan.Refuse(Reason.BETTER_CANDIDATE, better.agent() + ": " + better.answer())
-                    : new Plan.Wait(
-                            Reason.BETTER_CANDIDATE,
-                            better.agent() + " says: " + better.answer(),
-                            better.agreedNanos() + Conditions.URGENT_POLL.toNanos());
-        }
-        return peers.promisedTo().isEmpty()
-                ? null
+        return peers.newerCopy() != null || peers.promisedTo().isEmpty()
+                ? peers.newerCopy()
                 : new Plan.Refuse(Reason.PROMISE_OUTSTANDING, "to " + peers.promisedTo());
     }
 }

@@ -34,8 +34,7 @@ import org.jspecify.annotations.Nullable;
  *
  * <p><b>What it cannot see.</b> Managers on the far side of a partition appear dead. If they are a quorum there, only a
  * witness can tell; that is why {@code guarded} asks witnesses, and why a witness must be on the majority's side. If the others are really dead, the
- * same view is correct: N = 2, Q = 2, A = 0 is the two-node swarm that lost its
- * leader's host.
+ * same view is correct: N = 2, Q = 2, A = 0 is the two-node swarm that lost its leader's host.
  */
 final class NoQuorumAlive implements Condition {
 

@@ -13,6 +13,7 @@ import dev.holdfast.swarm.journal.ForceAttempts;
 import dev.holdfast.swarm.peer.AgentReport;
 import dev.holdfast.swarm.peer.StateVersion;
 import dev.holdfast.swarm.plan.LabelledEnum;
+import dev.holdfast.swarm.plan.Plan;
 import dev.holdfast.swarm.probe.ManagerProbe;
 import dev.holdfast.swarm.probe.WitnessProbe;
 import java.util.List;
@@ -100,7 +101,7 @@ public record Situation(
      * What the other agents say, as far as a force depends on it.
      *
      * @param configured how many agents are configured, this one included; 0 without a channel
-     * @param better another agent, whose copy should be forced; null if this node's should
+     * @param newerCopy what to do because another agent's copy should be forced; null if this node's should
      * @param promisedTo another agent to which this one has promised not to force, recently; empty if none
      * @param own how new this node's copy is
      * @param reports the other agents of this cluster that were heard recently, over the channel or over plain HTTP
@@ -108,7 +109,7 @@ public record Situation(
      */
     public record PeerEvidence(
             int configured,
-            @Nullable BetterCandidate better,
+            @Nullable Plan newerCopy,
             String promisedTo,
             StateVersion own,
             List<AgentReport> reports,
@@ -116,15 +117,6 @@ public record Situation(
 
         /** No other agents. */
         public static final PeerEvidence NONE = new PeerEvidence(0, null, "", StateVersion.NONE, List.of(), Set.of());
-
-        /**
-         * An agent with a newer copy.
-         *
-         * @param answer what it says when it is asked to heal, or why it can't be asked; may be empty
-         * @param agreedNanos when it agreed to heal, on the healer's clock; null if it did not
-         */
-        public record BetterCandidate(
-                String agent, String answer, @Nullable Long agreedNanos) {}
 
         public PeerEvidence {
             reports = List.copyOf(reports);

@@ -117,7 +117,6 @@ public final class Journal {
             LOG.error("Swarm: {} skipped because the journal can't be written: {}", what, e.toString());
             return null;
         }
-
         LOG.warn("Swarm: {}: {} [{}]", what, act.explanation(), act.reasonLabel());
         return id;
     }

@@ -64,13 +64,9 @@ final class BootstrapKeeper implements Keeper {
     /** When the engine refused the only init call of this attempt; otherwise null. */
     private @Nullable Long refusedNanos;
 
-    BootstrapKeeper(
-            KeeperDependencies ports,
-            StateFolder folder,
-            RepairRunner repairs,
-            Function<String, AdvertiseAddress> addresses) {
+    BootstrapKeeper(KeeperDependencies ports, RepairRunner repairs, Function<String, AdvertiseAddress> addresses) {
         this.ports = ports;
-        this.folder = folder;
+        this.folder = repairs.folder();
         this.repairs = repairs;
         this.addresses = addresses;
     }

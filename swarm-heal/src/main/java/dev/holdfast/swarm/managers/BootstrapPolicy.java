@@ -193,32 +193,20 @@ final class BootstrapPolicy {
         return new Answer(current, PeerReply.refused(reason, detail));
     }
 
-    /** The role of a joining host. */
-    enum Entry {
-        MANAGER,
-        WORKER,
-        /** Wait: another host is becoming a manager. */
-        LATER
-    }
-
     /**
-     * Chooses the role of a fresh host.
+     * {@return whether a fresh host joins as a manager}
      *
      * @param target the maximum number of managers
      * @param agents how many agents there are; if even and above two, one host is a worker, because it adds no fault
      *     tolerance
-     * @param underWay whether another host has been given the manager token and is not yet a manager
      */
-    static Entry entry(SwarmSnapshot seen, int target, int agents, boolean underWay) {
+    static boolean needsManager(SwarmSnapshot seen, int target, int agents) {
         int members = seen.managers().size();
         int reached = seen.reachedManagers().size();
         int maxManagers = Math.min(target, agents > 2 && agents % 2 == 0 ? agents - 1 : agents);
         // If a manager is down, the quorum must survive a failure of the new one.
         boolean risky = reached < members && reached < ManagerCountPolicy.quorum(members + 1);
-        if (members >= maxManagers || risky) {
-            return Entry.WORKER;
-        }
-        return underWay ? Entry.LATER : Entry.MANAGER;
+        return members < maxManagers && !risky;
     }
 
     /** {@return whom to ask for the token, the leader's own agent first} */

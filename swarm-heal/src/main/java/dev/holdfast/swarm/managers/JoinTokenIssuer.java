@@ -9,7 +9,6 @@ import dev.holdfast.swarm.cluster.SwarmNode;
 import dev.holdfast.swarm.cluster.SwarmObjects;
 import dev.holdfast.swarm.cluster.SwarmSnapshot;
 import dev.holdfast.swarm.cluster.SwarmState;
-import dev.holdfast.swarm.host.StateFolder;
 import dev.holdfast.swarm.managers.ManagersConfig.RejoinMode;
 import dev.holdfast.swarm.peer.PeerReply;
 import dev.holdfast.swarm.peer.PeerReply.NodeStatus;
@@ -46,9 +45,9 @@ final class JoinTokenIssuer {
     /** A fresh host that was given the token for managers. */
     private record Admission(String agent, long atNanos) {}
 
-    JoinTokenIssuer(KeeperDependencies ports, StateFolder folder, RepairRunner repairs) {
+    JoinTokenIssuer(KeeperDependencies ports, RepairRunner repairs) {
         this.ports = ports;
-        this.roles = new RoleMemory(folder);
+        this.roles = new RoleMemory(repairs.folder());
         this.repairs = repairs;
     }
 
@@ -132,8 +131,7 @@ final class JoinTokenIssuer {
         boolean stillMember =
                 seen.managers().stream().anyMatch(member -> member.id().equals(formerNodeId));
         // Its old entry still counts in raft: if the newcomer failed at once, there must still be a quorum. So with
-        // three managers, the old
-        // entry must leave raft first.
+        // three managers, the old entry must leave raft first.
         if (manager && stillMember && reached < ManagerCountPolicy.quorum(members + 1)) {
             String numbers = "%d of %d managers reached".formatted(reached, members);
             return config.rejoin() != RejoinMode.OFF && !repairs.isObserving() && demoteForRejoin(formerNodeId, numbers)
@@ -172,13 +170,11 @@ final class JoinTokenIssuer {
         if (!seen.selfIsLeader()) {
             return PeerReply.refused(Reason.NO_LEADER, "this host does not lead the swarm");
         }
-        Admission other = lastAdmission != null && isUnderWay(lastAdmission, from, seen) ? lastAdmission : null;
-        BootstrapPolicy.Entry entry =
-                BootstrapPolicy.entry(seen, config.target(), ports.peers().configured(), other != null);
-        if (entry == BootstrapPolicy.Entry.LATER) {
-            return PeerReply.refused(Reason.ONE_AT_A_TIME, other == null ? "" : other.agent());
+        boolean manager = BootstrapPolicy.needsManager(
+                seen, config.target(), ports.peers().configured());
+        if (manager && lastAdmission != null && isUnderWay(lastAdmission, from, seen)) {
+            return PeerReply.refused(Reason.ONE_AT_A_TIME, lastAdmission.agent());
         }
-        boolean manager = entry == BootstrapPolicy.Entry.MANAGER;
         PeerReply reply = token(manager, seen);
         if (reply instanceof PeerReply.Tokens) {
             LOG.warn("Swarm: {} is in no swarm and may join this one as {}", from, manager ? "manager" : "worker");

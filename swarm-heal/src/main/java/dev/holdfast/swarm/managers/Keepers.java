@@ -3,7 +3,6 @@ package dev.holdfast.swarm.managers;
 import dev.holdfast.swarm.cluster.AdvertiseAddress;
 import dev.holdfast.swarm.config.SwarmConfig;
 import dev.holdfast.swarm.host.LocalAddresses;
-import dev.holdfast.swarm.host.StateFolder;
 import dev.holdfast.swarm.journal.Journal;
 import dev.holdfast.swarm.managers.ManagersConfig.MaintenanceMode;
 import dev.holdfast.swarm.managers.ManagersStatus.MaintenanceTask;
@@ -43,15 +42,15 @@ public final class Keepers implements Maintenance, PeerRequestHandler, AutoClose
      * @param journal shared with the healer
      */
     public Keepers(ManagersConfig config, SwarmConfig swarm, KeeperDependencies ports, Journal journal) {
-        StateFolder folder = journal.folder();
+
         this.config = config;
         this.swarm = swarm;
         this.ports = ports;
         this.repairs = new RepairRunner(journal, ports.administration(), ports.clock());
-        this.tokenIssuer = new JoinTokenIssuer(ports, folder, repairs);
-        this.bootstrap = new BootstrapKeeper(ports, folder, repairs, this::advertise);
-        keepers.put(MaintenanceTask.UNLOCK, new UnlockKeeper(folder, repairs));
-        keepers.put(MaintenanceTask.REJOIN, new RejoinKeeper(ports, folder, repairs, this::advertiseForRejoin));
+        this.tokenIssuer = new JoinTokenIssuer(ports, repairs);
+        this.bootstrap = new BootstrapKeeper(ports, repairs, this::advertise);
+        keepers.put(MaintenanceTask.UNLOCK, new UnlockKeeper(repairs));
+        keepers.put(MaintenanceTask.REJOIN, new RejoinKeeper(ports, repairs, this::advertiseForRejoin));
         keepers.put(MaintenanceTask.BOOTSTRAP, bootstrap);
         keepers.put(MaintenanceTask.MANAGERS, new ManagerCountKeeper(this::countManagers, ports.peers(), repairs));
         keepers.put(
@@ -64,7 +63,7 @@ public final class Keepers implements Maintenance, PeerRequestHandler, AutoClose
     private Plan countManagers(ManagerCountPolicy.Inputs inputs) {
         Plan plan = ManagerCountPolicy.decide(inputs);
         return plan instanceof Plan.Act && ports.mayBeSplit().getAsBoolean()
-                ? new Plan.Refuse(Reason.WITNESS_SILENT, "or it did not when a manager went silent, which may be alive")
+                ? new Plan.Refuse(Reason.WITNESS_SILENT, "the network may be split, so a silent manager may be alive")
                 : plan;
     }
 

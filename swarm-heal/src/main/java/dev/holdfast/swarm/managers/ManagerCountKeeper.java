@@ -1,5 +1,7 @@
 package dev.holdfast.swarm.managers;
 
+import dev.holdfast.swarm.cluster.SwarmSnapshot;
+import dev.holdfast.swarm.peer.AgentReport;
 import dev.holdfast.swarm.peer.Peers;
 import dev.holdfast.swarm.plan.Action;
 import dev.holdfast.swarm.plan.Plan;
@@ -36,8 +38,8 @@ final class ManagerCountKeeper implements Keeper {
         // Also while not MASTER, so that a new MASTER knows for how long a manager has been gone.
         history = history.after(round.snapshot());
         backoffUntil.values().removeIf(until -> until - now <= 0);
-        Set<String> agentNodes = peers.heard().stream()
-                .map(heard -> heard.report().nodeId())
+        Set<String> agentNodes = peers.heardWithin(SwarmSnapshot.MAX_AGE, now).stream()
+                .map(AgentReport::nodeId)
                 .filter(id -> !id.isEmpty())
                 .collect(Collectors.toSet());
         return policy.apply(new ManagerCountPolicy.Inputs(

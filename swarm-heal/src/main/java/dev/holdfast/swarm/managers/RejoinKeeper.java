@@ -69,13 +69,9 @@ final class RejoinKeeper implements Keeper {
     private @Nullable Obstacle cachedRefusal;
 
     /** @param addresses chooses the address to join with, given the one that the Swarm knew this node by */
-    RejoinKeeper(
-            KeeperDependencies ports,
-            StateFolder folder,
-            RepairRunner repairs,
-            Function<String, AdvertiseAddress> addresses) {
+    RejoinKeeper(KeeperDependencies ports, RepairRunner repairs, Function<String, AdvertiseAddress> addresses) {
         this.ports = ports;
-        this.folder = folder;
+        this.folder = repairs.folder();
         this.repairs = repairs;
         this.addresses = addresses;
         this.leaderSearch = new LeaderSearch(ports);

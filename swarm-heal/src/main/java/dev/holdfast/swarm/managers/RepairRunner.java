@@ -3,6 +3,7 @@ package dev.holdfast.swarm.managers;
 import dev.holdfast.swarm.api.ApiReply;
 import dev.holdfast.swarm.api.SwarmAdministration;
 import dev.holdfast.swarm.host.HealClock;
+import dev.holdfast.swarm.host.StateFolder;
 import dev.holdfast.swarm.journal.Journal;
 import dev.holdfast.swarm.plan.Action;
 import dev.holdfast.swarm.plan.Plan;
@@ -85,6 +86,10 @@ final class RepairRunner {
 
     long nanos() {
         return clock.nanos();
+    }
+
+    StateFolder folder() {
+        return journal.folder();
     }
 
     Journal journal() {

@@ -48,8 +48,8 @@ final class UnlockKeeper implements Keeper {
     private @Nullable Tries tries;
     private long lastNanos;
 
-    UnlockKeeper(StateFolder folder, RepairRunner repairs) {
-        this.folder = folder;
+    UnlockKeeper(RepairRunner repairs) {
+        this.folder = repairs.folder();
         this.repairs = repairs;
     }
 

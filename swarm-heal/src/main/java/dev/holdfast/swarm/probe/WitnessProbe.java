@@ -8,7 +8,6 @@ import java.io.IOException;
 import java.net.Inet6Address;
 import java.net.InetAddress;
 import java.net.NetworkInterface;
-import java.net.SocketException;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
@@ -172,15 +171,8 @@ public interface WitnessProbe {
             if (link != null) {
                 return link.inetAddresses().anyMatch(own::equals);
             }
-            LocalAddresses.Source source = LocalAddresses.ofThisHost().sourceFor(target);
-            try {
-                NetworkInterface ownInterface = NetworkInterface.getByInetAddress(own);
-                return source != null
-                        && ownInterface != null
-                        && ownInterface.getName().equals(source.interfaceName());
-            } catch (SocketException e) {
-                return false;
-            }
+            LocalAddresses host = LocalAddresses.ofThisHost();
+            return host.current().contains(own) && !host.lacksRouteVia(target, own);
         }
     }
 }

@@ -258,27 +258,25 @@ class BootstrapPolicyTest {
 
     @ParameterizedTest
     @CsvSource({
-        // members, reached, target, agents, under way, entry
-        "1, 1, 3, 3, false, MANAGER",
-        "1, 1, 3, 3, true, LATER",
-        "2, 2, 3, 3, false, MANAGER",
-        "3, 3, 3, 5, false, WORKER",
-        "3, 3, 3, 5, true, WORKER",
-        "3, 3, 5, 5, false, MANAGER",
-        "3, 3, 5, 4, false, WORKER",
-        "1, 1, 3, 2, false, MANAGER",
-        "1, 1, 1, 3, false, WORKER",
-        "2, 1, 3, 3, false, WORKER",
-        "3, 2, 5, 5, false, WORKER",
-        "4, 3, 5, 5, false, MANAGER",
+        // members, reached, target, agents, as a manager
+        "1, 1, 3, 3, true",
+        "2, 2, 3, 3, true",
+        "3, 3, 3, 5, false",
+        "3, 3, 5, 5, true",
+        "3, 3, 5, 4, false",
+        "1, 1, 3, 2, true",
+        "1, 1, 1, 3, false",
+        "2, 1, 3, 3, false",
+        "3, 2, 5, 5, false",
+        "4, 3, 5, 5, true",
     })
-    void managersUpToTheTargetOneAtATimeAndNeverAtTheCostOfTheQuorum(
-            int members, int reached, int target, int agents, boolean underWay, BootstrapPolicy.Entry entry) {
+    void managersUpToTheTargetAndNeverAtTheCostOfTheQuorum(
+            int members, int reached, int target, int agents, boolean manager) {
         SwarmNode[] nodes = Stream.concat(
                         IntStream.rangeClosed(1, reached).mapToObj(Looks::manager),
                         IntStream.rangeClosed(reached + 1, members).mapToObj(Looks::gone))
                 .toArray(SwarmNode[]::new);
-        assertThat(BootstrapPolicy.entry(Looks.poll(0, nodes), target, agents, underWay))
-                .isEqualTo(entry);
+        assertThat(BootstrapPolicy.needsManager(Looks.poll(0, nodes), target, agents))
+                .isEqualTo(manager);
     }
 }
