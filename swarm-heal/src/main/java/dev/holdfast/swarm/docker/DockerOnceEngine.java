@@ -92,11 +92,8 @@ public final class DockerOnceEngine implements OnceEngine {
         }
         long period = Duration.ofNanos(heartbeat).toMillis();
         ApiReply<Node> node = api.get(
-                "/nodes/" + nodeId,
-                found -> new Node(
-                        text(found.path("Status"), "State"),
-                        text(found.path("Spec"), "Availability").equals("drain"),
-                        time(found, "UpdatedAt")));
+                "/nodes/" + nodeId, found -> new Node(text(found.path("Status"), "State"), time(found, "UpdatedAt")));
+
         if (node instanceof ApiReply.Refused<Node>(int status, String _) && status == NO_SUCH_NODE) {
             return new TaskAssignments("", List.of(), List.of(), Map.of(), services, period);
         }
@@ -126,9 +123,8 @@ public final class DockerOnceEngine implements OnceEngine {
                 } else {
                     // If the leader considers the task ended or had lost the node, it waits only for the
                     // restart delay. A lost node that returned has a newer update time. So has a
-                    // drained node that a script demotes next.
-                    boolean waits = old.isRunning()
-                            && (nodeInfo.drained() || nodeInfo.changed().isBefore(next.created()));
+                    // leader that was demoted, and the next leader does not wait either.
+                    boolean waits = old.isRunning() && nodeInfo.changed().isBefore(next.created());
                     replacementDelays.put(old.id(), waits ? OLD_TASK_TIMEOUT_MILLIS : next.delayMillis());
                 }
             });
@@ -149,7 +145,7 @@ public final class DockerOnceEngine implements OnceEngine {
     }
 
     /** @param changed on the leader's clock, like all times here */
-    private record Node(String state, boolean drained, Instant changed) {}
+    private record Node(String state, Instant changed) {}
 
     /**
      * @param slot 0 for a task of a global service, which has one on every node

@@ -125,7 +125,7 @@ public final class OnceKeeper implements PeerRequestHandler, AutoCloseable {
     /** Whether the engine was a worker at the last poll. */
     private boolean worker;
 
-    /** Until when this agent may still be opening its channel; 0 after the first answer. */
+    /** Until when this agent may still be opening its channel; 0 once it has heard a manager's agent. */
     private long startsUntil;
 
     /** Since when a frozen task has nobody to answer for it although the engine is connected; otherwise null. */
@@ -243,8 +243,10 @@ public final class OnceKeeper implements PeerRequestHandler, AutoCloseable {
         if (assignments != null) {
             manager = true;
             helpers.clear();
+            startsUntil = 0;
         } else {
             managers = worker ? managers : engine.managers();
+            leaderDistrusted &= managers.isEmpty();
             askedAt = managers.isEmpty() ? askedAt : clock.sinceBoot().toMillis();
             assignments = askOthers(node, managers);
             askedAt =
@@ -346,7 +348,6 @@ public final class OnceKeeper implements PeerRequestHandler, AutoCloseable {
             }
             answered = true;
             nodeLost = assignments.isLost();
-            startsUntil = 0;
             abandonedAt = null;
         }
         OncePolicy.Step step = policy.next(
@@ -430,6 +431,10 @@ public final class OnceKeeper implements PeerRequestHandler, AutoCloseable {
                 .filter(agent -> managerAgents.containsKey(agent) && !left.contains(agent))
                 .limit(MAX_PEERS)
                 .toList();
+        if (peers.heard().stream()
+                .anyMatch(heard -> managerAgents.containsKey(heard.report().agent()))) {
+            startsUntil = 0;
+        }
         TaskAssignments other = null;
         for (String agent : agents) {
             PeerReply reply = peers.ask(agent, new PeerRequest.Word(node), PEER_TIMEOUT);

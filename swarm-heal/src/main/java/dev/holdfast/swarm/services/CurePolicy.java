@@ -101,6 +101,7 @@ public final class CurePolicy {
         boolean engine = act.action() == Action.RESTART_ENGINE;
         boolean lacksTasks = health.faults().stream()
                 .map(ServiceHealth.Fault::check)
+                .filter(check -> !check.text().contains(ServiceCheck.PORT_DEAD))
                 .anyMatch(check -> check.kind() == CheckResult.Kind.TASKS
                         && (engine || check.subject().equals(subject)));
         String why = seen.nodes().stream()

@@ -3,7 +3,9 @@ package dev.holdfast.swarm.services;
 import dev.holdfast.swarm.cluster.CheckResult;
 import dev.holdfast.swarm.cluster.SwarmService;
 import dev.holdfast.swarm.host.StateFolder;
+import java.time.Duration;
 import java.util.Collection;
+import java.util.HashMap;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -21,10 +23,14 @@ final class FaultTracker {
 
     static final String FILE = "services-worked.json";
     private static final String RESTART_FILE = "engine-restart.json";
+
+    /** An update that leaves a fault unchanged for this long has paused. */
+    private static final Duration STALLED = Duration.ofMinutes(1);
+
     private final StateFolder folder;
     private final Map<String, ServiceHealth.Fault> faults = new LinkedHashMap<>();
-    /** The keys of the faults that were there in the round before, too. */
-    private final Set<String> repeated = new HashSet<>();
+    /** Since when each fault has had the same text, by that text. */
+    private final Map<String, Long> unchangedSince = new HashMap<>();
 
     private Map<String, Long> versions = Map.of();
     private Set<String> worked = new HashSet<>();
@@ -72,13 +78,8 @@ final class FaultTracker {
             boolean network = check.kind() == CheckResult.Kind.NETWORK;
             if (!check.good()) {
                 ServiceHealth.Fault known = before.get(check.key());
-                boolean again = known != null && known.check().target().equals(check.target());
-                long since = known != null && again ? known.sinceNanos() : now;
-                if (again) {
-                    repeated.add(check.key());
-                } else {
-                    repeated.remove(check.key());
-                }
+                long since = known == null || !known.check().target().equals(check.target()) ? now : known.sinceNanos();
+                unchangedSince.putIfAbsent(check.text(), now);
                 boolean passed =
                         network ? !restart.inVain() : isCurable.test(check.key()) && passedKeys.contains(check.key());
                 faults.put(check.key(), new ServiceHealth.Fault(check, since, now, passed));
@@ -86,7 +87,11 @@ final class FaultTracker {
                 saveRestart(new Restart(false));
             }
         }
-        repeated.retainAll(faults.keySet());
+        unchangedSince
+                .keySet()
+                .retainAll(faults.values().stream()
+                        .map(fault -> fault.check().text())
+                        .toList());
         if (hasBlockedGossip(before.values()) && !hasBlockedGossip(faults.values())) {
             // Gossip needs time after a firewall was opened.
             resetTimers(now);
@@ -130,7 +135,7 @@ final class FaultTracker {
 
     /** Restarts all fault timers after a node came or went. */
     void resetTimers(long now) {
-        repeated.clear();
+
         faults.replaceAll((_, fault) -> withTimerReset(fault, now));
     }
 
@@ -152,9 +157,11 @@ final class FaultTracker {
         }
     }
 
-    /** {@return whether the check has failed twice in a row} Its timer can't tell: an update that is paused holds it at zero. */
+    /** {@return whether the check has failed twice in a row, and no update under way explains that} */
     boolean isRepeated(ServiceHealth.Fault fault) {
-        return repeated.contains(fault.check().key());
+        long seen = fault.seenNanos();
+        return seen - fault.sinceNanos() > 0
+                || seen - unchangedSince.getOrDefault(fault.check().text(), seen) >= STALLED.toNanos();
     }
 
     List<ServiceHealth.Fault> faults() {

@@ -33,6 +33,9 @@ public final class ServiceCheck {
     /** The prefix of the text of a gossip port check. */
     public static final String OVERLAY_OF = "overlay network of ";
 
+    /** In the text of a service that should have no task, but publishes a port. */
+    static final String PORT_DEAD = ", so its port is dead";
+
     private static final Duration FAILURE_WINDOW = Duration.ofMinutes(1);
 
     /** This many recent failures in one slot mean that a service keeps failing. */
@@ -262,7 +265,7 @@ public final class ServiceCheck {
                         + (wanted > 0 ? " " + running + "/" + wanted : "")
                         + (failed ? ", failed" : done ? ", done" : betweenRuns > 0 ? ", waits for its next run" : "")
                         + (unplaced ? ", no node takes a task" : "")
-                        + (portDead ? ", so its port is dead" : "")
+                        + (portDead ? PORT_DEAD : "")
                         + (failing ? ", fails again and again" : "")
                         + (good ? "" : why));
     }

@@ -121,13 +121,6 @@ class DockerOnceEngineTest {
     }
 
     @Test
-    void aDrainedNodeThatIsChangedAgainKeepsItsMinute() {
-        answers.put("/nodes/n1", """
-            {"UpdatedAt":"2026-01-01T10:00:01Z","Spec":{"Availability":"drain"},"Status":{"State":"ready"}}""");
-        assertThat(engine.ask("n1").followed()).containsEntry("updated", 60_000L);
-    }
-
-    @Test
     void withoutALeaderThereIsNoWord() {
         answers.remove("/nodes/n1");
         assertThat(engine.ask("n1")).isNull();

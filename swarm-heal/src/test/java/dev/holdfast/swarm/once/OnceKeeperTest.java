@@ -14,6 +14,7 @@ import dev.holdfast.swarm.peer.PeerRequest;
 import dev.holdfast.swarm.peer.Peers;
 import dev.holdfast.swarm.peer.StateVersion;
 import dev.holdfast.swarm.peer.TaskAssignments;
+import dev.holdfast.swarm.plan.Reason;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -45,6 +46,8 @@ class OnceKeeperTest {
     private boolean hasLeader = true;
     private String state = "ready";
     private boolean channelOff;
+    private boolean channelOpens;
+    private boolean witnessLost;
     private boolean frozen;
     private boolean foreignContainer;
     private int askedOwnEngine;
@@ -343,7 +346,7 @@ class OnceKeeperTest {
     void aNewAgentWaitsForItsChannelOnlyWhileTheEngineIsConnected() {
         lookAfter(0);
         keeper.close();
-        managers.clear();
+        channelOpens = true;
         now += 30_000;
         keeper = keeper();
         lookAfter(2_000);
@@ -355,6 +358,29 @@ class OnceKeeperTest {
         connected = true;
         lookAfter(10_000);
         assertThat(until).as("not for ever").isLessThan(now);
+    }
+
+    @Test
+    void aNewAgentGetsNoMoreTimeOnceItsChannelIsOpen() {
+        lookAfter(0);
+        keeper.close();
+        managers.clear();
+        keeper = keeper();
+        lookAfter(6_000);
+        assertThat(until).isEqualTo(START + 7_000);
+    }
+
+    @Test
+    void aWorkerNamesTheLostWitnessOnlyWhileItsManagersDo() {
+        lookAfter(0);
+        frozen = true;
+        witnessLost = true;
+        lookAfter(8_000);
+        assertThat(keeper.status().getFirst().reason()).isEqualTo("once-witness-lost");
+        witnessLost = false;
+        managers.clear();
+        lookAfter(1_000);
+        assertThat(keeper.status().getFirst().reason()).isEqualTo("once-cut-off");
     }
 
     @Test
@@ -454,7 +480,9 @@ class OnceKeeperTest {
 
         @Override
         public List<Heard> heard() {
-            return channelOff ? List.of() : List.of(heard("liar", "m1"), heard("m1", "m1"), heard("m2", "m2"));
+            return channelOff || channelOpens
+                    ? List.of()
+                    : List.of(heard("liar", "m1"), heard("m1", "m1"), heard("m2", "m2"));
         }
 
         private static Heard heard(String name, String node) {
@@ -487,6 +515,9 @@ class OnceKeeperTest {
 
         @Override
         public PeerReply ask(String agent, PeerRequest request, Duration within) {
+            if (witnessLost) {
+                return PeerReply.refused(Reason.ONCE_WITNESS_LOST, "");
+            }
             if (agent.equals("liar") && lie != null) {
                 return new PeerReply.Word(lie);
             }

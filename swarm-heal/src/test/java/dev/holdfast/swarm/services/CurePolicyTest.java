@@ -164,6 +164,10 @@ class CurePolicyTest {
                 .isEqualTo("no-cure");
         assertThat(decide(HealMode.GUARDED, true, 0, first, split, lacksTasks).reasonLabel())
                 .isEqualTo("restart-unsafe");
+        var idle = CheckResult.of(CheckResult.Kind.TASKS, "proxy", false, "proxy" + ServiceCheck.PORT_DEAD);
+        assertThat(decide(HealMode.GUARDED, true, 0, first, split, new ServiceHealth.Fault(idle, 0, NOW, true))
+                        .kind())
+                .isEqualTo("restart-engine");
         assertThat(decide(HealMode.GUARDED, true, 0, managers("reachable", "reachable"), split)
                         .reasonLabel())
                 .isEqualTo("would-lose-quorum");

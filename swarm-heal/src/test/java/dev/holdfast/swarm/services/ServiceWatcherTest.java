@@ -46,7 +46,6 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
-import org.junit.jupiter.params.provider.ValueSource;
 
 /** Three nodes, n1 being this one: web runs on n1 and n2, db on n3 alone. */
 class ServiceWatcherTest {
@@ -672,12 +671,11 @@ class ServiceWatcherTest {
         assertThat(checks).as("none for 15 s, then one every 5 s").hasSize(1 + 9);
     }
 
-    @ParameterizedTest(name = "an update is paused: {0}")
-    @ValueSource(booleans = {false, true})
-    void aWorkerConfirmsAFaultBeforeItAnswersARequest(boolean paused) {
+    @Test
+    void aWorkerConfirmsAFaultBeforeItAnswersARequest() {
         var task = new SwarmTask(
                 "webn1", "web", "n2", 1, "running", "running", "", Instant.EPOCH, Map.of("net", "10.0.1.1"));
-        var web = new SwarmService("web", "web", 1, Map.of(), List.of(), 1, paused, false, false);
+        var web = new SwarmService("web", "web", 1, Map.of(), List.of(), 1, false, false, false);
         healthOfWorker(new PeerReply.Services(new ServiceList(List.of(web), List.of(task), Set.of("n2"), List.of())));
         clock.advance(ServiceWatcher.SETTLE);
         pollAsWorker();
@@ -693,5 +691,18 @@ class ServiceWatcherTest {
         pollAsWorker();
         assertThat(watcher.health().checkedAt()).isAfter(before);
         assertThat(watcher.health().faults()).isNotEmpty();
+    }
+
+    @Test
+    void anUpdateExcusesAFaultOnlyWhileItMoves() {
+        FaultTracker tracker = new FaultTracker(StateFolder.in(folder));
+        List<Boolean> repeated = new ArrayList<>();
+        for (String found : List.of("a", "a", "b", "b", "b")) {
+            clock.advance(Duration.ofSeconds(30));
+            var wrong = CheckResult.of(CheckResult.Kind.NAME, "web", false, "leads to " + found);
+            tracker.update(Set.of(CheckResult.Kind.NAME), List.of(wrong), services, clock.nanos());
+            repeated.add(tracker.isRepeated(tracker.faults().getFirst()));
+        }
+        assertThat(repeated).containsExactly(false, false, false, false, true);
     }
 }
