@@ -18,6 +18,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.Executor;
+import java.util.function.Predicate;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -40,6 +41,7 @@ final class BrokenNodeWatcher {
     private volatile List<AgentReport> reports = List.of();
 
     private @Nullable Long askedNanos;
+    private @Nullable SwarmState state;
 
     BrokenNodeWatcher(HealDependencies dependencies, EngineWatcher engine, StateFolder folder, Executor executor) {
         this.backupDetector = new RestoredBackupDetector(dependencies.gateway(), engine, folder);
@@ -62,6 +64,12 @@ final class BrokenNodeWatcher {
      */
     void polled(SwarmSnapshot snapshot, Set<InetAddress> vips, ForceAttempts attempts) {
         backupDetector.saveLastIndex(snapshot);
+        if (snapshot.state() != state) {
+            // The leader that they saw may be gone with this node's.
+            state = snapshot.state();
+            reports = List.of();
+            askedNanos = null;
+        }
         BrokenNodeDiagnosis before = latest;
         BrokenNodeDiagnosis now = BrokenNodeDiagnosis.of(snapshot, nodeFacts(snapshot, vips, attempts));
         latest = now;
@@ -91,7 +99,8 @@ final class BrokenNodeWatcher {
         return new BrokenNodeDiagnosis.NodeFacts(
                 self,
                 others,
-                agentThatSeesLeader(snapshot),
+                otherAgent(snapshot, report -> report.state() == SwarmState.HAS_LEADER),
+                otherAgent(snapshot, AgentReport::runsWithoutLeader),
                 addressChange(snapshot, self, vips),
                 backupDetector.missing(snapshot),
                 hasLastForceFailed(snapshot, attempts.last()),
@@ -116,19 +125,19 @@ final class BrokenNodeWatcher {
         if (known == null || vips.contains(known)) {
             return null;
         }
-        LocalAddresses.Source now = dependencies.addresses().replacementFor(known);
+        LocalAddresses.Source now = dependencies.addresses().replacementFor(known, vips);
         return now == null ? null : new BrokenNodeDiagnosis.AddressChange(known, now);
     }
 
-    /** {@return the name of another agent that sees a leader of this cluster, or empty} */
-    private String agentThatSeesLeader(SwarmSnapshot snapshot) {
+    /** {@return the name of such an agent of this cluster; empty if there is none, or if this node has a leader} */
+    private String otherAgent(SwarmSnapshot snapshot, Predicate<AgentReport> wanted) {
         if (snapshot.state() == SwarmState.HAS_LEADER) {
             return "";
         }
         return Stream.concat(
                         dependencies.peers().heardWithin(SwarmSnapshot.MAX_AGE, snapshot.observedNanos()).stream(),
                         reports.stream())
-                .filter(report -> report.state() == SwarmState.HAS_LEADER && engine.isSameCluster(report))
+                .filter(report -> wanted.test(report) && engine.isSameCluster(report))
                 .map(AgentReport::agent)
                 .findFirst()
                 .orElse("");

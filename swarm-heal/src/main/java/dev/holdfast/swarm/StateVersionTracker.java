@@ -109,11 +109,10 @@ final class StateVersionTracker {
                 && (copy.clusterId().isEmpty() || cluster.equals(copy.clusterId()));
         StateVersion known = same ? copy.lineage() : StateVersion.NONE;
         long epoch = Math.max(known.epoch(), epoch(snapshot, cluster, startedNanos, peers));
-        return new Copy(
-                snapshot.nodeId(),
-                cluster,
-                new StateVersion(
-                        epoch, epoch > known.epoch() ? snapshot.index() : Math.max(known.index(), snapshot.index())));
+        // The only manager may have been restored from a backup. Those that join it get its true, lower index.
+        boolean restarts = epoch > known.epoch() || snapshot.managers().size() == 1;
+        long index = restarts ? snapshot.index() : Math.max(known.index(), snapshot.index());
+        return new Copy(snapshot.nodeId(), cluster, new StateVersion(epoch, index));
     }
 
     private long epoch(SwarmSnapshot snapshot, String cluster, long startedNanos, Peers peers) {

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.holdfast.swarm.cluster.Endpoint;
 import dev.holdfast.swarm.cluster.Manager;
+import dev.holdfast.swarm.cluster.SwarmNode;
 import dev.holdfast.swarm.cluster.SwarmSnapshot;
 import dev.holdfast.swarm.cluster.SwarmState;
 import dev.holdfast.swarm.host.HealClock;
@@ -15,6 +16,7 @@ import dev.holdfast.swarm.peer.StateVersion;
 import dev.holdfast.swarm.promise.PromiseStore;
 import java.time.Duration;
 import java.util.List;
+import java.util.Set;
 import org.junit.jupiter.api.Test;
 
 /** How new this node's copy is, by the word of the agent beside the leader. */
@@ -112,5 +114,22 @@ class StateVersionTrackerTest {
                 return new PeerReply.NoAnswer("");
             }
         };
+    }
+
+    @Test
+    void theOnlyManagerDoesNotKeepTheIndexOfACopyThatItLost() {
+        MemoryFiles folder = new MemoryFiles();
+        StateVersionTracker tracker = new StateVersionTracker(folder, new PromiseStore(folder, HealClock.system()), 0);
+        List<Manager> alone = Swarms.managers(1, 1);
+        for (long index : List.of(900L, 40L)) {
+            SwarmNode node = new SwarmNode(
+                    "m1", "m1", "manager", "active", "ready", "10.0.0.1", index, Set.of(), alone.getFirst());
+            tracker.polled(
+                    new SwarmSnapshot(
+                            SwarmState.HAS_LEADER, "", null, "m1", "10.0.0.1", alone, List.of(node), Swarms.CLUSTER, 1),
+                    1,
+                    heard());
+        }
+        assertThat(tracker.stateVersion().index()).isEqualTo(40);
     }
 }

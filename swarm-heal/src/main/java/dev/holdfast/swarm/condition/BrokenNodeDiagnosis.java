@@ -24,8 +24,8 @@ public record BrokenNodeDiagnosis(Reason reason, String detail, List<String> ste
 
     /** Raft's errors for files that are damaged, or older than the leader expects. */
     private static final Pattern DAMAGE = Pattern.compile(
-            "crc mismatch|irreparable wal error|is out of range \\[lastindex|raft log corrupted|while it read raft's"
-                    + " log");
+            "crc mismatch|irreparable wal error|wal error cannot be repaired|is out of range \\[lastindex"
+                    + "|raft log corrupted|while it read raft's log");
 
     /** The engine stopped its node and could not start a new one. */
     private static final Pattern STUCK = Pattern.compile("'active' but has no node id|cannot assign requested address");
@@ -54,6 +54,7 @@ public record BrokenNodeDiagnosis(Reason reason, String detail, List<String> ste
      * @param self this node as the last leader listed it; null if none ever did
      * @param others the other managers as the last leader listed them
      * @param leading another agent that sees a leader of this cluster, by name; empty if none is known
+     * @param running another agent whose manager runs without a leader, by name; empty if none is known
      * @param moved null unless this host has another address than the one by which the Swarm knows it
      * @param missing how many raft entries this agent has seen that its engine's copy lacks
      * @param forcedInVain whether the last force failed and no leader was seen since
@@ -64,6 +65,7 @@ public record BrokenNodeDiagnosis(Reason reason, String detail, List<String> ste
             @Nullable Manager self,
             List<Manager> others,
             String leading,
+            String running,
             @Nullable AddressChange moved,
             long missing,
             boolean forcedInVain,
@@ -72,7 +74,7 @@ public record BrokenNodeDiagnosis(Reason reason, String detail, List<String> ste
 
         /** Nothing, as on a fresh host. */
         public static final NodeFacts NOTHING =
-                new NodeFacts(null, List.of(), "", null, 0, false, false, "/var/lib/docker");
+                new NodeFacts(null, List.of(), "", "", null, 0, false, false, "/var/lib/docker");
     }
 
     /** {@return the diagnosis; null if no known problem matches} */
@@ -92,7 +94,9 @@ public record BrokenNodeDiagnosis(Reason reason, String detail, List<String> ste
                 if (DAMAGE.matcher(message).find()) {
                     yield new BrokenNodeDiagnosis(Reason.COPY_DAMAGED, "", replaceCopySteps(known));
                 }
-                if (known.moved() != null && message.contains("using its advertised address")) {
+                if (known.moved() != null
+                        && (message.contains("using its advertised address")
+                                || message.contains("cannot assign requested address"))) {
                     yield moved(known.moved(), known);
                 }
                 yield snapshot.state() == SwarmState.BROKEN
@@ -101,7 +105,7 @@ public record BrokenNodeDiagnosis(Reason reason, String detail, List<String> ste
                         : null;
             }
             case WORKER ->
-                known.forcedInVain()
+                known.forcedInVain() && known.self() != null
                         ? restart()
                         : known.moved() != null && known.self() == null
                                 ? new BrokenNodeDiagnosis(
@@ -110,7 +114,10 @@ public record BrokenNodeDiagnosis(Reason reason, String detail, List<String> ste
                                         rejoinAsWorker(known, snapshot.nodeId()))
                                 : null;
             case NO_LEADER, ELECTING, HAS_LEADER ->
+                // If other managers still reach this one, its address is forwarded and not lost.
                 known.moved() != null
+                                && (snapshot.state() != SwarmState.HAS_LEADER
+                                        || known.others().isEmpty())
                         ? moved(known.moved(), known)
                         : known.diskFull() ? diskFull(known) : known.missing() > 0 ? oldCopy(known) : null;
             case INACTIVE -> known.forcedInVain() ? restart() : null;
@@ -142,38 +149,49 @@ public record BrokenNodeDiagnosis(Reason reason, String detail, List<String> ste
     private static List<String> renewCertificateSteps(NodeFacts known) {
         String folder = known.dataFolder() + "/swarm";
         List<String> steps = new ArrayList<>();
-        // An engine without a certificate does not tell its role.
-        if (known.self() == null) {
-            steps.add("ls " + folder
-                    + "/raft   # if it is missing, this is a worker: skip the other steps; run docker swarm leave --force,"
-                    + " and the command that docker swarm join-token worker prints on a manager");
-        }
+        // An engine without a certificate does not tell its role, and the saved role may be out of date.
+        steps.add("ls " + folder
+                + "/raft   # if it is missing or empty, this is a worker: skip the other steps; run docker swarm leave --force,"
+                + " and the command that docker swarm join-token worker prints on a manager");
         if (!known.leading().isEmpty()) {
             steps.addAll(rejoin(known));
             return steps;
         }
-        if (!known.others().isEmpty()) {
-            steps.add(
-                    "docker node ls   # on " + Manager.names(known.others())
-                            + ": if one of them lists the nodes, skip the other steps; leave and join here: docker swarm leave --force");
+        if (!known.running().isEmpty()) {
+            steps.add("holdfast heal status   # on " + known.running()
+                    + ": its certificate is valid, so its copy is newer. Heal there, then look here again");
+            return steps;
+        }
+        boolean alone = isOnlyManager(known);
+        String others =
+                known.others().isEmpty() ? "the other managers, if there are any" : Manager.names(known.others());
+        if (!alone) {
+            steps.add("docker node ls   # on " + others + ": go on only if all their certificates have expired too."
+                    + " Otherwise one has a newer copy: heal there, then leave and join here");
         }
         steps.addAll(List.of(
-                STOP + "   # from here on only on one manager",
+                STOP + (alone ? "" : "   # from here on only on one manager, the one that ran last"),
                 "cp -a " + folder + " " + folder + ".before",
                 "rm " + folder + "/docker-state.json",
                 START,
                 "docker swarm init --force-new-cluster --advertise-addr " + address(known)
                         + "   # add --listen-addr, --data-path-addr and --data-path-port if this node had them"));
-        if (!known.others().isEmpty()) {
-            steps.add("docker swarm join-token manager   # then on " + Manager.names(known.others())
-                    + ": docker swarm leave --force, and the command that this prints");
+        if (!alone) {
+            steps.add(
+                    "docker swarm join-token manager   # then on " + others
+                            + ": copy the folder swarm as above, run docker swarm leave --force, and the command that this prints");
         }
         return steps;
     }
 
+    /** An agent that has never seen a leader does not know the other managers. */
+    private static boolean isOnlyManager(NodeFacts known) {
+        return known.self() != null && known.others().isEmpty();
+    }
+
     private static List<String> replaceCopySteps(NodeFacts known) {
         String folder = known.dataFolder() + "/swarm";
-        if (known.others().isEmpty()) {
+        if (isOnlyManager(known)) {
             return List.of(
                     STOP,
                     "mv " + folder + " " + folder + ".damaged-$(date +%s)",
@@ -184,7 +202,10 @@ public record BrokenNodeDiagnosis(Reason reason, String detail, List<String> ste
                 known.leading().isEmpty() ? "on a manager where docker node ls answers" : "on " + known.leading();
         return List.of(
                 "docker node demote " + id(known) + "   # " + onManager
-                        + "; then wait until it lists no manager status for it. After a force it may fail: go on",
+                        + "; then wait until it lists no manager status for it. After a force it may fail: go on"
+                        + (known.self() == null
+                                ? ". If this is the only manager, skip all steps and restore a backup of " + folder
+                                : ""),
                 STOP,
                 "mv " + folder + "/raft " + folder + ".raft-$(date +%s)",
                 START,
@@ -221,10 +242,12 @@ public record BrokenNodeDiagnosis(Reason reason, String detail, List<String> ste
         String onManager = "   # on " + known.leading();
         return List.of(
                 "docker node demote " + id(known) + onManager,
-                "docker swarm leave --force",
+                "docker swarm leave --force   # stops the tasks of this host",
                 "docker swarm join-token manager" + onManager,
                 "docker swarm join --token TOKEN --advertise-addr " + address(known)
-                        + " MANAGER:2377   # as printed there",
+                        + " MANAGER:2377   # as printed there; add --listen-addr and --data-path-addr if this node had them",
+                "docker node inspect --pretty " + id(known) + onManager
+                        + "; give its labels and availability to the new node, with docker node update",
                 "docker node rm " + id(known) + onManager);
     }
 

@@ -94,7 +94,7 @@ final class EngineCrashLog {
                     String line = last.group().strip();
                     // Some damage shows only in the stack trace.
                     return line.substring(0, Math.min(line.length(), MAX_LINE_LENGTH))
-                            + (log.indexOf("/etcd/wal.", last.end()) >= 0 ? RAFT_LOG_HINT : "");
+                            + (log.indexOf("/wal.", last.end()) >= 0 ? RAFT_LOG_HINT : "");
                 })
                 .orElse("");
     }

@@ -47,6 +47,19 @@ public interface LocalAddresses {
         return source == null || source.address().isSiteLocalAddress() != lost.isSiteLocalAddress() ? null : source;
     }
 
+    /** The same, but never a virtual address. The kernel prefers one if it was there before the new address. */
+    default @Nullable Source replacementFor(InetAddress lost, Set<InetAddress> vips) {
+        Source source = replacementFor(lost);
+        return source == null || !vips.contains(source.address())
+                ? source
+                : current().stream()
+                        .filter(own -> own.getClass() == lost.getClass() && !own.isLinkLocalAddress())
+                        .filter(own -> !vips.contains(own) && !lacksRouteVia(lost, own))
+                        .findFirst()
+                        .map(own -> new Source(source.interfaceName(), own))
+                        .orElse(null);
+    }
+
     /** {@return the kernel's view} */
     static LocalAddresses ofThisHost() {
         return new LocalAddresses() {

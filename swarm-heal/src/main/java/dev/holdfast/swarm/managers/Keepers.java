@@ -81,7 +81,7 @@ public final class Keepers implements Maintenance, PeerRequestHandler, AutoClose
                 || reason != Reason.ADVERTISE_ADDRESS_NOT_LOCAL) {
             return known;
         }
-        LocalAddresses.Source source = ports.addresses().replacementFor(InetAddress.ofLiteral(address));
+        LocalAddresses.Source source = ports.addresses().replacementFor(InetAddress.ofLiteral(address), swarm.vips());
         return source == null ? known : advertise(source.address().getHostAddress());
     }
 

@@ -10,6 +10,7 @@ import dev.holdfast.swarm.cluster.SwarmState;
 import dev.holdfast.swarm.host.LocalAddresses;
 import java.net.InetAddress;
 import java.util.List;
+import java.util.Set;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
@@ -49,6 +50,7 @@ class BrokenNodeDiagnosisTest {
                 all.getFirst(),
                 all.subList(1, managers),
                 leading,
+                "",
                 lost == null
                         ? null
                         : new BrokenNodeDiagnosis.AddressChange(
@@ -79,7 +81,21 @@ class BrokenNodeDiagnosisTest {
                 arguments(seen(SwarmState.DOCKER_DOWN, "", "connection refused"), moved, "nothing"),
                 arguments(seen(SwarmState.NO_LEADER, "m1", "no leader"), alone, "nothing"),
                 arguments(seen(SwarmState.NO_LEADER, "m1", "no leader"), moved, "address-changed"),
-                arguments(seen(SwarmState.HAS_LEADER, "m1", "1 manager"), moved, "address-changed"),
+                arguments(seen(SwarmState.HAS_LEADER, "m1", "1 manager"), known(1, "", OLD, false), "address-changed"),
+                // Behind NAT.
+                arguments(seen(SwarmState.HAS_LEADER, "m1", "3 managers"), moved, "nothing"),
+                arguments(
+                        seen(SwarmState.BROKEN, "", "bind: cannot assign requested address"), moved, "address-changed"),
+                arguments(
+                        seen(SwarmState.BROKEN, "", "WAL error cannot be repaired: unexpected EOF"),
+                        alone,
+                        "copy-damaged"),
+                // It has left after the force, and joined as a worker.
+                arguments(
+                        seen(SwarmState.WORKER, "w1", "a worker"),
+                        new BrokenNodeDiagnosis.NodeFacts(
+                                null, Swarms.managers(3, 0), "", "", null, 0, true, false, "/data"),
+                        "nothing"),
                 arguments(seen(SwarmState.WORKER, "m1", "a worker"), alone, "nothing"),
                 arguments(seen(SwarmState.WORKER, "m1", "a worker"), forced, "engine-stuck"),
                 arguments(seen(SwarmState.NO_LEADER, "m1", "no leader"), forced, "nothing"),
@@ -136,7 +152,7 @@ class BrokenNodeDiagnosisTest {
     @Test
     void aWorkerIsNeitherForcedNorPromoted() {
         BrokenNodeDiagnosis.NodeFacts worker = new BrokenNodeDiagnosis.NodeFacts(
-                null, Swarms.managers(3, 0), "b", known(3, "", OLD, false).moved(), 0, false, false, "/data");
+                null, Swarms.managers(3, 0), "b", "", known(3, "", OLD, false).moved(), 0, false, false, "/data");
         assertThat(steps(seen(SwarmState.WORKER, "w1", "a worker"), worker))
                 .contains("docker swarm join-token worker", "docker node rm w1")
                 .anyMatch(step -> step.contains("--advertise-addr 10.0.0.99 "));
@@ -152,5 +168,48 @@ class BrokenNodeDiagnosisTest {
         assertThat(BrokenNodeDiagnosis.of(expired, known(3, "b\nrm -rf /", null, false))
                         .steps())
                 .noneMatch(step -> step.contains("\n"));
+    }
+
+    @Test
+    void anExpiredCopyIsNotForcedBesideOneThatRuns() {
+        List<Manager> all = Swarms.managers(3, 0);
+        var known = new BrokenNodeDiagnosis.NodeFacts(
+                all.getFirst(), all.subList(1, 3), "", "b", null, 0, false, false, "/data");
+        assertThat(steps(seen(SwarmState.BROKEN, "", EXPIRED), known))
+                .containsExactly("ls /data/swarm/raft", "holdfast heal status");
+    }
+
+    @Test
+    void aManagerWhoseOthersAreUnknownIsNotTakenForTheOnlyOne() {
+        BrokenNodeDiagnosis.NodeFacts unknown = BrokenNodeDiagnosis.NodeFacts.NOTHING;
+        assertThat(steps(seen(SwarmState.BROKEN, "", EXPIRED), unknown))
+                .containsSubsequence("docker node ls", "systemctl stop docker.socket docker");
+        assertThat(steps(seen(SwarmState.BROKEN, "", DAMAGED), unknown)).noneMatch(step -> step.contains("BACKUP"));
+        assertThat(steps(seen(SwarmState.BROKEN, "", DAMAGED), known(1, "", null, false)))
+                .anyMatch(step -> step.contains("BACKUP"));
+    }
+
+    @Test
+    void theLabelsAreReadBeforeTheOldEntryGoes() {
+        assertThat(steps(seen(SwarmState.BROKEN, "", EXPIRED), known(3, "b", null, false)))
+                .containsSubsequence("docker node inspect --pretty m1", "docker node rm m1");
+    }
+
+    @Test
+    void aVirtualAddressDoesNotReplaceALostOne() {
+        InetAddress vip = Swarms.ip("10.0.0.70");
+        InetAddress leased = Swarms.ip("10.0.0.99");
+        LocalAddresses host = new LocalAddresses() {
+            @Override
+            public Set<InetAddress> current() {
+                return Set.of(vip, leased);
+            }
+
+            @Override
+            public Source sourceFor(InetAddress other) {
+                return new Source("eth0", vip);
+            }
+        };
+        assertThat(host.replacementFor(OLD, Set.of(vip))).isEqualTo(new LocalAddresses.Source("eth0", leased));
     }
 }
