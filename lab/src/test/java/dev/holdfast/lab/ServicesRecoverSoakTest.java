@@ -7,6 +7,7 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.parallel.Execution;
@@ -21,7 +22,8 @@ import org.slf4j.LoggerFactory;
  *
  * <p>The clock starts when an answer is physically possible: when the hosts that are left have a leader, which alone can replace tasks; when the link
  * is up; or when the engine answers. It stops at the end of the last gap, because a returned host first answers with old tasks that Swarm is about
- * to stop. The table names the time of an election separately.
+ * to stop. A manager that returns may cause an election, which takes raft a random time. The clock stands still during it, but only while every
+ * answer is complete. The log names the time of each election.
  */
 @EndToEnd
 @Tag("soak")
@@ -99,11 +101,11 @@ class ServicesRecoverSoakTest {
                 case QUORUM_LOSS -> {
                     QuorumLoss.loseForGood(trial, others);
                     forces++;
-                    measure("meanwhile", List.of(engine));
+                    measure("meanwhile", List.of(engine), engine);
                     others.forEach(other -> other.host().link().mend());
                 }
             }
-            measure("back", trial.managers());
+            measure("back", trial.managers(), kind == Kind.QUORUM_LOSS ? engine : others.getFirst());
             trial.assertForces(forces);
         }
 
@@ -114,24 +116,29 @@ class ServicesRecoverSoakTest {
                     "{} took {} s",
                     name("election"),
                     trial.took(name("election"), lost).toSeconds());
-            measure("meanwhile", others);
+            measure("meanwhile", others, others.getFirst());
         }
 
         private String name(String phase) {
             return "#%d %s %s (%s)".formatted(number, engine.host().name(), kind.text, phase);
         }
 
-        private void measure(String phase, List<Dockerd> present) {
+        /** @param stayed a manager that has been in the Swarm all the time */
+        private void measure(String phase, List<Dockerd> present, Dockerd stayed) {
             String name = name(phase);
             Instant start = Instant.now();
             Instant lastGap = start;
             Instant lastChange = start;
             Duration without = Duration.ZERO;
+            Duration electing = Duration.ZERO;
+            Duration electingBeforeGap = Duration.ZERO;
+            NodeList nodes = new NodeList(stayed);
             List<String> before = List.of();
             while (Instant.now().isBefore(lastChange.plus(STEADY))) {
                 Instant asked = Instant.now();
                 List<String> silent = ServiceClient.unanswered(trial.cluster(), present);
-                boolean settled = isSettled(present);
+                List<Swarm.Node> listed = nodes.latest();
+                boolean settled = isSettled(listed, present.size());
                 if (!silent.equals(before)) {
                     LOG.info(
                             "{} in {}: no full answer from {}",
@@ -143,12 +150,20 @@ class ServicesRecoverSoakTest {
                 SwarmTrial.pass(Duration.ofSeconds(1));
                 Instant now = Instant.now();
                 without = silent.isEmpty() ? without : without.plus(Duration.between(asked, now));
+                electing =
+                        silent.isEmpty() && listed.isEmpty() ? electing.plus(Duration.between(asked, now)) : electing;
+                electingBeforeGap = silent.isEmpty() ? electingBeforeGap : electing;
                 lastGap = silent.isEmpty() ? lastGap : now;
                 lastChange = silent.isEmpty() && settled ? lastChange : now;
                 assertThat(now).as("%s: %s", name, silent).isBefore(start.plus(GIVE_UP));
             }
-            Duration time = Duration.between(start, lastGap);
-            LOG.info("{} took {} s, {} s of them without a full answer", name, time.toSeconds(), without.toSeconds());
+            Duration time = Duration.between(start, lastGap).minus(electingBeforeGap);
+            LOG.info(
+                    "{} took {} s, {} s of them without a full answer, plus {} s of an election with full answers",
+                    name,
+                    time.toSeconds(),
+                    without.toSeconds(),
+                    electingBeforeGap.toSeconds());
             trial.took(name, time);
             if (time.compareTo(GOAL) > 0) {
                 late.add(name + ": " + time.toSeconds() + " s");
@@ -156,12 +171,42 @@ class ServicesRecoverSoakTest {
         }
 
         /** Whether the Swarm knows who is there and who is not. Until then it may still stop tasks. */
-        private static boolean isSettled(List<Dockerd> present) {
-            List<Swarm.Node> up = Swarm.nodes(present.getFirst()).stream()
-                    .filter(node -> !node.state().equals("down"))
-                    .toList();
-            return up.size() == present.size()
+        private static boolean isSettled(List<Swarm.Node> nodes, int present) {
+            List<Swarm.Node> up =
+                    nodes.stream().filter(node -> !node.state().equals("down")).toList();
+            return up.size() == present
                     && up.stream().allMatch(node -> node.state().equals("ready") && node.reachableManager());
+        }
+    }
+
+    /** Asks in the background. During an election the engine blocks for 20 s, and the client must go on asking meanwhile. */
+    private static final class NodeList {
+        private static final Duration NO_LEADER_AFTER = Duration.ofSeconds(5);
+
+        private final Dockerd engine;
+        private CompletableFuture<List<Swarm.Node>> answer;
+        private Instant asked = Instant.now();
+        private List<Swarm.Node> latest = List.of();
+
+        NodeList(Dockerd engine) {
+            this.engine = engine;
+
+            this.answer = ask();
+        }
+
+        private CompletableFuture<List<Swarm.Node>> ask() {
+            return CompletableFuture.supplyAsync(
+                    () -> Swarm.nodes(engine), task -> Thread.ofVirtual().start(task));
+        }
+
+        /** Empty without a leader. */
+        List<Swarm.Node> latest() {
+            if (answer.isDone()) {
+                latest = answer.join();
+                asked = Instant.now();
+                answer = ask();
+            }
+            return Instant.now().isBefore(asked.plus(NO_LEADER_AFTER)) ? latest : List.of();
         }
     }
 }

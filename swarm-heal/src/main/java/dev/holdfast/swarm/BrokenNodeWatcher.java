@@ -100,7 +100,9 @@ final class BrokenNodeWatcher {
                 self,
                 others,
                 otherAgent(snapshot, report -> report.state() == SwarmState.HAS_LEADER),
-                otherAgent(snapshot, AgentReport::runsWithoutLeader),
+                otherAgent(
+                        snapshot,
+                        report -> report.runsWithoutLeader() && report.lineage().compareTo(engine.stateVersion()) >= 0),
                 addressChange(snapshot, self, vips),
                 backupDetector.missing(snapshot),
                 hasLastForceFailed(snapshot, attempts.last()),

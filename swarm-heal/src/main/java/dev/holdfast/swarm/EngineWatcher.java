@@ -112,6 +112,10 @@ final class EngineWatcher {
         SwarmHealer.Poll poll = new SwarmHealer.Poll(current, stateSince, history.everInSwarm());
         latest = poll;
         HealRecorder.runSafely(() -> listener.polled(poll));
+        if (changed && current.selfIsLeader() && current.managers().size() == 1) {
+            // It may have been restored from a backup. Managers that join it get the true, lower index.
+            versions.limitIndex(dependencies.gateway().lastIndex());
+        }
         versions.polled(current, started, dependencies.peers());
         watchBoot(observation, current);
         if (current.state() == SwarmState.HAS_LEADER) {
@@ -323,8 +327,9 @@ final class EngineWatcher {
         if (snapshot == null) {
             return "";
         }
-        boolean idUnavailable = snapshot.state() == SwarmState.BROKEN || snapshot.state() == SwarmState.DOCKER_DOWN;
-        return snapshot.nodeId().isEmpty() && idUnavailable ? known.nodeId() : snapshot.nodeId();
+        return snapshot.nodeId().isEmpty() && SwarmState.isOutOfOrder(snapshot.state())
+                ? known.nodeId()
+                : snapshot.nodeId();
     }
 
     /** {@return the managers for display: the current leader's list, else the last leader's, else the engine's own} */

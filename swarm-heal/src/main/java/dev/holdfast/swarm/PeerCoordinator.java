@@ -41,7 +41,7 @@ final class PeerCoordinator {
 
     private static final Duration HEAL_WITHIN = Duration.ofSeconds(2);
 
-    private static final String START_DOCKER = "start Docker there; holdfast heal now gives its changes up";
+    private static final String START_DOCKER = "start or repair Docker there; holdfast heal now gives its changes up";
 
     private final HealDependencies dependencies;
     private final EngineWatcher engine;
@@ -186,7 +186,7 @@ final class PeerCoordinator {
         }
         return switch (report.state()) {
             case NO_LEADER -> requestHeal ? ask(report) : leaveTo(report, "not asked");
-            case DOCKER_DOWN -> leaveTo(report, START_DOCKER);
+            case DOCKER_DOWN, BROKEN -> leaveTo(report, START_DOCKER);
             case null, default -> leaveTo(report, "its engine is " + report.state());
         };
     }
@@ -199,7 +199,7 @@ final class PeerCoordinator {
     private Optional<Plan> stoppedWithNewerCopy(List<AgentReport> reports) {
         StateVersion own = versions.stateVersion();
         return reports.stream()
-                .filter(report -> report.state() == SwarmState.DOCKER_DOWN)
+                .filter(report -> SwarmState.isOutOfOrder(report.state()))
                 // Without the channel, a manager does not learn the epoch of another one's force.
                 .filter(report -> report.lineage().epoch() >= own.epoch()
                         && report.lineage().index() > own.index())

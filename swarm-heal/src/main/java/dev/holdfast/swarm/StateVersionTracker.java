@@ -101,6 +101,17 @@ final class StateVersionTracker {
         }
     }
 
+    /** Lowers the index to the end of raft's log, which is 0 if unknown. */
+    void limitIndex(long lastIndex) {
+        Copy known = copy;
+        if (lastIndex > 0 && lastIndex < known.lineage().index()) {
+            copy = new Copy(
+                    known.nodeId(),
+                    known.clusterId(),
+                    new StateVersion(known.lineage().epoch(), lastIndex));
+        }
+    }
+
     private Copy withLeader(SwarmSnapshot snapshot, long startedNanos, Peers peers) {
         String cluster = snapshot.cluster() == null
                 ? copy.clusterId()
@@ -109,9 +120,7 @@ final class StateVersionTracker {
                 && (copy.clusterId().isEmpty() || cluster.equals(copy.clusterId()));
         StateVersion known = same ? copy.lineage() : StateVersion.NONE;
         long epoch = Math.max(known.epoch(), epoch(snapshot, cluster, startedNanos, peers));
-        // The only manager may have been restored from a backup. Those that join it get its true, lower index.
-        boolean restarts = epoch > known.epoch() || snapshot.managers().size() == 1;
-        long index = restarts ? snapshot.index() : Math.max(known.index(), snapshot.index());
+        long index = epoch > known.epoch() ? snapshot.index() : Math.max(known.index(), snapshot.index());
         return new Copy(snapshot.nodeId(), cluster, new StateVersion(epoch, index));
     }
 

@@ -541,7 +541,7 @@ public final class SwarmHealer implements AutoCloseable {
                 recorder.forces(),
                 recorder.refusals(),
                 snapshot == null ? "" : snapshot.nodeId(),
-                cluster != null ? cluster.id() : engine.state() == SwarmState.DOCKER_DOWN ? versions.clusterId() : "",
+                cluster != null ? cluster.id() : SwarmState.isOutOfOrder(engine.state()) ? versions.clusterId() : "",
                 managers(),
                 snapshot == null ? null : snapshot.leader().orElse(null),
                 currentSettings.configured().heal().mode(),

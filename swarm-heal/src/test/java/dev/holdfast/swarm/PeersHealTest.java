@@ -151,19 +151,23 @@ class PeersHealTest {
 
     /** The others went on without this host, and then their engines were stopped, as in an upgrade. */
     @ParameterizedTest
-    @CsvSource({"120, 0", "0, 1"})
-    void aNewerCopyCountsWhileItsEngineIsDownUnlessBothLostTheLeaderTogether(int secondsAlone, int forces) {
+    @CsvSource({"120, false, 0", "120, true, 0", "0, false, 1", "0, true, 1"})
+    void aNewerCopyCountsWhileItsEngineIsDownUnlessBothLostTheLeaderTogether(
+            int secondsAlone, boolean expired, int forces) {
         Agents agents = agents(3, HealMode.GUARDED);
         agents.shows(2, hasLeader(3, 3, 50));
         agents.runSeconds(11);
         agents.shows(1, Swarms.noLeader(3));
         agents.runSeconds(secondsAlone);
-        agents.shows(2, Swarms.down());
+        var broken = new EngineReplies.EngineInfo("error", false, "", "", "not valid after", List.of(), null);
+        agents.shows(
+                2, expired ? new EngineReplies(new ApiReply.Ok<>(broken), new ApiReply.NotAsked<>()) : Swarms.down());
         agents.shows(3, Swarms.down());
         agents.runSeconds(3600);
         assertThat(agents.rig(1).forced).hasSize(forces);
         if (forces == 0) {
-            assertThat(agents.rig(1).healer.status().plan().explanation()).contains("agent2", "start Docker there");
+            assertThat(agents.rig(1).healer.status().plan().explanation())
+                    .contains("agent2", "start or repair Docker there");
         }
     }
 

@@ -121,15 +121,17 @@ class StateVersionTrackerTest {
         MemoryFiles folder = new MemoryFiles();
         StateVersionTracker tracker = new StateVersionTracker(folder, new PromiseStore(folder, HealClock.system()), 0);
         List<Manager> alone = Swarms.managers(1, 1);
-        for (long index : List.of(900L, 40L)) {
-            SwarmNode node = new SwarmNode(
-                    "m1", "m1", "manager", "active", "ready", "10.0.0.1", index, Set.of(), alone.getFirst());
-            tracker.polled(
-                    new SwarmSnapshot(
-                            SwarmState.HAS_LEADER, "", null, "m1", "10.0.0.1", alone, List.of(node), Swarms.CLUSTER, 1),
-                    1,
-                    heard());
-        }
+        SwarmNode node =
+                new SwarmNode("m1", "m1", "manager", "active", "ready", "10.0.0.1", 900, Set.of(), alone.getFirst());
+        tracker.polled(
+                new SwarmSnapshot(
+                        SwarmState.HAS_LEADER, "", null, "m1", "10.0.0.1", alone, List.of(node), Swarms.CLUSTER, 1),
+                1,
+                heard());
+        tracker.limitIndex(0);
+        tracker.limitIndex(1_000);
+        assertThat(tracker.stateVersion().index()).isEqualTo(900);
+        tracker.limitIndex(40);
         assertThat(tracker.stateVersion().index()).isEqualTo(40);
     }
 }

@@ -1,5 +1,7 @@
 package dev.holdfast.swarm.cluster;
 
+import org.jspecify.annotations.Nullable;
+
 /**
  * This node's Swarm state according to its engine. Only {@link #NO_LEADER} is healed; any doubt gives another state.
  */
@@ -21,5 +23,10 @@ public enum SwarmState {
     /** The engine explicitly reports that the swarm has no leader. */
     NO_LEADER,
     /** A force cannot fix the node: it has no node id, or its raft does not start. */
-    BROKEN
+    BROKEN;
+
+    /** {@return whether the engine may have a copy of the cluster, but can't use it or tell of it} */
+    public static boolean isOutOfOrder(@Nullable SwarmState state) {
+        return state == DOCKER_DOWN || state == BROKEN;
+    }
 }

@@ -54,7 +54,7 @@ public record BrokenNodeDiagnosis(Reason reason, String detail, List<String> ste
      * @param self this node as the last leader listed it; null if none ever did
      * @param others the other managers as the last leader listed them
      * @param leading another agent that sees a leader of this cluster, by name; empty if none is known
-     * @param running another agent whose manager runs without a leader, by name; empty if none is known
+     * @param running another agent whose manager runs without a leader and has a copy that is not older, by name; empty if none is known
      * @param moved null unless this host has another address than the one by which the Swarm knows it
      * @param missing how many raft entries this agent has seen that its engine's copy lacks
      * @param forcedInVain whether the last force failed and no leader was seen since
@@ -159,15 +159,16 @@ public record BrokenNodeDiagnosis(Reason reason, String detail, List<String> ste
         }
         if (!known.running().isEmpty()) {
             steps.add("holdfast heal status   # on " + known.running()
-                    + ": its certificate is valid, so its copy is newer. Heal there, then look here again");
+                    + ": it runs, and its copy is not older. Heal there, then look here again");
             return steps;
         }
         boolean alone = isOnlyManager(known);
         String others =
                 known.others().isEmpty() ? "the other managers, if there are any" : Manager.names(known.others());
         if (!alone) {
-            steps.add("docker node ls   # on " + others + ": go on only if all their certificates have expired too."
-                    + " Otherwise one has a newer copy: heal there, then leave and join here");
+            steps.add("docker node ls   # on " + others
+                    + ": go on only if none lists the nodes, and none ran later than this host."
+                    + " Otherwise repair that one first, then leave and join here");
         }
         steps.addAll(List.of(
                 STOP + (alone ? "" : "   # from here on only on one manager, the one that ran last"),

@@ -245,6 +245,20 @@ class BootstrapTest {
     }
 
     @Test
+    void oneHostBecomesAManagerAtATime() {
+        rounds(1);
+        Host master = hosts.get(1);
+        for (int i = 0; i < 3; i++) {
+            master.round();
+        }
+        PeerRequest request = new PeerRequest.Tokens("c1", "");
+        assertThat(swarm).hasSize(1);
+        assertThat(master.keepers.answer(hosts.get(0).name(), request)).isInstanceOf(PeerReply.Tokens.class);
+        assertThat(master.keepers.answer(hosts.get(2).name(), request).objection())
+                .startsWith("one-at-a-time");
+    }
+
+    @Test
     void theFourthIsAWorker() {
         make(4);
         rounds(8);
