@@ -305,7 +305,8 @@ class CuresTest {
                     trial.manager(2).host().link().cut();
                     trial.agent(master).process().awaitLine("[services-run]", CURE);
                     assertThat(trial.agent(master).command("heal", "status"))
-                            .containsPattern("Services: +\\d services, and all run; a force would stop \\d container");
+                            .containsPattern(
+                                    "Services: +\\d services ran before, and all run; a force would stop \\d container");
 
                     worker.docker("rm", "--force", containers(worker, "db").getFirst());
 

@@ -11,6 +11,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
+import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /** Keeps the latest report of each agent, and which agents are temporarily away. */
@@ -29,6 +30,7 @@ public final class PeerReports {
     private final SortedMap<String, Heard> reports = new TreeMap<>();
     private final Map<String, Long> left = new HashMap<>();
     private final Map<String, Long> handedOver = new HashMap<>();
+    private final Map<String, Long> engineDownSince = new HashMap<>();
 
     synchronized void recordReport(AgentReport report) {
         String agent = report.agent();
@@ -36,6 +38,14 @@ public final class PeerReports {
         left.computeIfPresent(agent, (_, at) -> System.nanoTime() - at < MAX_TRANSIT_TIME.toNanos() ? at : null);
         if (reports.containsKey(agent) || reports.size() < MAX_AGENTS) {
             reports.put(agent, new Heard(report, System.nanoTime()));
+            // Behind docker.socket each poll of a stopped engine hangs, and the reports in between have no state.
+            if (report.state() == SwarmState.DOCKER_DOWN) {
+                long age = TimeUnit.MILLISECONDS.toNanos(
+                        Math.clamp(report.stateMillis(), 0, ENGINE_RESTART_TIME.toMillis()));
+                engineDownSince.merge(agent, System.nanoTime() - age, (one, other) -> one - other < 0 ? one : other);
+            } else if (report.state() != null) {
+                engineDownSince.remove(agent);
+            }
         }
     }
 
@@ -45,6 +55,7 @@ public final class PeerReports {
             reports.keySet().retainAll(expected);
             left.keySet().retainAll(expected);
             handedOver.keySet().retainAll(expected);
+            engineDownSince.keySet().retainAll(expected);
         }
     }
 
@@ -64,14 +75,15 @@ public final class PeerReports {
     synchronized Map<String, String> expectedBack(long lostNanos, long nowNanos) {
         Map<String, String> expected = new HashMap<>();
         reports.forEach((agent, last) -> {
+            Long down = engineDownSince.get(agent);
             if (isRecent(left.get(agent), lostNanos)) {
                 expected.put(agent, "was shut down");
             } else if (isRecent(handedOver.get(agent), lostNanos)) {
                 expected.put(agent, "has handed its address over");
-            } else if (last.report().state() == SwarmState.DOCKER_DOWN
-                    && last.report().stateMillis() < ENGINE_RESTART_TIME.toMillis()
+            } else if (down != null
+                    && nowNanos - down < ENGINE_RESTART_TIME.toNanos()
                     && nowNanos - last.atNanos() <= SwarmSnapshot.MAX_AGE.toNanos()) {
-                expected.put(agent, "restarts its engine");
+                expected.put(agent, "restarts its engine, which ends the wait after three minutes");
             }
         });
         return expected;

@@ -12,6 +12,7 @@ import dev.holdfast.swarm.cluster.SwarmService;
 import dev.holdfast.swarm.cluster.SwarmSnapshot;
 import dev.holdfast.swarm.cluster.SwarmState;
 import dev.holdfast.swarm.cluster.TaskContainer;
+import dev.holdfast.swarm.condition.BrokenNodeDiagnosis;
 import dev.holdfast.swarm.condition.Situation;
 import dev.holdfast.swarm.condition.Situation.Evidence;
 import dev.holdfast.swarm.condition.Situation.PeerEvidence;
@@ -22,6 +23,7 @@ import dev.holdfast.swarm.journal.ForceAttempts;
 import dev.holdfast.swarm.journal.ForceResult;
 import dev.holdfast.swarm.peer.AgentReport;
 import dev.holdfast.swarm.peer.StateVersion;
+import dev.holdfast.swarm.plan.LabelledEnum;
 import dev.holdfast.swarm.plan.Plan;
 import dev.holdfast.swarm.plan.Reason;
 import dev.holdfast.swarm.probe.WitnessProbe;
@@ -78,7 +80,7 @@ record SimulatedOutage(
                         List.of(),
                         null,
                         nanos),
-                null,
+                diagnosis(status),
                 0,
                 null,
                 RaftMembership.of(id, managers, managers),
@@ -184,6 +186,12 @@ record SimulatedOutage(
         return new PeerEvidence(status.at("/peers/configured").asInt(), null, "", StateVersion.NONE, reports, nodes);
     }
 
+    private static @Nullable BrokenNodeDiagnosis diagnosis(JsonNode status) {
+        Reason reason = LabelledEnum.parse(
+                Reason.class, status.at("/swarm/diagnosis/reason").asText());
+        return reason == null ? null : new BrokenNodeDiagnosis(reason, "", List.of());
+    }
+
     private Outage services(JsonNode status) {
         if (placements == null) {
             return Outage.unknown(0, Outage.NOT_KNOWN);
@@ -194,7 +202,8 @@ record SimulatedOutage(
         Set<String> elsewhere = new HashSet<>();
         for (Placements.Service service : placements.services()) {
             SwarmService spec = service.spec();
-            places.add(new TaskMap.Placement(spec.id(), spec.name(), Set.copyOf(service.nodeIds()), spec.oneShot()));
+            places.add(new TaskMap.Placement(
+                    spec.id(), spec.name(), Set.copyOf(service.nodeIds()), Set.of(), spec.oneShot()));
             // Without a leader, a task that must not run twice is frozen on every host.
             for (String node : spec.once() ? List.<String>of() : service.nodeIds()) {
                 if (node.equals(id)) {

@@ -50,7 +50,11 @@ class PeerReportsTest {
     void anEngineThatIsDownForAWhileIsBeingRestarted() {
         hear(SwarmState.HAS_LEADER, Duration.ofHours(1), "n2");
         hear(SwarmState.DOCKER_DOWN, Duration.ofSeconds(40), "");
-        assertThat(expectedBack()).containsEntry("b", "restarts its engine");
+        assertThat(expectedBack().get("b")).startsWith("restarts its engine");
+        hear(null, Duration.ZERO, "");
+        assertThat(expectedBack()).as("while a poll hangs").containsKey("b");
+        hear(SwarmState.NO_LEADER, Duration.ZERO, "n2");
+        assertThat(expectedBack()).isEmpty();
         hear(SwarmState.DOCKER_DOWN, Duration.ofMinutes(3), "");
         assertThat(expectedBack()).isEmpty();
     }

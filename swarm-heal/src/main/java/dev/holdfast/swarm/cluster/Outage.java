@@ -43,7 +43,7 @@ public record Outage(
     /** {@return what runs, what does not, and what a force would stop} */
     public String text() {
         String services = missing.isEmpty()
-                ? running + (running == 1 ? " service, and it runs" : " services, and all run")
+                ? running + (running == 1 ? " service ran before, and it runs" : " services ran before, and all run")
                 : "without a running task: " + String.join(", ", missing) + "; other services that run: " + running;
         String containers =
                 here == NOT_KNOWN ? "the service containers" : here == 1 ? "1 container" : here + " containers";

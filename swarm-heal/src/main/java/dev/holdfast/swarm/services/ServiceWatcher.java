@@ -67,6 +67,9 @@ public final class ServiceWatcher {
     /** An older drain does not indicate maintenance: many users drain their managers permanently. */
     private static final Duration RECENT_DRAIN = Duration.ofHours(1);
 
+    /** If a leader has not started a lost node's service in this time, a new leader won't either. */
+    private static final Duration REPLACE_TIME = Duration.ofMinutes(10);
+
     /** Check interval without events. A short partition can go unnoticed and still break names and networks. */
     private static final Duration ROUTINE_INTERVAL = Duration.ofMinutes(10);
 
@@ -92,6 +95,9 @@ public final class ServiceWatcher {
 
     /** When each node last answered, and each service was last reported running, by id. One lost packet must not start a force. */
     private final Map<String, Long> lastSeenNanos = new HashMap<>();
+
+    /** Since when the leader has not heard each node, by id. */
+    private final Map<String, Long> lostSinceNanos = new HashMap<>();
 
     private final FaultTracker tracker;
     private final StoppedTasks stopped;
@@ -159,7 +165,7 @@ public final class ServiceWatcher {
         }
         long now = clock.nanos();
         Long refreshed = refreshedNanos;
-        if (refreshed != null && now - refreshed < EVERY.toNanos() && !isRequestDue(now)) {
+        if (refreshed != null && now - refreshed < EVERY.toNanos() && !isRequestDue(now) && !hasNewDrain(seen)) {
             return;
         }
         ServiceList list = worker
@@ -225,6 +231,15 @@ public final class ServiceWatcher {
                 confirming && last != null ? last.checkedAt() : checkedAt);
     }
 
+    /** A script may stop the engine right after a drain. */
+    private boolean hasNewDrain(SwarmSnapshot seen) {
+        TaskMap known = map;
+        return known != null
+                && seen.nodes().stream()
+                        .anyMatch(node -> node.availability().equals("drain")
+                                && !known.drained().containsKey(node.id()));
+    }
+
     /** An old good result must not stand for ever. */
     private void reportUnlisted(SwarmSnapshot seen, long now) {
         long since = Objects.requireNonNullElse(unlistedNanos, now);
@@ -277,6 +292,7 @@ public final class ServiceWatcher {
     }
 
     private void forget() {
+        lostSinceNanos.clear();
         unlistedNanos = null;
         health = null;
         toStart = List.of();
@@ -410,7 +426,16 @@ public final class ServiceWatcher {
                 .collect(Collectors.toSet());
         TaskMap current = TaskMap.of(
                 seen.nodeId(), services, tasks, addresses, drained, eligibleNodes(seen, services), unavailable);
-        TaskMap latest = before == null ? current : current.withLostPlacements(before, seen.readyNodes());
+        Set<String> settled = new HashSet<>(seen.readyNodes());
+        lostSinceNanos.keySet().removeIf(id -> settled.contains(id) || !addresses.containsKey(id));
+        for (String id : addresses.keySet()) {
+            if (!settled.contains(id)
+                    && clock.nanos() - lostSinceNanos.computeIfAbsent(id, _ -> clock.nanos())
+                            > REPLACE_TIME.toNanos()) {
+                settled.add(id);
+            }
+        }
+        TaskMap latest = before == null ? current : current.withLostPlacements(before, settled);
         if (!latest.equals(map)) {
             map = latest;
             folder.trySave(FILE, latest);

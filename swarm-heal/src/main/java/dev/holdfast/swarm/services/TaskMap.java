@@ -5,13 +5,16 @@ import dev.holdfast.swarm.cluster.Placements;
 import dev.holdfast.swarm.cluster.SwarmService;
 import dev.holdfast.swarm.cluster.SwarmTask;
 import dev.holdfast.swarm.cluster.TaskContainer;
+import java.time.Instant;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 import java.util.TreeSet;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
@@ -33,11 +36,20 @@ public record TaskMap(
         Map<String, Set<String>> eligible,
         Set<String> unavailable) {
 
-    /** A service, the nodes on which it ran, and {@link SwarmService#oneShot}. */
-    public record Placement(String serviceId, String name, Set<String> nodes, boolean oneShot) {
+    private static final Set<String> STARTING = Set.of("assigned", "accepted", "preparing", "ready", "starting");
+
+    /**
+     * Where a service ran.
+     *
+     * @param starting the nodes on which a task was about to run
+     * @param oneShot {@link SwarmService#oneShot}
+     */
+    public record Placement(String serviceId, String name, Set<String> nodes, Set<String> starting, boolean oneShot) {
 
         public Placement {
             nodes = Set.copyOf(nodes);
+            // The file of an older agent lacks it.
+            starting = Objects.requireNonNullElse(starting, Set.of());
         }
     }
 
@@ -72,16 +84,33 @@ public record TaskMap(
         List<Placement> placements = services.stream()
                 .filter(SwarmService::wantsTasks)
                 .map(service -> new Placement(
-                        service.id(), service.name(), nodes.getOrDefault(service.id(), Set.of()), service.oneShot()))
+                        service.id(),
+                        service.name(),
+                        nodes.getOrDefault(service.id(), Set.of()),
+                        startingNodes(service, tasks),
+                        service.oneShot()))
                 .toList();
         return new TaskMap(nodeId, placements, addresses, drained, eligible, unavailable);
+    }
+
+    /** A service that has failed before may never get further, so its start is no reason to force. */
+    private static Set<String> startingNodes(SwarmService service, List<SwarmTask> tasks) {
+        List<SwarmTask> own = tasks.stream()
+                .filter(task -> task.serviceId().equals(service.id()))
+                .toList();
+        return own.stream().anyMatch(task -> task.hasFailedSince(Instant.EPOCH))
+                ? Set.of()
+                : own.stream()
+                        .filter(task -> task.desired().equals("running") && STARTING.contains(task.state()))
+                        .map(SwarmTask::nodeId)
+                        .collect(Collectors.toSet());
     }
 
     /**
      * {@return this map, keeping the old nodes of services that lost their hosts and have no new one yet} A service
      * that stopped on healthy hosts, or whose hosts were removed, is not kept, because a leader would not help it.
      *
-     * @param ready ids of the nodes that the leader hears
+     * @param ready ids of the nodes that the leader hears, or has had enough time to replace
      */
     TaskMap withLostPlacements(TaskMap before, Set<String> ready) {
         Map<String, Set<String>> places = new HashMap<>();
@@ -95,7 +124,12 @@ public record TaskMap(
                                             && old.stream()
                                                     .anyMatch(node ->
                                                             addresses.containsKey(node) && !ready.contains(node))
-                                    ? new Placement(service.serviceId(), service.name(), old, service.oneShot())
+                                    ? new Placement(
+                                            service.serviceId(),
+                                            service.name(),
+                                            old,
+                                            service.starting(),
+                                            service.oneShot())
                                     : service;
                         })
                         .toList(),
@@ -128,7 +162,7 @@ public record TaskMap(
                     || here.stream().anyMatch(container -> container.serviceId().equals(service.serviceId()));
             if (runs) {
                 running++;
-            } else if (!service.nodes().isEmpty()) {
+            } else if (!service.nodes().isEmpty() || hasLostItsStart(service, alive)) {
                 missing.add(service.name());
                 if (service.oneShot()
                         || Stream.concat(Stream.of(nodeId), alive.stream()).noneMatch(node -> mayRun(service, node))) {
@@ -137,6 +171,13 @@ public record TaskMap(
             }
         }
         return new Outage(sinceNanos, true, missing, running, here.size(), expectedBack, unschedulable);
+    }
+
+    /** A node that lives starts its task without a leader. */
+    private boolean hasLostItsStart(Placement service, Set<String> alive) {
+        return !service.starting().isEmpty()
+                && !service.starting().contains(nodeId)
+                && Collections.disjoint(service.starting(), alive);
     }
 
     private boolean mayRun(Placement service, String node) {

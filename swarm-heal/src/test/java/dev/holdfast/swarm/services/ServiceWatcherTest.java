@@ -705,4 +705,43 @@ class ServiceWatcherTest {
         }
         assertThat(repeated).containsExactly(false, false, false, false, true);
     }
+
+    @ParameterizedTest
+    @CsvSource({"n3, false, true", "n3, true, false", "n2, false, false", "n1, false, false"})
+    void aTaskThatWasStartingOnALostHostIsMissingUnlessItHasFailedBefore(String node, boolean failed, boolean missing) {
+        tasks.set(2, task("db", node).with("starting", ""));
+        if (failed) {
+            tasks.add(new SwarmTask("old", "db", node, 1, "shutdown", "failed", "", clock.now(), Map.of()));
+        }
+        watcher().polled(poll(SwarmState.HAS_LEADER, ""));
+        answering.remove("10.0.0.3");
+        watcher();
+        assertThat(needsLeader(heard())).isEqualTo(missing);
+    }
+
+    @ParameterizedTest
+    @CsvSource({"1, true", "11, false"})
+    void aServiceThatALeaderCouldNotReplaceIsNoReasonToForce(int minutes, boolean needsLeader) {
+        watcher().polled(poll(SwarmState.HAS_LEADER, ""));
+        tasks.removeLast();
+        answering.remove("10.0.0.3");
+        List<SwarmNode> nodes = new ArrayList<>(poll(SwarmState.HAS_LEADER, "").nodes());
+        nodes.set(2, new SwarmNode("n3", "n3", "worker", "active", "down", "10.0.0.3", 2, Set.of(), null));
+        for (int i = 0; i < 2; i++) {
+            clock.advance(Duration.ofMinutes(minutes));
+            watcher.polled(
+                    new SwarmSnapshot(SwarmState.HAS_LEADER, "", null, "n1", "10.0.0.1", List.of(), nodes, null, 0));
+        }
+        assertThat(needsLeader(heard())).isEqualTo(needsLeader);
+    }
+
+    @Test
+    void aDrainIsSavedAtTheNextPoll() throws IOException {
+        watcher().polled(poll(SwarmState.HAS_LEADER, ""));
+        watcher.polled(poll(SwarmState.HAS_LEADER, "n2"));
+        assertThat(StateFolder.in(folder)
+                        .load(ServiceWatcher.FILE, TaskMap.class)
+                        .drained())
+                .containsKey("n2");
+    }
 }
