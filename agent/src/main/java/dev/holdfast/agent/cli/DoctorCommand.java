@@ -62,7 +62,7 @@ record DoctorCommand(Output output) implements Subcommand {
                 .filter(running -> !running.isEmpty())
                 .map(Path::of)
                 .orElse(ConfigFileOptions.DEFAULT);
-        if (agents.isPresent() && !Files.isReadable(file)) {
+        if (agents.isPresent() && !Files.isReadable(file) && !isGone(file)) {
             return Doctor.ofAgentsAlone(agents.get());
         }
         if (!Files.exists(file)) {
@@ -130,5 +130,11 @@ record DoctorCommand(Output output) implements Subcommand {
         result.unmeasured().forEach(root.putArray("unmeasured")::add);
         result.openPorts().forEach(root.putArray("openPorts")::add);
         return root;
+    }
+
+    /** An agent in a container has other folders, so a file counts as gone only if its folder is here. */
+    private static boolean isGone(Path file) {
+        Path folder = file.getParent();
+        return Files.notExists(file) && folder != null && Files.isDirectory(folder);
     }
 }

@@ -220,7 +220,14 @@ public record UnsafeScriptPath(Path path, ScriptWritePolicy who, String text, St
                         "any user could have created " + path + ", and it belongs to " + owner,
                         "keep programs where only root can write"));
             }
-            return found(path, ScriptWritePolicy.GROUP, "the user " + owner, "chown -h root ");
+            // A folder may be a home or hold a program's data, so it must keep its owner.
+            return Files.isDirectory(path, LinkOption.NOFOLLOW_LINKS)
+                    ? Optional.of(new UnsafeScriptPath(
+                            path,
+                            ScriptWritePolicy.GROUP,
+                            "the user " + owner + " can change " + path,
+                            "keep programs where only root can write, such as /usr/local/bin"))
+                    : found(path, ScriptWritePolicy.GROUP, "the user " + owner, "chown -h root ");
         }
         if (permissionsCount && (mode & S_IWGRP) != 0 && number(attributes, "gid") != 0) {
             Object group = Files.getAttribute(path, "unix:group", LinkOption.NOFOLLOW_LINKS);

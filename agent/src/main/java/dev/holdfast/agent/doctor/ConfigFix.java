@@ -11,8 +11,8 @@ import java.nio.file.Path;
 record ConfigFix(Path file, boolean hocon) {
     String command(String instance, String key, int value) {
         return hocon
-                ? "echo 'holdfast.vrrp.instances." + quoted(instance) + "." + key + " = " + value + "' >> " + file
-                        + " && systemctl reload holdfast"
+                ? "printf '\\n%s\\n' 'holdfast.vrrp.instances." + quoted(instance) + "." + key + " = " + value + "' >> "
+                        + file + " && systemctl reload holdfast"
                 : edit("write " + key.replace('-', '_').replaceFirst("priorities\\..*", "priority") + " " + value
                         + " in vrrp_instance " + instance);
     }

@@ -299,7 +299,9 @@ public final class Doctor {
             add(SystemSettingsCheck.kernel(spec, HostFacts::sysctl));
             add(OtherRoutersCheck.keepalived(spec, ofKeepalived));
             for (InterfaceInfo card : cards) {
-                if (card.name().equals(spec.interfaceName())) {
+                // networkd takes an address with a lifetime for a lease, and no harmless setting keeps that.
+                if (card.name().equals(spec.interfaceName())
+                        && spec.vipLifetime().isZero()) {
                     host.networkd(card.index())
                             .ifPresent(networkd -> add(
                                     SystemSettingsCheck.networkd(card.name(), networkd.link(), networkd.network())));

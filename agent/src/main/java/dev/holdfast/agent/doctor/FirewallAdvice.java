@@ -18,6 +18,8 @@ final class FirewallAdvice {
     private static final Pattern TABLE_OR_CHAIN = Pattern.compile(
             "(?m)^table (\\w+ \\S+)|chain ([\\w.-]+) \\{[^}]*?type filter hook (input|prerouting|output|postrouting)");
 
+    private static final String ANY_PEER = "OTHER_HOST";
+
     private final Function<String, String> output;
 
     /** @param output what a command prints; empty if it fails */
@@ -54,12 +56,12 @@ final class FirewallAdvice {
             if (found.group(1) != null) {
                 table = found.group(1);
             } else if (in && table.equals("inet firewalld")) {
-                commands.add(firewalld(List.of(traffic)));
+                commands.add(firewalld(List.of(traffic), other));
             } else if (table.matches("(inet|" + ip + ") (?!firewalld|docker)[\\w.-]+")
                     && in == found.group(3).matches("input|prerouting")
                     // These belong to iptables.
                     && !(table + " " + found.group(2)).matches("ip6? (filter|raw|mangle|security) [A-Z]+")) {
-                commands.add("nft insert rule " + table + " " + found.group(2) + " " + nft(traffic));
+                commands.add("nft insert rule " + table + " " + found.group(2) + " " + nft(traffic, in ? other : ""));
             }
         }
         String chain = in ? "INPUT" : "OUTPUT";
@@ -67,7 +69,7 @@ final class FirewallAdvice {
         if (rules.contains("-j ufw") && output.apply("ufw status").contains(": active")) {
             commands.add(ufw(traffic, other, in));
         } else if (!rules.isEmpty() && !rules.equals("-P " + chain + " ACCEPT")) {
-            commands.add(ip + "tables -I " + chain + " " + iptables(traffic));
+            commands.add(ip + "tables -I " + chain + " " + iptables(traffic, in ? other : ""));
         }
         return commands.isEmpty()
                 ? "nft list ruleset; " + ip
@@ -85,37 +87,54 @@ final class FirewallAdvice {
         }
         boolean ipv6 = config.vrrp().specs().stream().anyMatch(spec -> spec.family() == IpFamily.IPV6);
         return List.of(
-                firewalld(all),
-                join(all, each -> ufw(each, "OTHER_HOST", true), " && "),
-                join(all, each -> "nft insert rule inet filter input " + nft(each), " && "),
-                join(all, each -> "iptables -I INPUT " + iptables(each), " && ")
+                firewalld(all, ANY_PEER),
+                join(all, each -> ufw(each, ANY_PEER, true), " && "),
+                join(all, each -> "nft insert rule inet filter input " + nft(each, ANY_PEER), " && "),
+                join(all, each -> "iptables -I INPUT " + iptables(each, ANY_PEER), " && ")
                         + (ipv6 ? "   # and with ip6tables" : ""));
     }
 
-    /** firewall-cmd refuses protocols and ports in one call. */
-    private static String firewalld(List<RequiredTraffic> all) {
-        List<RequiredTraffic> ports =
-                all.stream().filter(each -> each.port() != 0).toList();
-        String addPorts = join(ports, each -> "--add-port=" + each.port() + "/" + each.protocolName(), " ");
-        return (ports.size() < all.size() ? "firewall-cmd --permanent --add-protocol=vrrp && " : "")
-                + (ports.isEmpty() ? "" : "firewall-cmd --permanent " + addPorts + " && ") + "firewall-cmd --reload";
+    /** Overlay packets carry no proof of their sender, so their port must not be open to everybody. */
+    private static boolean needsSource(RequiredTraffic traffic, String other) {
+        return !other.isEmpty() && traffic.port() != 0 && traffic.protocolName().equals("udp");
+    }
+
+    /** One call for each rule, because firewall-cmd refuses to mix kinds. No reload: it deletes Docker's rules for ingress ports. */
+    private static String firewalld(List<RequiredTraffic> all, String other) {
+        String rules = join(all, each -> firewalldRule(each, other), " ");
+        return "for rule in " + rules + "; do firewall-cmd \"$rule\" && firewall-cmd --permanent \"$rule\"; done"
+                + "   # add --zone if the interface is not in the default zone";
+    }
+
+    private static String firewalldRule(RequiredTraffic traffic, String other) {
+        if (needsSource(traffic, other)) {
+            return "'--add-rich-rule=rule family=%s source address=%s port port=%d protocol=udp accept'"
+                    .formatted(other.contains(":") ? "ipv6" : "ipv4", other, traffic.port());
+        }
+        return traffic.port() == 0
+                ? "--add-protocol=vrrp"
+                : "--add-port=" + traffic.port() + "/" + traffic.protocolName();
     }
 
     /** Not every version of ufw knows VRRP. */
     private static String ufw(RequiredTraffic traffic, String other, boolean in) {
+        if (in && needsSource(traffic, other)) {
+            return "ufw allow from " + other + " to any port " + traffic.port() + " proto udp";
+        }
         String vrrp = traffic.group().isEmpty() ? (in ? "from " : "to ") + other : "to " + traffic.group();
         return "ufw allow " + (in ? "" : "out ")
                 + (traffic.port() == 0 ? vrrp : traffic.port() + "/" + traffic.protocolName());
     }
 
-    private static String nft(RequiredTraffic traffic) {
-        return (traffic.port() == 0 ? "meta l4proto 112" : traffic.protocolName() + " dport " + traffic.port())
+    private static String nft(RequiredTraffic traffic, String from) {
+        return (needsSource(traffic, from) ? (from.contains(":") ? "ip6" : "ip") + " saddr " + from + " " : "")
+                + (traffic.port() == 0 ? "meta l4proto 112" : traffic.protocolName() + " dport " + traffic.port())
                 + " accept";
     }
 
-    private static String iptables(RequiredTraffic traffic) {
-        return "-p " + (traffic.port() == 0 ? "112" : traffic.protocolName() + " --dport " + traffic.port())
-                + " -j ACCEPT";
+    private static String iptables(RequiredTraffic traffic, String from) {
+        return (needsSource(traffic, from) ? "-s " + from + " " : "") + "-p "
+                + (traffic.port() == 0 ? "112" : traffic.protocolName() + " --dport " + traffic.port()) + " -j ACCEPT";
     }
 
     private static String join(List<RequiredTraffic> all, Function<RequiredTraffic, String> text, String separator) {

@@ -43,12 +43,14 @@ final class OtherRoutersCheck {
             }
         }
         if (!foreignRouters.isEmpty()) {
-            findings.add(new Problem(
-                    ProblemKind.VRID_IN_USE,
-                    spec.name(),
-                    spec.name() + ": " + joined(foreignRouters) + " uses the virtual router id " + id + " on "
-                            + spec.interfaceName() + " for " + joined(foreignAddresses),
-                    fix.command(spec.name(), "virtual-router-id", nextFreeId(heard, id)) + "   # on all hosts"));
+            findings.add(
+                    new Problem(
+                            ProblemKind.VRID_IN_USE,
+                            spec.name(),
+                            spec.name() + ": " + joined(foreignRouters) + " uses the virtual router id " + id + " on "
+                                    + spec.interfaceName() + " for " + joined(foreignAddresses),
+                            fix.command(spec.name(), "virtual-router-id", nextFreeId(heard, id))
+                                    + "   # on all hosts; stop the BACKUPs first and start them last, or two hosts hold the address"));
         }
         if (masters.size() > 1) {
             findings.add(new Problem(
@@ -82,12 +84,14 @@ final class OtherRoutersCheck {
                 .filter(other -> other.interfaceName().equals(spec.interfaceName())
                         && other.virtualRouterId() == spec.virtualRouterId()
                         && other.family() == spec.family())
-                .map(other -> new Problem(
-                        ProblemKind.KEEPALIVED_BESIDE,
-                        spec.name(),
-                        spec.name() + ": a keepalived on this host runs the virtual router id " + spec.virtualRouterId()
-                                + " on " + spec.interfaceName() + " too, as " + other.name(),
-                        "systemctl disable --now keepalived"))
+                .map(
+                        other -> new Problem(
+                                ProblemKind.KEEPALIVED_BESIDE,
+                                spec.name(),
+                                spec.name() + ": a keepalived on this host runs the virtual router id "
+                                        + spec.virtualRouterId() + " on " + spec.interfaceName() + " too, as "
+                                        + other.name(),
+                                "systemctl disable --now keepalived && systemctl enable --now holdfast   # this also ends all else that keepalived does here"))
                 .toList();
     }
 }

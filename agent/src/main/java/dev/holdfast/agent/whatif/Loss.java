@@ -56,6 +56,11 @@ final class Loss {
         }
     }
 
+    /** Counts a node as lost because the leader no longer hears it. */
+    void addNode(String id) {
+        names.add(lower(id));
+    }
+
     /** {@return whether the host or witness with this name, address or node id is lost} */
     boolean has(String name) {
         return names.contains(lower(name));

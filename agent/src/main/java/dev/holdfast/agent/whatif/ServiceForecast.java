@@ -10,7 +10,7 @@ import java.util.TreeSet;
  * What becomes of a service after a loss.
  *
  * @param outcome {@code runs}: a task survives; {@code moves}: a new one starts elsewhere; {@code no-place}: no other node fits;
- *     {@code no-leader}: nobody can start a new one
+ *     {@code no-leader}: nobody can start a new one; {@code ends}: its restart policy starts none
  * @param text the same as a sentence
  */
 record ServiceForecast(String name, String outcome, String text) {
@@ -43,7 +43,10 @@ record ServiceForecast(String name, String outcome, String text) {
             for (Placements.Node node : nodes) {
                 after.obstacle(service, node).ifPresentOrElse(needs::add, () -> fitting.add(node));
             }
-            if (fitting.isEmpty()) {
+            if (service.spec().oneShot()) {
+                forecasts.add(new ServiceForecast(
+                        name, "ends", name + " stops, and its restart policy does not start it again soon."));
+            } else if (fitting.isEmpty()) {
                 forecasts.add(new ServiceForecast(
                         name,
                         "no-place",

@@ -7,6 +7,7 @@ import dev.holdfast.agent.status.SharedAddresses;
 import dev.holdfast.swarm.cluster.Manager;
 import dev.holdfast.swarm.cluster.Placements;
 import dev.holdfast.swarm.cluster.SwarmService;
+import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
@@ -55,6 +56,11 @@ public final class WhatIf {
                 healed = healing.heals();
             }
             if (placements != null) {
+                placements.nodes().stream()
+                        .filter(node -> swarm.keepsQuorum() && loss.hasNetworkOf(node.address()))
+                        .filter(node -> managers.stream()
+                                .noneMatch(manager -> manager.id().equals(node.id())))
+                        .forEach(node -> loss.addNode(node.id()));
                 answer.put("services", ServiceForecast.of(placements, loss, swarm.keepsQuorum(), healed));
             }
         }
@@ -106,8 +112,13 @@ public final class WhatIf {
     private static Set<String> notes(
             JsonNode cluster, Loss loss, List<Manager> managers, @Nullable Placements placements) {
         Set<String> notes = new LinkedHashSet<>();
+        Set<String> hosts = new HashSet<>();
         for (JsonNode agent : cluster.path("agents")) {
             String host = SharedAddresses.hostName(agent);
+            if (!hosts.add(host)) {
+                notes.add("Several hosts are called " + host
+                        + ", so this forecast may be wrong. Give each its own holdfast.node.");
+            }
             if (!agent.has("status") && !loss.has(host)) {
                 notes.add(host + " is not responding, so it does not count as a host that can take an address.");
             }

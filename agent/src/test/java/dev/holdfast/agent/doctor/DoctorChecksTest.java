@@ -86,8 +86,9 @@ class DoctorChecksTest {
         assertThat(labels(taken)).containsExactly("vrid-in-use");
         assertThat(taken.getFirst().text()).contains("10.0.0.1 uses", "10.0.0.99");
         assertThat(taken.getFirst().remedy())
-                .isEqualTo("echo 'holdfast.vrrp.instances.VI_1.virtual-router-id = 53' >> /etc/holdfast/holdfast.conf"
-                        + " && systemctl reload holdfast   # on all hosts");
+                .startsWith(
+                        "printf '\\n%s\\n' 'holdfast.vrrp.instances.VI_1.virtual-router-id = 53' >> /etc/holdfast/holdfast.conf")
+                .contains("on all hosts; stop the BACKUPs first");
     }
 
     @Test

@@ -23,7 +23,8 @@ class FirewallAdviceTest {
                   }
                 }
                 """)))
-                .isEqualTo("firewall-cmd --permanent --add-port=4789/udp && firewall-cmd --reload");
+                .contains("source address=10.0.0.61 port port=4789 protocol=udp", "firewall-cmd --permanent")
+                .doesNotContain("--reload");
     }
 
     @Test
@@ -33,7 +34,7 @@ class FirewallAdviceTest {
                         "-P INPUT DROP\n-A INPUT -j ufw-before-input",
                         "ufw status",
                         "Status: active")))
-                .isEqualTo("ufw allow 4789/udp");
+                .isEqualTo("ufw allow from 10.0.0.61 to any port 4789 proto udp");
     }
 
     @Test

@@ -113,6 +113,7 @@ class WhatIfTest {
     @CsvSource(textBlock = """
             /swarm,               policy,   observe,   would-force, quorum-lost
             /swarm,               policy,   quorum,    refuse,      no-majority
+            /swarm/diagnosis,     reason,   disk-full, refuse,      disk-full
             /healing,             autolock, true,      refuse,      autolock
             /healing/witnesses/0, outcome,  elsewhere, refuse,      witness-elsewhere
             """)
@@ -173,5 +174,29 @@ class WhatIfTest {
         cluster.withArray("/agents/0/status/problems").addObject().put("code", "adverts-refused");
 
         assertThat(WhatIf.text(lose("a"))).contains("may be wrong");
+    }
+
+    @Test
+    void aServiceThatIsNeverRestartedDoesNotMove() {
+        SwarmService job = new SwarmService("job", "job", 1, Map.of(), List.of(), 1, false, false, true);
+        services.add(new Placements.Service(job, List.of(), List.of(), NOTHING, List.of("id-a")));
+        assertThat(lose("a").at("/services/1/outcome").asText()).isEqualTo("ends");
+    }
+
+    @Test
+    void aWorkerOnALostNetworkLosesItsTasks() {
+        onAllHosts("/swarm", swarm -> {
+            swarm.withArrayProperty("managers").remove(2);
+            swarm.withArrayProperty("managers").remove(1);
+        });
+        var worker = new Placements.Node("id-c", "c", "10.0.1.3", true, Map.of(), NOTHING);
+        JsonNode forecast = WhatIf.forecast(List.of("eth1"), cluster, new Placements(List.of(worker), services));
+        assertThat(WhatIf.text(forecast)).contains("web keeps running, with 1 of its 2 tasks");
+    }
+
+    @Test
+    void hostsWithOneNameMakeTheForecastUnsure() {
+        onAllHosts("", status -> status.put("node", "pi"));
+        assertThat(WhatIf.text(lose("10.0.0.1"))).contains("Several hosts are called pi");
     }
 }

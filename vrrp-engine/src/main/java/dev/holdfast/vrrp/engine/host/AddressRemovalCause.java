@@ -11,7 +11,7 @@ import java.util.stream.Collectors;
 final class AddressRemovalCause {
     /** Files in /run that show a running network service. Such services remove addresses that they don't know. */
     private static final Map<String, String> SUSPECTS = new LinkedHashMap<>(Map.of(
-            "systemd/netif/state", "systemd-networkd (KeepConfiguration= in its .network file may help)",
+            "systemd/netif/state", "systemd-networkd",
             "NetworkManager/devices", "NetworkManager (an unmanaged device or a static address may help)",
             "dhcpcd/pid", "dhcpcd"));
 
