@@ -13,6 +13,7 @@ import dev.holdfast.swarm.host.StateFolder;
 import dev.holdfast.swarm.journal.ForceAttempts;
 import dev.holdfast.swarm.journal.ForceResult;
 import dev.holdfast.swarm.peer.AgentReport;
+import dev.holdfast.swarm.peer.StateVersion;
 import java.net.InetAddress;
 import java.time.Duration;
 import java.util.List;
@@ -100,14 +101,18 @@ final class BrokenNodeWatcher {
                 self,
                 others,
                 otherAgent(snapshot, report -> report.state() == SwarmState.HAS_LEADER),
-                otherAgent(
-                        snapshot,
-                        report -> report.runsWithoutLeader() && report.lineage().compareTo(engine.stateVersion()) >= 0),
+                otherAgent(snapshot, report -> report.runsWithoutLeader() && mayBeAsNew(report.lineage())),
                 addressChange(snapshot, self, vips),
                 backupDetector.missing(snapshot),
                 hasLastForceFailed(snapshot, attempts.last()),
                 dependencies.gateway().freeBytes() < RAFT_FILE_BYTES,
                 engine.dataFolder());
+    }
+
+    /** Without the channel, a manager does not learn the epoch of another one's force. So the index counts too. */
+    private boolean mayBeAsNew(StateVersion other) {
+        StateVersion own = engine.stateVersion();
+        return other.compareTo(own) >= 0 || other.index() >= own.index();
     }
 
     private boolean hasLastForceFailed(SwarmSnapshot snapshot, ForceAttempts.@Nullable Call last) {

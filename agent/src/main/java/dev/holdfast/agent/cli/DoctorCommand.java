@@ -112,7 +112,8 @@ record DoctorCommand(Output output) implements Subcommand {
         result.unmeasured()
                 .forEach(what -> text.append("not measured: ").append(what).append('\n'));
         if (!result.openPorts().isEmpty()) {
-            text.append("If the hosts have a firewall, one of these lines opens it. Run it on each host:\n")
+            text.append(
+                            "If the hosts have a firewall, one of these lines opens it. Run it on each host. NETWORK is that of the hosts, such as 10.0.0.0/24:\n")
                     .append(String.join("\n", result.openPorts()).indent(4));
         }
         if (verbose) {

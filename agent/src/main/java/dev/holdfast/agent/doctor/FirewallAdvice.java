@@ -18,7 +18,7 @@ final class FirewallAdvice {
     private static final Pattern TABLE_OR_CHAIN = Pattern.compile(
             "(?m)^table (\\w+ \\S+)|chain ([\\w.-]+) \\{[^}]*?type filter hook (input|prerouting|output|postrouting)");
 
-    private static final String ANY_PEER = "OTHER_HOST";
+    private static final String ANY_PEER = "NETWORK";
 
     private final Function<String, String> output;
 
@@ -74,7 +74,10 @@ final class FirewallAdvice {
         return commands.isEmpty()
                 ? "nft list ruleset; " + ip
                         + "tables-save   # if no rule drops them, check the switch or the cloud's firewall"
-                : String.join("\n", commands);
+                : String.join("\n", commands)
+                        + (in && needsSource(traffic, other)
+                                ? "   # and for every other node, also those without an agent"
+                                : "");
     }
 
     /** The commands that open all ports of a configuration, one line for each kind of firewall. */

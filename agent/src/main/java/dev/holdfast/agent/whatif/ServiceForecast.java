@@ -45,7 +45,7 @@ record ServiceForecast(String name, String outcome, String text) {
             }
             if (service.spec().oneShot()) {
                 forecasts.add(new ServiceForecast(
-                        name, "ends", name + " stops, and its restart policy does not start it again soon."));
+                        name, "ends", name + " stops, and its restart policy does not start it again."));
             } else if (fitting.isEmpty()) {
                 forecasts.add(new ServiceForecast(
                         name,

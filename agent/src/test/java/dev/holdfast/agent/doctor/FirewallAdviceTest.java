@@ -34,7 +34,7 @@ class FirewallAdviceTest {
                         "-P INPUT DROP\n-A INPUT -j ufw-before-input",
                         "ufw status",
                         "Status: active")))
-                .isEqualTo("ufw allow from 10.0.0.61 to any port 4789 proto udp");
+                .startsWith("ufw allow from 10.0.0.61 to any port 4789 proto udp   # and for every other node");
     }
 
     @Test

@@ -270,12 +270,7 @@ public final class DockerServiceGateway implements ServiceGateway {
                 service.path("Version").path("Index").asLong(),
                 !update.isEmpty() && !update.endsWith("completed"),
                 isRefreshed(service),
-                isOneShot(spec.at("/TaskTemplate/RestartPolicy")));
-    }
-
-    private static boolean isOneShot(JsonNode restartPolicy) {
-        return text(restartPolicy, "Condition").equals("none")
-                || Duration.ofNanos(restartPolicy.path("Delay").asLong()).toHours() > 0;
+                text(spec.at("/TaskTemplate/RestartPolicy"), "Condition").equals("none"));
     }
 
     /** Detects a refresh by anybody within the last hour, so that agents do not repeat it. */

@@ -5,6 +5,7 @@ import dev.holdfast.swarm.cluster.Placements;
 import dev.holdfast.swarm.cluster.SwarmService;
 import dev.holdfast.swarm.cluster.SwarmTask;
 import dev.holdfast.swarm.cluster.TaskContainer;
+import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -14,6 +15,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 import java.util.TreeSet;
+import java.util.function.BinaryOperator;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
@@ -36,6 +38,7 @@ public record TaskMap(
         Map<String, Set<String>> eligible,
         Set<String> unavailable) {
 
+    private static final Duration RECENT_FAILURE = Duration.ofMinutes(10);
     private static final Set<String> STARTING = Set.of("assigned", "accepted", "preparing", "ready", "starting");
 
     /**
@@ -93,12 +96,14 @@ public record TaskMap(
         return new TaskMap(nodeId, placements, addresses, drained, eligible, unavailable);
     }
 
-    /** A service that has failed before may never get further, so its start is no reason to force. */
+    /** A service that has just failed may never get further, so its start is no reason to force. */
     private static Set<String> startingNodes(SwarmService service, List<SwarmTask> tasks) {
         List<SwarmTask> own = tasks.stream()
                 .filter(task -> task.serviceId().equals(service.id()))
                 .toList();
-        return own.stream().anyMatch(task -> task.hasFailedSince(Instant.EPOCH))
+        Instant latest =
+                own.stream().map(SwarmTask::at).reduce(Instant.EPOCH, BinaryOperator.maxBy(Instant::compareTo));
+        return own.stream().anyMatch(task -> task.hasFailedSince(latest.minus(RECENT_FAILURE)))
                 ? Set.of()
                 : own.stream()
                         .filter(task -> task.desired().equals("running") && STARTING.contains(task.state()))

@@ -708,7 +708,7 @@ class ServiceWatcherTest {
 
     @ParameterizedTest
     @CsvSource({"n3, false, true", "n3, true, false", "n2, false, false", "n1, false, false"})
-    void aTaskThatWasStartingOnALostHostIsMissingUnlessItHasFailedBefore(String node, boolean failed, boolean missing) {
+    void aTaskThatWasStartingOnALostHostIsMissingUnlessItHasJustFailed(String node, boolean failed, boolean missing) {
         tasks.set(2, task("db", node).with("starting", ""));
         if (failed) {
             tasks.add(new SwarmTask("old", "db", node, 1, "shutdown", "failed", "", clock.now(), Map.of()));
