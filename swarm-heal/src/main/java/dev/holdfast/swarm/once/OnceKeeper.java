@@ -7,6 +7,7 @@ import dev.holdfast.swarm.host.HostUptime;
 import dev.holdfast.swarm.host.StateFolder;
 import dev.holdfast.swarm.managers.ManagersStatus;
 import dev.holdfast.swarm.managers.ManagersStatus.MaintenanceTask;
+import dev.holdfast.swarm.peer.AgentReport;
 import dev.holdfast.swarm.peer.PeerReply;
 import dev.holdfast.swarm.peer.PeerRequest;
 import dev.holdfast.swarm.peer.PeerRequestHandler;
@@ -17,10 +18,8 @@ import dev.holdfast.swarm.plan.Reason;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Comparator;
-import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
-import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 import java.util.function.Predicate;
@@ -50,8 +49,8 @@ public final class OnceKeeper implements PeerRequestHandler, AutoCloseable {
     /** Time for a starting agent to get the leader's first answer, in milliseconds. */
     private static final long FIRST_POLL_MILLIS = 3_000;
 
-    /** A worker's agent must open its channel first. It gets this long while the engine is connected, in milliseconds. */
-    private static final long CHANNEL_START_MILLIS = 10_000;
+    /** Longer than agents need to restart and connect, in milliseconds. */
+    private static final long ALONE_MILLIS = 60_000;
 
     /** A new leader waits longer than this for a node that it has not heard yet, in milliseconds. */
     private static final long FIRST_HEARTBEAT_MILLIS = 15_000;
@@ -119,14 +118,11 @@ public final class OnceKeeper implements PeerRequestHandler, AutoCloseable {
     /** When this worker's connection to a manager last worked; null if it was never found. */
     private @Nullable Long connectedAt;
 
-    /** The agents that have asked the leader for this one, and their managers. */
-    private final Map<String, Endpoint> helpers = new HashMap<>();
-
     /** Whether the engine was a worker at the last poll. */
     private boolean worker;
 
-    /** Until when this agent may still be opening its channel; 0 once it has heard a manager's agent. */
-    private long startsUntil;
+    /** Since when this worker has known no running agent on a manager; otherwise null. */
+    private @Nullable Long aloneSince;
 
     /** Since when a frozen task has nobody to answer for it although the engine is connected; otherwise null. */
     private @Nullable Long abandonedAt;
@@ -181,7 +177,7 @@ public final class OnceKeeper implements PeerRequestHandler, AutoCloseable {
         this.answered = manager || !saved.guarded().isEmpty();
         long now = clock.sinceBoot().toMillis();
         this.policy = new OncePolicy(saved.services(), saved.until(), now);
-        this.startsUntil = now + CHANNEL_START_MILLIS;
+
         policy.allowUntil(now + FIRST_POLL_MILLIS);
         // The first poll may take long if the engine hangs.
         freezer.freezeAt(policy.until(), containers(saved.guarded()));
@@ -242,8 +238,6 @@ public final class OnceKeeper implements PeerRequestHandler, AutoCloseable {
         TaskAssignments assignments = managers.isEmpty() ? askLeader(node) : null;
         if (assignments != null) {
             manager = true;
-            helpers.clear();
-            startsUntil = 0;
         } else {
             managers = worker ? managers : engine.managers();
             leaderDistrusted &= managers.isEmpty();
@@ -251,11 +245,7 @@ public final class OnceKeeper implements PeerRequestHandler, AutoCloseable {
             assignments = askOthers(node, managers);
             askedAt =
                     assignments == null || !assignments.isReady() ? askedAt : validFrom(askedAt, assignments, managers);
-            if (manager && !managers.isEmpty()) {
-                // It was demoted. Its engine will never answer again, and there may be no agent to ask.
-                manager = false;
-                answered = assignments != null;
-            }
+            manager &= managers.isEmpty();
         }
         worker = !managers.isEmpty();
         if (assignments == null && worker) {
@@ -275,12 +265,22 @@ public final class OnceKeeper implements PeerRequestHandler, AutoCloseable {
                 .orElseGet(nodeId);
     }
 
-    /** No agent has answered this worker. That need not be a cut, if its engine is connected. */
+    /**
+     * No agent has answered this worker. If there is none to ask, that says nothing about the leader. They may only be restarting, so for a while the
+     * engine's connection stands in for their answer.
+     */
     private synchronized void handleSilence(long now, List<Endpoint> managers) {
-        boolean starting = now < startsUntil && answered;
+        Long alone = agentsOf(managers).isEmpty() ? Objects.requireNonNullElse(aloneSince, now) : null;
+        aloneSince = alone;
+        // The only manager may be rebooting. That ends the connection, but moves no task.
+        boolean reboots = managers.size() == 1 && peers.left().containsKey(peers.agentAt(managers.getFirst()));
+        if (peers.isOff() || reboots || (alone != null && now - alone >= ALONE_MILLIS)) {
+            answered = false;
+        }
+        boolean bridges = alone != null && answered;
         boolean abandoned = !answered && !frozen.isEmpty();
-        boolean connected = (starting || abandoned) && engine.isConnected(managers);
-        if (starting && connected) {
+        boolean connected = (bridges || abandoned) && engine.isConnected(managers);
+        if (bridges && connected) {
             policy.allowUntil(now + FIRST_POLL_MILLIS);
         }
         Long since = abandoned && connected ? Objects.requireNonNullElse(abandonedAt, now) : null;
@@ -348,6 +348,7 @@ public final class OnceKeeper implements PeerRequestHandler, AutoCloseable {
             }
             answered = true;
             nodeLost = assignments.isLost();
+            aloneSince = null;
             abandonedAt = null;
         }
         OncePolicy.Step step = policy.next(
@@ -420,21 +421,11 @@ public final class OnceKeeper implements PeerRequestHandler, AutoCloseable {
      * task without need, or let two of them run.
      */
     private @Nullable TaskAssignments askOthers(String node, List<Endpoint> managers) {
-        long now = System.nanoTime();
-        Set<String> left = peers.left().keySet();
-        Map<String, Endpoint> managerAgents = new HashMap<>();
-        managers.forEach(one -> managerAgents.put(peers.agentAt(one), one));
-        List<String> agents = peers.heard().stream()
-                .filter(heard -> heard.report().state() == SwarmState.HAS_LEADER)
-                .sorted(Comparator.comparingLong(heard -> now - heard.atNanos()))
-                .map(heard -> heard.report().agent())
-                .filter(agent -> managerAgents.containsKey(agent) && !left.contains(agent))
+        List<String> agents = agentsOf(managers).stream()
+                .filter(report -> report.state() == SwarmState.HAS_LEADER)
+                .map(AgentReport::agent)
                 .limit(MAX_PEERS)
                 .toList();
-        if (peers.heard().stream()
-                .anyMatch(heard -> managerAgents.containsKey(heard.report().agent()))) {
-            startsUntil = 0;
-        }
         TaskAssignments other = null;
         for (String agent : agents) {
             PeerReply reply = peers.ask(agent, new PeerRequest.Word(node), PEER_TIMEOUT);
@@ -442,7 +433,7 @@ public final class OnceKeeper implements PeerRequestHandler, AutoCloseable {
                     && refused.reason().equals(Reason.ONCE_WITNESS_LOST.label())) {
                 leaderDistrusted = true;
             } else if (reply instanceof PeerReply.Word(TaskAssignments assignments)) {
-                helpers.put(agent, managerAgents.get(agent));
+
                 // If the Swarm has forked, prefer the copy in which this node is ready.
                 if (assignments.isReady()) {
                     return assignments;
@@ -450,19 +441,19 @@ public final class OnceKeeper implements PeerRequestHandler, AutoCloseable {
                 other = other == null ? assignments : other;
             }
         }
-        if (other != null) {
-            return other;
-        }
-        boolean hadHelpers = !helpers.isEmpty();
-        if (!managers.isEmpty()) {
-            // The agent of a former manager will never answer again.
-            helpers.values().retainAll(managers);
-        }
-        // An operator has caused this silence, so it says nothing about the leader.
-        if ((hadHelpers && left.containsAll(helpers.keySet())) || (!managers.isEmpty() && peers.isOff())) {
-            answered = false;
-        }
-        return null;
+        return other;
+    }
+
+    /** {@return the agents on these managers that were ever heard and not stopped on purpose, the latest first} */
+    private List<AgentReport> agentsOf(List<Endpoint> managers) {
+        long now = System.nanoTime();
+        Set<String> agents = managers.stream().map(peers::agentAt).collect(Collectors.toCollection(HashSet::new));
+        agents.removeAll(peers.left().keySet());
+        return peers.heard().stream()
+                .sorted(Comparator.comparingLong(heard -> now - heard.atNanos()))
+                .map(Peers.Heard::report)
+                .filter(report -> agents.contains(report.agent()))
+                .toList();
     }
 
     @Override

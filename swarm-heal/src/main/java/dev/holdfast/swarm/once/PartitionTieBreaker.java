@@ -127,9 +127,13 @@ public final class PartitionTieBreaker {
         suspectedAt.keySet().retainAll(place.others());
         String configured = view.config().effectiveWitnesses().toString();
         InetAddress own = AdvertiseAddress.literal(place.address());
-        if (view.config().mode() != HealMode.GUARDED || own == null) {
+        // A rival may have forced already. No later change of the configuration undoes that.
+        boolean hasRival = !suspectedAt.isEmpty();
+        if (own == null || (view.config().mode() != HealMode.GUARDED && !hasRival)) {
             witnessLostAt = null;
             suspectedAt.clear();
+        } else if (hasRival && !proven.equals(configured)) {
+            suspectSilentManagers(place, view.snapshot());
         } else if (anyWitnessAnswers(view.config(), own)) {
             proven = configured;
             witnessLostAt = null;
@@ -138,7 +142,6 @@ public final class PartitionTieBreaker {
             suspectSilentManagers(place, view.snapshot());
         } else {
             witnessLostAt = null;
-            suspectedAt.clear();
         }
         save(new Saved(place, proven, Set.copyOf(suspectedAt.keySet())));
     }

@@ -169,7 +169,7 @@ class OnceKeeperTest {
     @Test
     void runsOnWhenItsManagerIsDemotedAndHasNobodyToAsk() {
         isManager = true;
-        managers.clear();
+        channelOff = true;
         lookAfter(0);
         assertThat(guarded).containsExactly("db");
         isManager = false;
@@ -190,6 +190,8 @@ class OnceKeeperTest {
         managers.clear();
         left.add("m2");
         lookAfter(1_000);
+        assertThat(until).isGreaterThan(now);
+        lookAfter(60_000);
         assertThat(guarded).isEmpty();
         assertThat(keeper.status()).singleElement().satisfies(task -> {
             assertThat(task.plan()).isEqualTo("not-guarded");
@@ -303,19 +305,31 @@ class OnceKeeperTest {
     }
 
     @Test
-    void runsOnWhenTheOnlyManagerWithAnAgentIsDemoted() {
-        managers.remove("m2");
+    void aCutDuringARollingRestartOfTheAgentsFreezes() {
         lookAfter(0);
+        left.addAll(managers);
+        lookAfter(10_000);
+        connected = false;
+        lookAfter(5_000);
+        assertThat(guarded).containsExactly("db");
+        assertThat(until).isEqualTo(START + 13_000);
+    }
+
+    @Test
+    void aCutRightAfterADemotionFreezes() {
+        isManager = true;
+        lookAfter(0);
+        isManager = false;
         managers.clear();
-        raftMembers.remove("m1");
         lookAfter(1_000);
-        assertThat(guarded).isEmpty();
+        assertThat(guarded).containsExactly("db");
+        assertThat(until).isEqualTo(START + 7_000);
     }
 
     @Test
     void aFrozenTaskThatNobodyWillAnswerForIsKilledOnceTheEngineHasItsManagersAgain() {
         isManager = true;
-        managers.clear();
+        channelOff = true;
         lookAfter(0);
         frozen = true;
         isManager = false;
@@ -355,9 +369,6 @@ class OnceKeeperTest {
         connected = false;
         lookAfter(2_000);
         assertThat(until).isEqualTo(now + 1_000);
-        connected = true;
-        lookAfter(10_000);
-        assertThat(until).as("not for ever").isLessThan(now);
     }
 
     @Test
@@ -397,9 +408,12 @@ class OnceKeeperTest {
 
     @Test
     void isNotFrozenBecauseTheOnlyManagerHasBooted() {
+        raftMembers.remove("m2");
         lookAfter(0);
         left.addAll(managers);
+        connected = false;
         lookAfter(1_000);
+        assertThat(guarded).isEmpty();
         left.clear();
         state = "unknown";
         lookAfter(60_000);

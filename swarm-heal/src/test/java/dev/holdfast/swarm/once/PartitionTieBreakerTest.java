@@ -157,10 +157,24 @@ class PartitionTieBreakerTest {
 
     @ParameterizedTest
     @EnumSource(names = "GUARDED", mode = EnumSource.Mode.EXCLUDE)
-    void anotherPolicyEndsIt(HealMode other) {
+    void anotherPolicyPreventsItButDoesNotEndIt(HealMode other) {
         split();
+        mode = other;
+        assertThat(hasRivalAfter(60)).isFalse();
+        mode = HealMode.GUARDED;
         assertThat(hasRivalAfter(60)).isTrue();
         mode = other;
+        assertThat(hasRivalAfter(60)).isTrue();
+    }
+
+    @Test
+    void aWitnessThatIsAddedDuringTheSplitProvesNothing() {
+        split();
+        assertThat(hasRivalAfter(60)).isTrue();
+        witnesses = List.of(GATEWAY, SWITCH);
+        assertThat(hasRivalAfter(600)).isTrue();
+        portOpen = true;
+        followsLeader = true;
         assertThat(hasRivalAfter(1)).isFalse();
     }
 
