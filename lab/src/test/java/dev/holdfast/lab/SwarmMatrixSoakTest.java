@@ -202,6 +202,25 @@ class SwarmMatrixSoakTest {
         SwarmTrial.run(sick.text, lab, Setup.of(3).withPromises(), sick);
     }
 
+    /** Without the channel, the agent can only print the commands. */
+    @Test
+    void thePrintedStepsRepairADamagedCopy(Lab lab) throws Exception {
+        SwarmTrial.run(
+                "one manager's raft log is damaged, and its operator follows the printed steps",
+                lab,
+                Setup.of(3),
+                trial -> {
+                    Dockerd engine = trial.manager(3);
+                    SickManager.DAMAGED.sicken(trial, engine);
+                    engine.restart(trial.lab());
+                    trial.agent(engine).awaitSwarmState("BROKEN", SwarmTrial.RAFT);
+                    trial.followAdvice(engine);
+                    trial.cluster().awaitWhole(SwarmTrial.REUNION);
+                    trial.assertForces(0);
+                    trial.assertKept(engine);
+                });
+    }
+
     static Stream<Arguments> sickNetworks() {
         return with(SickNetwork.values(), 2, 3);
     }

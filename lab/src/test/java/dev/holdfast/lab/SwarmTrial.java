@@ -296,15 +296,29 @@ final class SwarmTrial {
         List<String> steps = agent(engine)
                 .command("heal", "status")
                 .lines()
-                .map(line -> line.replaceFirst("#.*", "").strip())
+                .map(String::strip)
                 .filter(line -> line.matches("(systemctl|docker|cp|mv|rm) .*"))
                 .toList();
         assertThat(steps).isNotEmpty();
+        String token = "";
         for (String step : steps) {
-            switch (step) {
+            Dockerd where =
+                    step.contains("   # on ") ? managersBut(List.of(engine)).getFirst() : engine;
+            String command = step.replaceFirst("#.*", "")
+                    .strip()
+                    .replace("TOKEN", token)
+                    .replace("MANAGER", manager(1).host().address());
+            String[] words = {"env", "DOCKER_HOST=" + where.url(), "sh", "-c", command};
+            switch (command) {
                 case "systemctl stop docker.socket docker" -> engine.stop();
                 case "systemctl start docker" -> engine.restart(lab);
-                default -> engine.host().exec("env", "DOCKER_HOST=" + engine.url(), "sh", "-c", step);
+                case "docker swarm join-token manager" ->
+                    token = where.host().exec(words).replaceFirst("(?s).*--token (\\S+).*", "$1");
+                case String remove
+                when remove.startsWith("docker node rm") ->
+                    Await.until(
+                            "the old entry to be down", RAFT, () -> where.host().succeeds(words));
+                default -> where.host().exec(words);
             }
         }
     }

@@ -4,6 +4,7 @@ import com.fasterxml.jackson.databind.JsonNode;
 import java.time.DateTimeException;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.List;
 import java.util.stream.Collectors;
 
 /** Formats the healing JSON from {@link StatusJson} and {@link HealJson} as text. */
@@ -39,7 +40,12 @@ public final class HealText {
                 .append("]: ")
                 .append(swarm.path("explanation").asText())
                 .append('\n');
-        text.append("Next: ").append(next(swarm, now)).append('\n');
+        text.append("Next: ")
+                .append(
+                        rejoinsByItself(heal)
+                                ? "the agent makes this node leave and join again; see rejoin below. You need the steps only if you can't wait"
+                                : next(swarm, now))
+                .append('\n');
         diagnosis(text, swarm.path("diagnosis"));
         HostStatusText.services(text, swarm.path("services"), "Services: ");
         conditions(text, swarm.path("conditions"));
@@ -56,6 +62,16 @@ public final class HealText {
             journal.forEach(line -> text.append("  ").append(journalLine(line)).append('\n'));
         }
         return text.toString();
+    }
+
+    private static boolean rejoinsByItself(JsonNode heal) {
+        return heal.at("/swarm/diagnosis").isObject()
+                && !heal.at("/swarm/policy").asText().equals("observe")
+                && heal.at("/managers/tasks")
+                        .valueStream()
+                        .anyMatch(task -> task.path("task").asText().equals("rejoin")
+                                && List.of("wait", "leave", "join")
+                                        .contains(task.path("plan").asText()));
     }
 
     /** The active policy, and whether an operator set it. */

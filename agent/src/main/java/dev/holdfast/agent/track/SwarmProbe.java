@@ -3,10 +3,12 @@ package dev.holdfast.agent.track;
 import dev.holdfast.agent.config.TrackConfig.SwarmTracking;
 import dev.holdfast.agent.config.TrackConfig.SwarmTracking.Condition;
 import dev.holdfast.agent.config.TrackerKind;
+import dev.holdfast.swarm.cluster.AdvertiseAddress;
 import dev.holdfast.swarm.cluster.ConnectionFault;
 import dev.holdfast.swarm.cluster.SwarmNode;
 import dev.holdfast.swarm.cluster.SwarmSnapshot;
 import dev.holdfast.swarm.cluster.SwarmState;
+import dev.holdfast.swarm.host.LocalAddresses;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
@@ -24,7 +26,7 @@ import org.jspecify.annotations.Nullable;
  *
  * <p><b>It never blocks healing.</b> Only a MASTER heals, so the effects of a lost quorum must not put all hosts into
  * FAULT. Examples are a node that the last leader marked as down, and a port whose service can't be moved. So while the
- * engine reports no leader, only Docker itself can cause a fault, and earlier failures no longer count. But the ports count if
+ * engine reports no leader, only Docker itself can cause a fault, and earlier failures no longer count. But the ports and a lost address count if
  * another agent sees a leader, or is MASTER and can heal. Bootstrap also needs a MASTER, so a host that waits for its first
  * Swarm is healthy.
  *
@@ -77,7 +79,8 @@ final class SwarmProbe implements Probe {
         last = seen;
         Optional<ProbeResult> reading = name.equals(SwarmTracking.LEADER)
                 ? leader(seen.snapshot())
-                : health(seen, tracking, SwarmProbe::answers);
+                : lostAddress(seen, tracking, LocalAddresses.ofThisHost())
+                        .or(() -> health(seen, tracking, SwarmProbe::answers));
         reading.ifPresent(outcome);
     }
 
@@ -115,6 +118,20 @@ final class SwarmProbe implements Probe {
                         : ports(tracking, answers, "worker");
             case HAS_LEADER -> withLeader(seen, tracking, answers);
         };
+    }
+
+    /** A manager with a new address is out of its overlay networks. It can't heal either, so it leaves the address to a host that can. */
+    static Optional<ProbeResult> lostAddress(
+            LatestSwarmSnapshot.Poll poll, SwarmTracking tracking, LocalAddresses host) {
+        SwarmSnapshot seen = poll.snapshot();
+        InetAddress known = AdvertiseAddress.literal(seen.nodeAddress());
+        return seen.state() == SwarmState.NO_LEADER
+                        && tracking.require().contains(Condition.READY)
+                        && known != null
+                        && host.replacementFor(known) != null
+                        && poll.othersLeadOrCanHeal().getAsBoolean()
+                ? bad("this host has lost " + seen.nodeAddress() + ", by which the Swarm knows it")
+                : Optional.empty();
     }
 
     private static Optional<ProbeResult> withLeader(SwarmSnapshot seen, SwarmTracking tracking, IntPredicate answers) {

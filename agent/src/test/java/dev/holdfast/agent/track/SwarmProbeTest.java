@@ -15,7 +15,9 @@ import dev.holdfast.swarm.cluster.Manager;
 import dev.holdfast.swarm.cluster.SwarmNode;
 import dev.holdfast.swarm.cluster.SwarmSnapshot;
 import dev.holdfast.swarm.cluster.SwarmState;
+import dev.holdfast.swarm.host.LocalAddresses;
 import dev.holdfast.vrrp.policy.EffectivePriority;
+import java.net.InetAddress;
 import java.util.EnumSet;
 import java.util.List;
 import java.util.Optional;
@@ -131,6 +133,26 @@ class SwarmProbeTest {
     void aClosedPortCountsWithoutALeaderIfOthersCanHeal(boolean elsewhere, boolean open, String wanted) {
         var poll = new LatestSwarmSnapshot.Poll(poll(1, SwarmState.NO_LEADER, null), false, () -> elsewhere);
         assertThat(verdict(SwarmProbe.health(poll, tracking(Set.of(Condition.DOCKER), 0, 0, 80), _ -> open)))
+                .isEqualTo(wanted);
+    }
+
+    @ParameterizedTest
+    @CsvSource({"10.0.0.21, true, ill", "10.0.0.21, false, unknown", "10.0.0.1, true, unknown"})
+    void aHostWithANewAddressLeavesTheVirtualOneToOthers(String address, boolean elsewhere, String wanted) {
+        InetAddress own = InetAddress.ofLiteral(address);
+        LocalAddresses host = new LocalAddresses() {
+            @Override
+            public Set<InetAddress> current() {
+                return Set.of(own);
+            }
+
+            @Override
+            public Source sourceFor(InetAddress other) {
+                return new Source("eth0", own);
+            }
+        };
+        var poll = new LatestSwarmSnapshot.Poll(poll(1, SwarmState.NO_LEADER, null), false, () -> elsewhere);
+        assertThat(verdict(SwarmProbe.lostAddress(poll, SwarmTracking.ON, host)))
                 .isEqualTo(wanted);
     }
 

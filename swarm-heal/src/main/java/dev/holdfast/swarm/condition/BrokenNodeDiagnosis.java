@@ -132,6 +132,7 @@ public record BrokenNodeDiagnosis(Reason reason, String detail, List<String> ste
 
     private static final String STOP = "systemctl stop docker.socket docker";
     private static final String START = "systemctl start docker";
+    private static final List<String> LEAVE = List.of("docker swarm leave --force   # stops the tasks of this host");
     private static final String RESTART = "systemctl restart docker";
 
     private static BrokenNodeDiagnosis restart() {
@@ -154,7 +155,7 @@ public record BrokenNodeDiagnosis(Reason reason, String detail, List<String> ste
                 + "/raft   # if it is missing or empty, this is a worker: skip the other steps; run docker swarm leave --force,"
                 + " and the command that docker swarm join-token worker prints on a manager");
         if (!known.leading().isEmpty()) {
-            steps.addAll(rejoin(known));
+            steps.addAll(rejoin(known, LEAVE));
             return steps;
         }
         if (!known.running().isEmpty()) {
@@ -199,18 +200,8 @@ public record BrokenNodeDiagnosis(Reason reason, String detail, List<String> ste
                     "cp -a BACKUP/swarm " + folder + "   # the newest that you have",
                     START);
         }
-        String onManager =
-                known.leading().isEmpty() ? "on a manager where docker node ls answers" : "on " + known.leading();
-        return List.of(
-                "docker node demote " + id(known) + "   # " + onManager
-                        + "; then wait until it lists no manager status for it. After a force it may fail: go on"
-                        + (known.self() == null
-                                ? ". If this is the only manager, skip all steps and restore a backup of " + folder
-                                : ""),
-                STOP,
-                "mv " + folder + "/raft " + folder + ".raft-$(date +%s)",
-                START,
-                "docker node promote " + id(known) + "   # " + onManager);
+        // The node must join anew. With its old certificate and an empty log, the engine panics.
+        return rejoin(known, List.of(STOP, "mv " + folder + " " + folder + ".damaged-$(date +%s)", START));
     }
 
     private static BrokenNodeDiagnosis oldCopy(NodeFacts known) {
@@ -228,7 +219,7 @@ public record BrokenNodeDiagnosis(Reason reason, String detail, List<String> ste
         String add = "ip addr add " + lost + (moved.lost() instanceof Inet6Address ? "/64" : "/24") + " dev "
                 + moved.now().interfaceName();
         List<String> steps = !known.leading().isEmpty()
-                ? rejoin(known)
+                ? rejoin(known, LEAVE)
                 : known.others().isEmpty()
                         ? List.of(add + "   # with the prefix length that it had")
                         : List.of(
@@ -239,17 +230,21 @@ public record BrokenNodeDiagnosis(Reason reason, String detail, List<String> ste
     }
 
     /** The steps to leave a working Swarm and join it again. */
-    private static List<String> rejoin(NodeFacts known) {
-        String onManager = "   # on " + known.leading();
-        return List.of(
-                "docker node demote " + id(known) + onManager,
-                "docker swarm leave --force   # stops the tasks of this host",
+    private static List<String> rejoin(NodeFacts known, List<String> leave) {
+        String onManager =
+                "   # on " + (known.leading().isEmpty() ? "a manager where docker node ls answers" : known.leading());
+        List<String> steps = new ArrayList<>();
+        steps.add("docker node demote " + id(known) + onManager + "; after a force it may fail: go on"
+                + (known.self() == null ? ". If there is no other manager, skip all steps and restore a backup" : ""));
+        steps.addAll(leave);
+        steps.addAll(List.of(
                 "docker swarm join-token manager" + onManager,
                 "docker swarm join --token TOKEN --advertise-addr " + address(known)
                         + " MANAGER:2377   # as printed there; add --listen-addr and --data-path-addr if this node had them",
                 "docker node inspect --pretty " + id(known) + onManager
                         + "; give its labels and availability to the new node, with docker node update",
-                "docker node rm " + id(known) + onManager);
+                "docker node rm " + id(known) + onManager + ", once it is listed as Down"));
+        return steps;
     }
 
     private static List<String> rejoinAsWorker(NodeFacts known, String nodeId) {

@@ -132,7 +132,7 @@ public enum Reason implements LabelledEnum {
     /** Its raft does not start. */
     ERROR("the node reports an error, and the leader does not reach it"),
     STALE_FORK("the cluster was forced elsewhere, and this copy of it is the older one"),
-    REJOINING("this node has left the swarm in order to join it again"),
+    REJOINING("the node leaves the swarm in order to join it again"),
     MANAGER_GONE("a manager is gone, but not yet for dead-after"),
     MANAGER_DEAD("a manager has been gone for dead-after"),
     TOO_FEW_MANAGERS("there are fewer managers than wanted"),

@@ -395,6 +395,14 @@ class RejoinTest {
     }
 
     @Test
+    void aNodeThatWasDemotedForItsRejoinDoesNotWaitAgain() {
+        SwarmNode[] three = {Looks.gone(1), Looks.manager(2, "reachable", true), Looks.manager(3, "reachable", false)};
+        rounds(Duration.ofSeconds(122), SwarmState.BROKEN, three);
+        rounds(Duration.ofSeconds(32), SwarmState.WORKER, Looks.worker(1, "active", "down"), three[1], three[2]);
+        assertThat(fallen.calls).containsExactly("leave");
+    }
+
+    @Test
     void theTokenIsForAManagerThatFellOutAndForNobodyElse() {
         rounds(Duration.ofSeconds(2), SwarmState.WORKER, limbo());
         assertThat(leader.answer("a", new PeerRequest.Tokens("c1", "n1"))).isInstanceOf(PeerReply.Tokens.class);
