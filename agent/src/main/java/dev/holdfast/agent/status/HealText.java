@@ -43,7 +43,7 @@ public final class HealText {
         text.append("Next: ")
                 .append(
                         rejoinsByItself(heal)
-                                ? "the agent makes this node leave and join again; see rejoin below. You need the steps only if you can't wait"
+                                ? "unless swarm.heal.rejoin is off, the agent tries to leave and join again by itself; see rejoin below"
                                 : next(swarm, now))
                 .append('\n');
         diagnosis(text, swarm.path("diagnosis"));

@@ -125,7 +125,8 @@ final class SwarmProbe implements Probe {
             LatestSwarmSnapshot.Poll poll, SwarmTracking tracking, LocalAddresses host) {
         SwarmSnapshot seen = poll.snapshot();
         InetAddress known = AdvertiseAddress.literal(seen.nodeAddress());
-        return seen.state() == SwarmState.NO_LEADER
+        // It is a worker for some time before it joins again.
+        return (seen.state() == SwarmState.NO_LEADER || seen.state() == SwarmState.WORKER)
                         && tracking.require().contains(Condition.READY)
                         && known != null
                         && host.replacementFor(known) != null

@@ -72,7 +72,10 @@ sealed interface JoinAccess {
                 long next = ports.clock().nanos() + SHORT_PAUSE.toNanos();
                 return new Closed(new Plan.Wait(Reason.ONE_AT_A_TIME, detail, next));
             }
-            refusal = new Plan.Refuse(Reason.NO_TOKEN, member.agent() + ": " + reply.objection());
+            boolean demoting = reply instanceof PeerReply.Refused refused
+                    && refused.reason().equals(Reason.CHANGE_UNDER_WAY.label());
+            refusal = new Plan.Refuse(
+                    demoting ? Reason.CHANGE_UNDER_WAY : Reason.NO_TOKEN, member.agent() + ": " + reply.objection());
         }
         return new Closed(refusal);
     }

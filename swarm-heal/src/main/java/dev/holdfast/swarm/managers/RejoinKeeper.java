@@ -62,7 +62,7 @@ final class RejoinKeeper implements Keeper {
     private long reasonSinceNanos;
     private long deadlineNanos;
     private long leftNanos;
-    private long tokenAskedUntil;
+    private long demotionExpectedUntil;
     private int lateTries;
     /** Remaining tries to restore the node's labels. */
     private int labelTries = MAX_LABEL_TRIES;
@@ -101,7 +101,7 @@ final class RejoinKeeper implements Keeper {
             pending = folder.load(PendingJoin.FILE, PendingJoin.class);
             deadlineNanos = nowNanos + LEAVE_OR_JOIN_TIMEOUT.toNanos();
             leftNanos = nowNanos;
-            tokenAskedUntil = nowNanos;
+            demotionExpectedUntil = nowNanos;
             loaded = true;
         }
     }
@@ -188,7 +188,7 @@ final class RejoinKeeper implements Keeper {
             rejoinReason = found;
             hasLeader = leads;
             // The request for a token gets this node demoted. It has waited for that already.
-            boolean demotedForRejoin = found == Reason.LIMBO && round.nowNanos() - tokenAskedUntil < 0;
+            boolean demotedForRejoin = found == Reason.LIMBO && round.nowNanos() - demotionExpectedUntil < 0;
             reasonSinceNanos = round.nowNanos() - (demotedForRejoin ? RejoinPolicy.GRACE.toNanos() : 0);
         }
         Plan plan = RejoinPolicy.decide(inputs(round, config, survivor, null));
@@ -315,7 +315,9 @@ final class RejoinKeeper implements Keeper {
                 isTokenOfOwnCopy(access.request().token()) ? null : new Plan.Refuse(Reason.ANOTHER_TOKEN, "");
         };
         if (refusal != null) {
-            tokenAskedUntil = repairs.nanos() + LEAVE_OR_JOIN_TIMEOUT.toNanos();
+            if (refusal.reason() == Reason.CHANGE_UNDER_WAY) {
+                demotionExpectedUntil = repairs.nanos() + LEAVE_OR_JOIN_TIMEOUT.toNanos();
+            }
             return repairs.pauseWith(refusal, RepairRunner.PAUSE);
         }
         folder.save(PendingJoin.FILE, next);

@@ -272,15 +272,15 @@ public final class OnceKeeper implements PeerRequestHandler, AutoCloseable {
     private synchronized void handleSilence(long now, List<Endpoint> managers) {
         Long alone = agentsOf(managers).isEmpty() ? Objects.requireNonNullElse(aloneSince, now) : null;
         aloneSince = alone;
+        boolean stopped = alone != null && managers.stream().map(peers::agentAt).anyMatch(peers.left()::containsKey);
+        boolean late = alone != null && now - alone >= ALONE_MILLIS;
+        boolean connected = alone != null && (isInUse() || answered) && engine.isConnected(managers);
         // The only manager may be rebooting. That ends the connection, but moves no task.
-        boolean reboots = managers.size() == 1 && peers.left().containsKey(peers.agentAt(managers.getFirst()));
-        if (peers.isOff() || reboots || (alone != null && now - alone >= ALONE_MILLIS)) {
+        if (peers.isOff() || (stopped && (managers.size() == 1 || (late && connected)))) {
             answered = false;
         }
-        boolean bridges = alone != null && answered;
         boolean abandoned = !answered && !frozen.isEmpty();
-        boolean connected = (bridges || abandoned) && engine.isConnected(managers);
-        if (bridges && connected) {
+        if (answered && connected && !late) {
             policy.allowUntil(now + FIRST_POLL_MILLIS);
         }
         Long since = abandoned && connected ? Objects.requireNonNullElse(abandonedAt, now) : null;

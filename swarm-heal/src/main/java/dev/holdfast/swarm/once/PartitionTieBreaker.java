@@ -19,6 +19,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 import java.util.function.Supplier;
+import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -132,13 +133,11 @@ public final class PartitionTieBreaker {
         if (own == null || (view.config().mode() != HealMode.GUARDED && !hasRival)) {
             witnessLostAt = null;
             suspectedAt.clear();
-        } else if (hasRival && !proven.equals(configured)) {
-            suspectSilentManagers(place, view.snapshot());
-        } else if (anyWitnessAnswers(view.config(), own)) {
-            proven = configured;
+        } else if (anyWitnessAnswers(view.config(), own, hasRival ? proven : configured)) {
+            proven = hasRival ? proven : configured;
             witnessLostAt = null;
             List.copyOf(suspectedAt.keySet()).forEach(rival -> clearIfHarmless(rival, view.snapshot()));
-        } else if (proven.equals(configured)) {
+        } else if (hasRival || proven.equals(configured)) {
             suspectSilentManagers(place, view.snapshot());
         } else {
             witnessLostAt = null;
@@ -163,9 +162,14 @@ public final class PartitionTieBreaker {
                         .collect(Collectors.toSet()));
     }
 
-    /** A force needs all witnesses, so one on this side is enough. */
-    private boolean anyWitnessAnswers(HealConfig config, InetAddress own) {
+    /**
+     * A force needs all witnesses, so one on this side is enough.
+     *
+     * @param counted the list of those that count, as text
+     */
+    private boolean anyWitnessAnswers(HealConfig config, InetAddress own, String counted) {
         return config.effectiveWitnesses().stream()
+                .filter(witness -> counted.matches("(\\[|.*, )" + Pattern.quote(witness.toString()) + "(]|, .*)"))
                 .anyMatch(witness -> witnesses.ask(witness, own).outcome() == WitnessProbe.Outcome.ANSWERED);
     }
 

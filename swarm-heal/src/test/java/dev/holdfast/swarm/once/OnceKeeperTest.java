@@ -310,7 +310,7 @@ class OnceKeeperTest {
         left.addAll(managers);
         lookAfter(10_000);
         connected = false;
-        lookAfter(5_000);
+        lookAfter(120_000);
         assertThat(guarded).containsExactly("db");
         assertThat(until).isEqualTo(START + 13_000);
     }
@@ -369,6 +369,10 @@ class OnceKeeperTest {
         connected = false;
         lookAfter(2_000);
         assertThat(until).isEqualTo(now + 1_000);
+        connected = true;
+        lookAfter(60_000);
+        assertThat(guarded).as("the channel is blocked").containsExactly("db");
+        assertThat(until).isLessThan(now);
     }
 
     @Test

@@ -173,9 +173,8 @@ class PartitionTieBreakerTest {
         assertThat(hasRivalAfter(60)).isTrue();
         witnesses = List.of(GATEWAY, SWITCH);
         assertThat(hasRivalAfter(600)).isTrue();
-        portOpen = true;
-        followsLeader = true;
-        assertThat(hasRivalAfter(1)).isFalse();
+        answering.add(GATEWAY);
+        assertThat(hasRivalAfter(15)).isFalse();
     }
 
     /** The probe can't tell then that the witness is on another network than the Swarm. */
