@@ -11,11 +11,13 @@ import java.util.Locale;
 import java.util.Optional;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Order;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.parallel.Execution;
 import org.junit.jupiter.api.parallel.ExecutionMode;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.Arguments;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /**
@@ -75,17 +77,23 @@ class RealPeersTest {
         segment.assertNoComplaint();
     }
 
-    static Stream<Arguments> orders() {
+    static Stream<Arguments> otherOrders() {
         return Stream.of(
-                Arguments.of(Mode.V3_FAST, Program.HOLDFAST, Program.KEEPALIVED, Program.FRR),
                 Arguments.of(Mode.V3_FAST, Program.FRR, Program.HOLDFAST, Program.KEEPALIVED),
                 Arguments.of(Mode.V3_FAST, Program.KEEPALIVED, Program.FRR, Program.HOLDFAST),
                 Arguments.of(Mode.V3_IPV6, Program.FRR, Program.HOLDFAST, Program.KEEPALIVED),
                 Arguments.of(Mode.V2_MULTICAST, Program.KEEPALIVED, Program.HOLDFAST, Program.FRR));
     }
 
+    @Tag("soak")
     @ParameterizedTest(name = "{0}: {1}, {2} and {3} on one segment")
-    @MethodSource("orders")
+    @MethodSource("otherOrders")
+    void ofThreeInAnyOrderOneHoldsTheAddress(Mode mode, Program first, Program second, Program third, Lab lab) {
+        ofThreeMixedOneHoldsTheAddressAfterEachKillAndReturn(mode, first, second, third, lab);
+    }
+
+    @ParameterizedTest(name = "{0}: {1}, {2} and {3} on one segment")
+    @CsvSource("V3_FAST, HOLDFAST, KEEPALIVED, FRR")
     void ofThreeMixedOneHoldsTheAddressAfterEachKillAndReturn(
             Mode mode, Program first, Program second, Program third, Lab lab) {
         Segment segment = new Segment(lab, mode, first, second, third);
