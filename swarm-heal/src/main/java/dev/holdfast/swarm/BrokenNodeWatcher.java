@@ -66,7 +66,7 @@ final class BrokenNodeWatcher {
     void polled(SwarmSnapshot snapshot, Set<InetAddress> vips, ForceAttempts attempts) {
         backupDetector.saveLastIndex(snapshot);
         if (snapshot.state() != state) {
-            // The leader that they saw may be gone with this node's.
+            // If this node has lost its leader, the other agents' reports may be out of date.
             state = snapshot.state();
             reports = List.of();
             askedNanos = null;

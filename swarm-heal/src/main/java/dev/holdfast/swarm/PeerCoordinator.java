@@ -150,14 +150,14 @@ final class PeerCoordinator {
                 .filter(engine::isSameCluster)
                 .toList();
         boolean leaderless = reports.stream().noneMatch(report -> report.state() == SwarmState.HAS_LEADER);
-        Plan better = config.mode() == HealMode.EAGER
+        Plan objection = config.mode() == HealMode.EAGER
                 ? null
-                : Optional.ofNullable(bestCandidate(config, requestHeal && leaderless))
+                : Optional.ofNullable(objectionOfNewestCopy(config, requestHeal && leaderless))
                         .or(() -> stoppedWithNewerCopy(reports))
                         .orElse(null);
         latest = new PeerEvidence(
                 dependencies.peers().configured(),
-                better,
+                objection,
                 promises.promisedTo(PROMISE_BLOCKS_FOR),
                 versions.stateVersion(),
                 reports,
@@ -165,7 +165,7 @@ final class PeerCoordinator {
     }
 
     /** {@return what to do about the newest copy, null if nobody's is newer than this node's} This node wins a tie. */
-    private @Nullable Plan bestCandidate(HealConfig config, boolean requestHeal) {
+    private @Nullable Plan objectionOfNewestCopy(HealConfig config, boolean requestHeal) {
         long now = dependencies.clock().nanos();
         // An agent that is silent for the hold time counts as gone.
         long goneAfterNanos =

@@ -113,7 +113,7 @@ record DoctorCommand(Output output) implements Subcommand {
                 .forEach(what -> text.append("not measured: ").append(what).append('\n'));
         if (!result.openPorts().isEmpty()) {
             text.append(
-                            "If the hosts have a firewall, one of these lines opens it. Run it on each host. NETWORK is that of the hosts, such as 10.0.0.0/24:\n")
+                            "If the hosts have a firewall, one of these lines opens it. Run it on each host. Replace NETWORK with the hosts' subnet, such as 10.0.0.0/24:\n")
                     .append(String.join("\n", result.openPorts()).indent(4));
         }
         if (verbose) {

@@ -299,7 +299,7 @@ public final class Doctor {
             add(SystemSettingsCheck.kernel(spec, HostFacts::sysctl));
             add(OtherRoutersCheck.keepalived(spec, ofKeepalived));
             for (InterfaceInfo card : cards) {
-                // networkd takes an address with a lifetime for a lease, and no harmless setting keeps that.
+                // networkd treats an address with a lifetime as a DHCP lease, and no safe setting keeps one.
                 if (card.name().equals(spec.interfaceName())
                         && spec.vipLifetime().isZero()) {
                     host.networkd(card.index())

@@ -18,7 +18,7 @@ final class FirewallAdvice {
     private static final Pattern TABLE_OR_CHAIN = Pattern.compile(
             "(?m)^table (\\w+ \\S+)|chain ([\\w.-]+) \\{[^}]*?type filter hook (input|prerouting|output|postrouting)");
 
-    private static final String ANY_PEER = "NETWORK";
+    private static final String SUBNET_PLACEHOLDER = "NETWORK";
 
     private final Function<String, String> output;
 
@@ -90,10 +90,10 @@ final class FirewallAdvice {
         }
         boolean ipv6 = config.vrrp().specs().stream().anyMatch(spec -> spec.family() == IpFamily.IPV6);
         return List.of(
-                firewalld(all, ANY_PEER),
-                join(all, each -> ufw(each, ANY_PEER, true), " && "),
-                join(all, each -> "nft insert rule inet filter input " + nft(each, ANY_PEER), " && "),
-                join(all, each -> "iptables -I INPUT " + iptables(each, ANY_PEER), " && ")
+                firewalld(all, SUBNET_PLACEHOLDER),
+                join(all, each -> ufw(each, SUBNET_PLACEHOLDER, true), " && "),
+                join(all, each -> "nft insert rule inet filter input " + nft(each, SUBNET_PLACEHOLDER), " && "),
+                join(all, each -> "iptables -I INPUT " + iptables(each, SUBNET_PLACEHOLDER), " && ")
                         + (ipv6 ? "   # and with ip6tables" : ""));
     }
 

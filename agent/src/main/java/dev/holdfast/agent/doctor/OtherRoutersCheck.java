@@ -91,7 +91,7 @@ final class OtherRoutersCheck {
                                 spec.name() + ": a keepalived on this host runs the virtual router id "
                                         + spec.virtualRouterId() + " on " + spec.interfaceName() + " too, as "
                                         + other.name(),
-                                "systemctl disable --now keepalived && systemctl enable --now holdfast   # this also ends all else that keepalived does here"))
+                                "systemctl disable --now keepalived && systemctl enable --now holdfast   # this also stops everything else that keepalived does on this host"))
                 .toList();
     }
 }

@@ -83,7 +83,7 @@ public final class PeerReports {
             } else if (down != null
                     && nowNanos - down < ENGINE_RESTART_TIME.toNanos()
                     && nowNanos - last.atNanos() <= SwarmSnapshot.MAX_AGE.toNanos()) {
-                expected.put(agent, "restarts its engine, which ends the wait after three minutes");
+                expected.put(agent, "restarts its engine; the agent waits at most three minutes for that");
             }
         });
         return expected;

@@ -218,7 +218,7 @@ public final class HostProblems {
                     ProblemKind.SWARM_NO_LEADER,
                     "swarm",
                     "Docker on " + status.node()
-                            + " can't tell whether the Swarm has a leader; an election takes about 20 s",
+                            + " can't tell whether the Swarm has a leader; during an election that is normal",
                     "sudo holdfast heal status");
         } else if (state == SwarmState.LOCKED) {
             add(

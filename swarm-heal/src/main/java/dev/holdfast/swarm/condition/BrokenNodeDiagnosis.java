@@ -54,7 +54,7 @@ public record BrokenNodeDiagnosis(Reason reason, String detail, List<String> ste
      * @param self this node as the last leader listed it; null if none ever did
      * @param others the other managers as the last leader listed them
      * @param leading another agent that sees a leader of this cluster, by name; empty if none is known
-     * @param running another agent whose manager runs without a leader and has a copy that is not older, by name; empty if none is known
+     * @param withNewerCopy another agent whose manager runs without a leader and has a copy that may be newer, by name; empty if none is known
      * @param moved null unless this host has another address than the one by which the Swarm knows it
      * @param missing how many raft entries this agent has seen that its engine's copy lacks
      * @param forcedInVain whether the last force failed and no leader was seen since
@@ -65,7 +65,7 @@ public record BrokenNodeDiagnosis(Reason reason, String detail, List<String> ste
             @Nullable Manager self,
             List<Manager> others,
             String leading,
-            String running,
+            String withNewerCopy,
             @Nullable AddressChange moved,
             long missing,
             boolean forcedInVain,
@@ -158,9 +158,10 @@ public record BrokenNodeDiagnosis(Reason reason, String detail, List<String> ste
             steps.addAll(rejoin(known, LEAVE));
             return steps;
         }
-        if (!known.running().isEmpty()) {
-            steps.add("holdfast heal status   # on " + known.running()
-                    + ": it runs, and its copy is not older. Heal there, then look here again");
+        if (!known.withNewerCopy().isEmpty()) {
+            steps.add(
+                    "holdfast heal status   # on " + known.withNewerCopy()
+                            + ": that manager runs, and its copy may be newer. Heal there, then run holdfast heal status here again");
             return steps;
         }
         boolean alone = isOnlyManager(known);
@@ -168,8 +169,8 @@ public record BrokenNodeDiagnosis(Reason reason, String detail, List<String> ste
                 known.others().isEmpty() ? "the other managers, if there are any" : Manager.names(known.others());
         if (!alone) {
             steps.add("docker node ls   # on " + others
-                    + ": go on only if none lists the nodes, and none ran later than this host."
-                    + " Otherwise repair that one first, then leave and join here");
+                    + ": continue only if this fails on all of them, and this host was the last one running."
+                    + " If it works on one, leave and join here. If one ran later, repair it first");
         }
         steps.addAll(List.of(
                 STOP + (alone ? "" : "   # from here on only on one manager, the one that ran last"),
@@ -181,7 +182,7 @@ public record BrokenNodeDiagnosis(Reason reason, String detail, List<String> ste
         if (!alone) {
             steps.add(
                     "docker swarm join-token manager   # then on " + others
-                            + ": copy the folder swarm as above, run docker swarm leave --force, and the command that this prints");
+                            + ": back up its own swarm folder with cp -a, run docker swarm leave --force, and the command that this prints");
         }
         return steps;
     }
@@ -234,7 +235,7 @@ public record BrokenNodeDiagnosis(Reason reason, String detail, List<String> ste
         String onManager =
                 "   # on " + (known.leading().isEmpty() ? "a manager where docker node ls answers" : known.leading());
         List<String> steps = new ArrayList<>();
-        steps.add("docker node demote " + id(known) + onManager + "; after a force it may fail: go on"
+        steps.add("docker node demote " + id(known) + onManager + "; if this fails after a force, continue"
                 + (known.self() == null ? ". If there is no other manager, skip all steps and restore a backup" : ""));
         steps.addAll(leave);
         steps.addAll(List.of(

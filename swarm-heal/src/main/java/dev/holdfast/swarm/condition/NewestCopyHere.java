@@ -15,8 +15,8 @@ final class NewestCopyHere implements OverridableCondition {
     @Override
     public @Nullable Plan objection(Situation situation) {
         Situation.PeerEvidence peers = situation.peers();
-        return peers.newerCopy() != null || peers.promisedTo().isEmpty()
-                ? peers.newerCopy()
+        return peers.newerCopyObjection() != null || peers.promisedTo().isEmpty()
+                ? peers.newerCopyObjection()
                 : new Plan.Refuse(Reason.PROMISE_OUTSTANDING, "to " + peers.promisedTo());
     }
 }

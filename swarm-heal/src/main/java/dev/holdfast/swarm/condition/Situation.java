@@ -101,7 +101,7 @@ public record Situation(
      * What the other agents say, as far as a force depends on it.
      *
      * @param configured how many agents are configured, this one included; 0 without a channel
-     * @param newerCopy what to do because another agent's copy should be forced; null if this node's should
+     * @param newerCopyObjection what to do because another agent's copy should be forced; null if this node's should
      * @param promisedTo another agent to which this one has promised not to force, recently; empty if none
      * @param own how new this node's copy is
      * @param reports the other agents of this cluster that were heard recently, over the channel or over plain HTTP
@@ -109,7 +109,7 @@ public record Situation(
      */
     public record PeerEvidence(
             int configured,
-            @Nullable Plan newerCopy,
+            @Nullable Plan newerCopyObjection,
             String promisedTo,
             StateVersion own,
             List<AgentReport> reports,

@@ -123,7 +123,7 @@ public final class DockerOnceEngine implements OnceEngine {
                 } else {
                     // If the leader considers the task ended or had lost the node, it waits only for the
                     // restart delay. A lost node that returned has a newer update time. So has a
-                    // leader that was demoted, and the next leader does not wait either.
+                    // demoted leader, and the next leader does not wait either.
                     boolean waits = old.isRunning() && nodeInfo.changed().isBefore(next.created());
                     replacementDelays.put(old.id(), waits ? OLD_TASK_TIMEOUT_MILLIS : next.delayMillis());
                 }

@@ -63,7 +63,9 @@ public final class Keepers implements Maintenance, PeerRequestHandler, AutoClose
     private Plan countManagers(ManagerCountPolicy.Inputs inputs) {
         Plan plan = ManagerCountPolicy.decide(inputs);
         return plan instanceof Plan.Act && ports.mayBeSplit().getAsBoolean()
-                ? new Plan.Refuse(Reason.WITNESS_SILENT, "the network may be split, so a silent manager may be alive")
+                ? new Plan.Refuse(
+                        Reason.WITNESS_SILENT,
+                        "now, or when a manager went silent; that manager may be alive in a split network")
                 : plan;
     }
 

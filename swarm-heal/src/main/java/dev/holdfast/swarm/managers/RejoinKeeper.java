@@ -187,7 +187,7 @@ final class RejoinKeeper implements Keeper {
         if (found == null || found != rejoinReason || leads != hasLeader) {
             rejoinReason = found;
             hasLeader = leads;
-            // The request for a token gets this node demoted. It has waited for that already.
+            // This node's own token request caused the demotion, so skip the second grace period.
             boolean demotedForRejoin = found == Reason.LIMBO && round.nowNanos() - demotionExpectedUntil < 0;
             reasonSinceNanos = round.nowNanos() - (demotedForRejoin ? RejoinPolicy.GRACE.toNanos() : 0);
         }

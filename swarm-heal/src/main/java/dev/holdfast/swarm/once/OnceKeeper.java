@@ -53,9 +53,9 @@ public final class OnceKeeper implements PeerRequestHandler, AutoCloseable {
     private static final long ALONE_MILLIS = 60_000;
 
     /** A new leader waits longer than this for a node that it has not heard yet, in milliseconds. */
-    private static final long FIRST_HEARTBEAT_MILLIS = 15_000;
+    private static final long UNHEARD_NODE_GRACE_MILLIS = 15_000;
 
-    /** Longer than a returning manager is a worker, in milliseconds. */
+    /** How long an abandoned task stays frozen, in milliseconds. A returning manager is a worker for less time. */
     private static final long ABANDONED_MILLIS = 120_000;
 
     private static final Duration PEER_TIMEOUT = Duration.ofSeconds(1);
@@ -125,7 +125,7 @@ public final class OnceKeeper implements PeerRequestHandler, AutoCloseable {
     private @Nullable Long aloneSince;
 
     /** Since when a frozen task has nobody to answer for it although the engine is connected; otherwise null. */
-    private @Nullable Long abandonedAt;
+    private @Nullable Long abandonedSince;
 
     /** Whether the leader's last answer was dropped, because there may be another leader. */
     private volatile boolean leaderDistrusted;
@@ -255,7 +255,7 @@ public final class OnceKeeper implements PeerRequestHandler, AutoCloseable {
     }
 
     /**
-     * A once task names its node: the healer learns of a new id only at its next poll, and a plain container may have copied labels. A host
+     * Prefers the node id of a once task. The healer's id may be one poll old, and other containers may carry copied labels. A host
      * without tasks asks too, because it may be pulling an image when it is cut off.
      */
     private synchronized String ownNode() {
@@ -273,23 +273,23 @@ public final class OnceKeeper implements PeerRequestHandler, AutoCloseable {
         Long alone = agentsOf(managers).isEmpty() ? Objects.requireNonNullElse(aloneSince, now) : null;
         aloneSince = alone;
         boolean stopped = alone != null && managers.stream().map(peers::agentAt).anyMatch(peers.left()::containsKey);
-        boolean late = alone != null && now - alone >= ALONE_MILLIS;
+        boolean graceOver = alone != null && now - alone >= ALONE_MILLIS;
         boolean connected = alone != null && (isInUse() || answered) && engine.isConnected(managers);
         // The only manager may be rebooting. That ends the connection, but moves no task.
-        if (peers.isOff() || (stopped && (managers.size() == 1 || (late && connected)))) {
+        if (peers.isOff() || (stopped && (managers.size() == 1 || (graceOver && connected)))) {
             answered = false;
         }
         boolean abandoned = !answered && !frozen.isEmpty();
-        if (answered && connected && !late) {
+        if (answered && connected && !graceOver) {
             policy.allowUntil(now + FIRST_POLL_MILLIS);
         }
-        Long since = abandoned && connected ? Objects.requireNonNullElse(abandonedAt, now) : null;
-        abandonedAt = since;
+        Long since = abandoned && connected ? Objects.requireNonNullElse(abandonedSince, now) : null;
+        abandonedSince = since;
         if (since != null && now - since >= ABANDONED_MILLIS) {
             // It may run elsewhere, so it can't resume. Swarm starts it again if it is still wanted.
             LOG.warn("Swarm: a frozen task is killed, because no agent can tell whether it may resume");
             frozen.forEach(freezer::kill);
-            abandonedAt = null;
+            abandonedSince = null;
         }
     }
 
@@ -344,12 +344,12 @@ public final class OnceKeeper implements PeerRequestHandler, AutoCloseable {
         if (assignments != null) {
             if (!answered) {
                 // The old deadline has passed while nobody guarded. An answer "ready" or "down" replaces this one.
-                policy.allowUntil(askedAt + FIRST_HEARTBEAT_MILLIS);
+                policy.allowUntil(askedAt + UNHEARD_NODE_GRACE_MILLIS);
             }
             answered = true;
             nodeLost = assignments.isLost();
             aloneSince = null;
-            abandonedAt = null;
+            abandonedSince = null;
         }
         OncePolicy.Step step = policy.next(
                 askedAt, assignments, running, task -> !task.paused() && frozenAtLastPoll.contains(task.container()));

@@ -165,11 +165,11 @@ public final class PartitionTieBreaker {
     /**
      * A force needs all witnesses, so one on this side is enough.
      *
-     * @param counted the list of those that count, as text
+     * @param accepted the list of those that count, as text
      */
-    private boolean anyWitnessAnswers(HealConfig config, InetAddress own, String counted) {
+    private boolean anyWitnessAnswers(HealConfig config, InetAddress own, String accepted) {
         return config.effectiveWitnesses().stream()
-                .filter(witness -> counted.matches("(\\[|.*, )" + Pattern.quote(witness.toString()) + "(]|, .*)"))
+                .filter(witness -> accepted.matches("(\\[|.*, )" + Pattern.quote(witness.toString()) + "(]|, .*)"))
                 .anyMatch(witness -> witnesses.ask(witness, own).outcome() == WitnessProbe.Outcome.ANSWERED);
     }
 

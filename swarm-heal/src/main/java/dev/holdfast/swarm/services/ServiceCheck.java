@@ -33,7 +33,7 @@ public final class ServiceCheck {
     /** The prefix of the text of a gossip port check. */
     public static final String OVERLAY_OF = "overlay network of ";
 
-    /** In the text of a service that should have no task, but publishes a port. */
+    /** Added to the text of a service that publishes a port, but whose tasks have completed or fit on no node. */
     static final String PORT_DEAD = ", so its port is dead";
 
     private static final Duration FAILURE_WINDOW = Duration.ofMinutes(1);

@@ -115,9 +115,9 @@ public record TaskMap(
      * {@return this map, keeping the old nodes of services that lost their hosts and have no new one yet} A service
      * that stopped on healthy hosts, or whose hosts were removed, is not kept, because a leader would not help it.
      *
-     * @param ready ids of the nodes that the leader hears, or has had enough time to replace
+     * @param settled ids of the nodes that the leader hears, or has had enough time to replace
      */
-    TaskMap withLostPlacements(TaskMap before, Set<String> ready) {
+    TaskMap withLostPlacements(TaskMap before, Set<String> settled) {
         Map<String, Set<String>> places = new HashMap<>();
         before.services().forEach(service -> places.put(service.serviceId(), service.nodes()));
         return new TaskMap(
@@ -128,7 +128,7 @@ public record TaskMap(
                             return service.nodes().isEmpty()
                                             && old.stream()
                                                     .anyMatch(node ->
-                                                            addresses.containsKey(node) && !ready.contains(node))
+                                                            addresses.containsKey(node) && !settled.contains(node))
                                     ? new Placement(
                                             service.serviceId(),
                                             service.name(),
@@ -167,7 +167,7 @@ public record TaskMap(
                     || here.stream().anyMatch(container -> container.serviceId().equals(service.serviceId()));
             if (runs) {
                 running++;
-            } else if (!service.nodes().isEmpty() || hasLostItsStart(service, alive)) {
+            } else if (!service.nodes().isEmpty() || wasStartingOnLostNodes(service, alive)) {
                 missing.add(service.name());
                 if (service.oneShot()
                         || Stream.concat(Stream.of(nodeId), alive.stream()).noneMatch(node -> mayRun(service, node))) {
@@ -179,7 +179,7 @@ public record TaskMap(
     }
 
     /** A node that lives starts its task without a leader. */
-    private boolean hasLostItsStart(Placement service, Set<String> alive) {
+    private boolean wasStartingOnLostNodes(Placement service, Set<String> alive) {
         return !service.starting().isEmpty()
                 && !service.starting().contains(nodeId)
                 && Collections.disjoint(service.starting(), alive);
