@@ -299,10 +299,10 @@ public final class Doctor {
             add(SystemSettingsCheck.kernel(spec, HostFacts::sysctl));
             add(OtherRoutersCheck.keepalived(spec, ofKeepalived));
             for (InterfaceInfo card : cards) {
-                // networkd treats an address with a lifetime as a DHCP lease, and no safe setting keeps one.
-                if (card.name().equals(spec.interfaceName())
-                        && spec.vipLifetime().isZero()) {
+                if (card.name().equals(spec.interfaceName())) {
+                    // networkd treats an address with a lifetime as a DHCP lease, and no safe setting keeps one.
                     host.networkd(card.index())
+                            .filter(_ -> spec.vipLifetime().isZero())
                             .ifPresent(networkd -> add(
                                     SystemSettingsCheck.networkd(card.name(), networkd.link(), networkd.network())));
                     if (card.up() && spec.transport() instanceof Transport.Multicast) {
