@@ -177,7 +177,6 @@ public final class OnceKeeper implements PeerRequestHandler, AutoCloseable {
         this.answered = manager || !saved.guarded().isEmpty();
         long now = clock.sinceBoot().toMillis();
         this.policy = new OncePolicy(saved.services(), saved.until(), now);
-
         policy.allowUntil(now + FIRST_POLL_MILLIS);
         // The first poll may take long if the engine hangs.
         freezer.freezeAt(policy.until(), containers(saved.guarded()));
@@ -433,7 +432,6 @@ public final class OnceKeeper implements PeerRequestHandler, AutoCloseable {
                     && refused.reason().equals(Reason.ONCE_WITNESS_LOST.label())) {
                 leaderDistrusted = true;
             } else if (reply instanceof PeerReply.Word(TaskAssignments assignments)) {
-
                 // If the Swarm has forked, prefer the copy in which this node is ready.
                 if (assignments.isReady()) {
                     return assignments;
