@@ -21,7 +21,7 @@ public record CheckResult(Kind kind, String subject, String target, boolean good
         TASKS,
         /** Whether this node's overlay network answers. Without it no name resolves and no task starts. */
         NETWORK,
-        /** Whether a published port answers on a node that runs a task. Also used for a mesh port that answers nowhere. */
+        /** Whether a published port answers on a node that runs a task. Also used for a mesh port that answers nowhere, or only sometimes. */
         PORT,
         /** Whether an ingress port that answers on other nodes also answers on this one. It passes only on a node without a task of the service. */
         MESH,

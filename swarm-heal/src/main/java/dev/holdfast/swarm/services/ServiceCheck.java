@@ -23,6 +23,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.function.BinaryOperator;
 import java.util.stream.Collectors;
+import java.util.stream.IntStream;
 
 /**
  * Checks the services as a client on this host: every published port on every node that should answer there, and names
@@ -40,6 +41,9 @@ public final class ServiceCheck {
 
     /** This many recent failures in one slot mean that a service keeps failing. */
     private static final int REPEATED_FAILURES = 2;
+
+    /** The mesh takes turns between its tasks, so one connection does not find a dead one. */
+    private static final int MORE_MESH_TRIES = 7;
 
     private ServiceCheck() {}
 
@@ -106,6 +110,14 @@ public final class ServiceCheck {
                 CompletableFuture.supplyAsync(
                         () -> check.kind() == CheckResult.Kind.NETWORK ? probe.listensHere(port) : probe.answers(port),
                         executor)));
+        Map<CheckResult, CompletableFuture<Boolean>> lossy = new LinkedHashMap<>();
+        asked.forEach((check, first) -> lossy.put(
+                check,
+                first.thenApplyAsync(
+                        good -> good
+                                && check.kind() == CheckResult.Kind.MESH
+                                && !answersEachTime(probe, Objects.requireNonNull(ports.get(check))),
+                        executor)));
         checks.addAll(downButGossiping(seen, probe, executor));
         Set<String> reached = asked.entrySet().stream()
                 .filter(each -> each.getValue().exceptionally(_ -> false).join())
@@ -113,12 +125,17 @@ public final class ServiceCheck {
                 .collect(Collectors.toSet());
         asked.forEach((check, answer) -> {
             boolean good = answer.exceptionally(_ -> false).join();
-            if (good
+            boolean endsHere = good
                     && check.kind() == CheckResult.Kind.MESH
                     && isOn(check, seen.nodeId())
-                    && probe.endsHere(Objects.requireNonNull(ports.get(check)))) {
-                String why =
-                        ": does not lead to the service, because Docker's firewall rule is gone; restart Docker there";
+                    && probe.endsHere(Objects.requireNonNull(ports.get(check)));
+            if (endsHere
+                    || Objects.requireNonNull(lossy.get(check))
+                            .exceptionally(_ -> false)
+                            .join()) {
+                String why = endsHere
+                        ? ": does not lead to the service, because Docker's firewall rule is gone; restart Docker there"
+                        : ": answers only some connections";
                 checks.add(new CheckResult(
                         CheckResult.Kind.PORT, check.subject(), check.target(), false, check.text() + why));
                 return;
@@ -151,6 +168,10 @@ public final class ServiceCheck {
         checks.addAll(InContainerCheck.run(gateway, services, tasks));
         checks.addAll(gateway.standaloneContainers());
         return checks;
+    }
+
+    private static boolean answersEachTime(ManagerProbe probe, Endpoint port) {
+        return IntStream.range(0, MORE_MESH_TRIES).allMatch(_ -> probe.answers(port));
     }
 
     private static boolean isOn(CheckResult portCheck, String nodeId) {

@@ -41,6 +41,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -528,6 +529,18 @@ class ServiceWatcherTest {
                 CheckResult.of(CheckResult.Kind.NAME, "web", false, ""));
         tracker.update(Set.of(CheckResult.Kind.NAME), checks, services, 0);
         assertThat(tracker.faults()).extracting(ServiceHealth.Fault::worked).containsExactly(false);
+    }
+
+    /** The mesh takes turns between its tasks, and one of them is out of reach. */
+    @Test
+    void aMeshPortThatLosesSomeConnectionsIsOnlyReported() {
+        AtomicInteger turn = new AtomicInteger();
+        assertThat(checkPort(
+                        "tcp",
+                        to -> to.port() != 80 || !to.host().equals("10.0.0.3") || turn.incrementAndGet() % 4 != 0))
+                .filteredOn(check -> !check.good())
+                .extracting(CheckResult::key)
+                .containsExactly("PORT web n3:80");
     }
 
     @Test
