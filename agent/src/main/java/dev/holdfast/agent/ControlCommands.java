@@ -45,7 +45,7 @@ final class ControlCommands {
                     swarmPolls.latest(),
                     config.get().swarm().dockerHost(),
                     peers.peers(),
-                    swarm.healer().map(SwarmHealer::stoppedTasks).orElse(null));
+                    swarm.healer().orElse(null));
             if (!result.path("whole").asBoolean()) {
                 // Otherwise the status and the metrics would show the fault only after the next routine check.
                 swarm.healer().ifPresent(SwarmHealer::requestServiceCheck);

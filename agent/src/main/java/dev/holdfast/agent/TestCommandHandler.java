@@ -5,6 +5,7 @@ import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.JsonNodeFactory;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import dev.holdfast.agent.status.ProblemKind;
+import dev.holdfast.swarm.SwarmHealer;
 import dev.holdfast.swarm.cluster.CheckResult;
 import dev.holdfast.swarm.cluster.ServiceList;
 import dev.holdfast.swarm.cluster.SwarmNode;
@@ -17,11 +18,11 @@ import dev.holdfast.swarm.peer.Peers;
 import dev.holdfast.swarm.probe.ManagerProbe.TcpManagerProbe;
 import dev.holdfast.swarm.services.ServiceCheck;
 import dev.holdfast.swarm.services.ServiceListReader;
-import dev.holdfast.swarm.services.StoppedTasks;
 import java.net.URI;
 import java.time.DateTimeException;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -63,7 +64,7 @@ final class TestCommandHandler {
             Optional<SwarmSnapshot> snapshot,
             URI dockerHost,
             Peers peers,
-            @Nullable StoppedTasks stopped)
+            @Nullable SwarmHealer healer)
             throws InterruptedException {
         long deadline = System.nanoTime() + RECHECK_TIMEOUT.toNanos();
         ObjectNode answer = JsonNodeFactory.instance.objectNode();
@@ -76,12 +77,12 @@ final class TestCommandHandler {
             try (DockerServiceGateway gateway = new DockerServiceGateway(dockerHost);
                     ExecutorService threads = Executors.newVirtualThreadPerTaskExecutor()) {
                 long started = System.nanoTime();
-                List<CheckResult> own = runChecks(gateway, snapshot.get(), peers, stopped, threads);
+                List<CheckResult> own = runChecks(gateway, snapshot.get(), peers, healer, threads);
                 // Look-ups that time out make a round slow. A second one would outlast the command.
                 boolean quick = System.nanoTime() - started < RECHECK_TIMEOUT.toNanos() / 3;
                 if (quick && own != null && !own.stream().allMatch(CheckResult::good)) {
                     // A task may have moved between two requests.
-                    own = runChecks(gateway, snapshot.get(), peers, stopped, threads);
+                    own = runChecks(gateway, snapshot.get(), peers, healer, threads);
                 }
                 known = own != null;
                 if (own == null) {
@@ -174,12 +175,21 @@ final class TestCommandHandler {
             DockerServiceGateway gateway,
             SwarmSnapshot snapshot,
             Peers peers,
-            @Nullable StoppedTasks stopped,
+            @Nullable SwarmHealer healer,
             ExecutorService threads) {
         ServiceList list = snapshot.state() == SwarmState.WORKER
                 ? ServiceListReader.ask(peers, snapshot)
-                : ServiceListReader.read(gateway, snapshot, stopped, Instant.now());
-        return list == null ? null : ServiceCheck.run(gateway, snapshot, list, new TcpManagerProbe(), threads);
+                : ServiceListReader.read(
+                        gateway, snapshot, healer == null ? null : healer.stoppedTasks(), Instant.now());
+        if (list == null) {
+            return null;
+        }
+        List<CheckResult> checks =
+                new ArrayList<>(ServiceCheck.run(gateway, snapshot, list, new TcpManagerProbe(), threads));
+        if (healer != null) {
+            checks.addAll(healer.loadBalancers().check(gateway, snapshot, list.tasks()));
+        }
+        return checks;
     }
 
     private static String whyUnknown(SwarmSnapshot snapshot) {

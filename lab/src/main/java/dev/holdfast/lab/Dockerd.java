@@ -76,15 +76,17 @@ public final class Dockerd implements AutoCloseable {
             throw new LabException("cannot make " + folder, e);
         }
         // /run is the engine's own, or several would share plugin sockets; the shell is its namespace's first process
-        // and reaps orphans. Debug logs name each call, which is how tests count them. As after a reboot nothing is
-        // left
-        // of the run before: a process id in containerd's old file may be somebody else's by now, and the engine would
-        // wait for that one in vain.
+        // and reaps orphans. Debug logs name each call, which is how tests count them. As after a reboot, nothing
+        // is left of the run before: the engine would wait in vain for a process id in containerd's old file.
         String script = """
-                %3$s && hostname %4$s && rm -rf %1$s/pid %1$s/exec &&
-                dockerd --debug --data-root %1$s/data --exec-root %1$s/exec -H unix://%1$s/docker.sock \
-                  --pidfile %1$s/pid --cgroup-parent /%2$s --exec-opt native.cgroupdriver=cgroupfs &
-                wait $!
+                %3$s && hostname %4$s && rm -rf %1$s/pid %1$s/exec || exit
+                while :; do
+                  dockerd --debug --data-root %1$s/data --exec-root %1$s/exec -H unix://%1$s/docker.sock \
+                    --pidfile %1$s/pid --cgroup-parent /%2$s --exec-opt native.cgroupdriver=cgroupfs &
+                  wait $!
+                  status=$?
+                  rm %1$s/restart 2>/dev/null || exit $status
+                done
                 """.formatted(
                 folder, lab.cgroup(), ROOT.map(this::mountsAround).orElse("mount -t tmpfs tmpfs /run"), host.name());
         runs.add(host.start(
@@ -172,6 +174,17 @@ public final class Dockerd implements AutoCloseable {
         // of it.
         host.exec("sh", "-c", "ip -br link show master docker_gwbridge | cut -d@ -f1 | xargs -rn1 ip link del; true");
         run(lab);
+    }
+
+    /** A line for an agent's section {@code swarm} with which it can restart this engine once, as {@code systemctl restart docker} does. */
+    public String restartSetting() {
+        return "heal.restart-engine = [\"/bin/sh\", \"-c\", \"touch %1$s/restart && kill %2$d && while kill -0 %2$d; do sleep 1; done\"]"
+                .formatted(folder, pid());
+    }
+
+    /** The network namespace of its ingress load balancer, as a file. */
+    public Path ingressNamespace() {
+        return Path.of("/proc/" + pid() + "/root" + folder + "/exec/netns/ingress_sbox");
     }
 
     /** Shuts the engine down in order, as {@code systemctl stop docker} does. */

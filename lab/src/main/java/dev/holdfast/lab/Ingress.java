@@ -2,7 +2,11 @@ package dev.holdfast.lab;
 
 import java.time.Duration;
 import java.time.Instant;
+import java.util.HashSet;
 import java.util.List;
+import java.util.Set;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /**
  * Swarm's ingress mesh through a heal: a port that is published on every host, asked on each of them from outside while two of three
@@ -11,8 +15,8 @@ import java.util.List;
 public final class Ingress {
     private static final String VIP = "10.77.0.100";
     private static final Duration LIMIT = Duration.ofMinutes(3);
-    /** More than there are containers, between which the mesh takes turns. */
-    private static final int ANSWERS_IN_A_ROW = 6;
+    /** Two load balancers in a row take turns between three tasks each. */
+    private static final int ANSWERS_IN_A_ROW = 18;
 
     private final SwarmCluster cluster;
 
@@ -40,8 +44,14 @@ public final class Ingress {
         System.out.printf("Docker %s, Linux %s%n", survivor.version(), System.getProperty("os.version"));
         System.out.printf("%-44s %-12s %s%n", "event", "asked", "seconds until the port answers there");
         Instant made = Instant.now();
+        // With a task on each host, every load balancer has to reach other hosts.
+        List<String> everywhere = List.of("--mode", "global", "--network", "backend");
+        Swarm.createWebService(managers.getFirst(), "api", everywhere);
         Swarm.createWebService(
-                managers.getFirst(), "page", List.of("--replicas", "3", "--publish", "published=80,target=80"));
+                managers.getFirst(),
+                "page",
+                Stream.concat(everywhere.stream(), Stream.of("--publish", "80:80"))
+                        .toList());
         awaitAnswers("the service is made", managers, made);
         List<AgentProcess> agents = managers.stream()
                 .map(engine -> AgentProcess.start(engine.host(), config(engine)))
@@ -55,7 +65,9 @@ public final class Ingress {
             lost.forEach(engine -> engine.host().link().cut());
             awaitAnswers("two of three managers are cut off", List.of(survivor), cut);
             Await.until("the Swarm to be healed", LIMIT, () -> survivor.forceCalls() > 0 && Swarm.leads(survivor));
-            awaitAnswers("the Swarm is healed", List.of(survivor), Instant.now());
+            Instant forced = Instant.now();
+            agents.getLast().process().awaitLine("quorum healed", LIMIT);
+            awaitAnswers("the Swarm is healed", List.of(survivor), forced);
             Instant mended = Instant.now();
             lost.forEach(engine -> engine.host().link().mend());
             cluster.awaitWhole(LIMIT);
@@ -67,16 +79,18 @@ public final class Ingress {
                     Duration.between(cut, Instant.now()).toSeconds(),
                     outage.longest().toSeconds());
         }
+        agents.getLast().process().awaitLine("the services are whole", LIMIT);
         if (cluster.forceCalls() != 1) {
             throw new LabException(cluster.forceCalls() + " force calls in place of one");
         }
         System.out.println("The ingress mesh held.");
     }
 
-    /** Waits until the published port answers on each of these hosts, whichever container the mesh chooses. */
+    /** Waits until each of these hosts leads to the tasks on all of them: by the published port, and by a service name. */
     private void awaitAnswers(String event, List<Dockerd> asked, Instant since) {
         for (Dockerd engine : asked) {
-            Await.until("port 80 of " + engine.host() + " to answer after: " + event, LIMIT, () -> answers(engine));
+            Await.until(
+                    "port 80 of " + engine.host() + " to answer after: " + event, LIMIT, () -> answers(engine, asked));
         }
         System.out.printf(
                 "%-44s %-12s %d%n",
@@ -86,13 +100,15 @@ public final class Ingress {
                 Duration.between(since, Instant.now()).toSeconds());
     }
 
-    private boolean answers(Dockerd engine) {
-        for (int i = 0; i < ANSWERS_IN_A_ROW; i++) {
-            if (WebPages.read(cluster.gateway(), engine.host(), WebPages.NAME).isEmpty()) {
-                return false;
+    private boolean answers(Dockerd engine, List<Dockerd> withTasks) {
+        Set<String> wanted = withTasks.stream().map(each -> each.host().name()).collect(Collectors.toSet());
+        return Stream.of(WebPages.NAME, WebPages.ASK + "api").allMatch(path -> {
+            Set<String> answered = new HashSet<>();
+            for (int i = 0; i < ANSWERS_IN_A_ROW && !answered.contains(""); i++) {
+                answered.add(WebPages.read(cluster.gateway(), engine.host(), path));
             }
-        }
-        return true;
+            return answered.equals(wanted);
+        });
     }
 
     private String config(Dockerd engine) {
@@ -105,8 +121,13 @@ public final class Ingress {
                 priority = %d
                 addresses = ["%s/24"]
               }
-              swarm { docker-host = "%s", heal { hold = 5s, patience = 0s } }
+              swarm { docker-host = "%s", heal { hold = 5s, patience = 0s }, %s }
             }
-            """.formatted(engine.host().name(), 200 - 10 * cluster.managers().indexOf(engine), VIP, engine.url());
+            """.formatted(
+                        engine.host().name(),
+                        200 - 10 * cluster.managers().indexOf(engine),
+                        VIP,
+                        engine.url(),
+                        engine.restartSetting());
     }
 }

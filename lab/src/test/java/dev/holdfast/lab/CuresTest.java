@@ -93,6 +93,44 @@ class CuresTest {
                 });
     }
 
+    /** The worker knew only the lost manager when it started, and looks for gossip nowhere else. */
+    @Test
+    @Tag("soak")
+    void aWorkerThatNeverKnewTheSurvivorIsNamed(Lab lab) throws Exception {
+        SwarmTrial.run(
+                "a worker never knew the survivor",
+                lab,
+                Setup.of(1).withWorkers(2).withClient(),
+                trial -> {
+                    Dockerd first = trial.manager(1);
+                    Dockerd survivor = trial.cluster().workers().getFirst();
+                    Dockerd worker = trial.cluster().workers().getLast();
+                    first.docker("node", "promote", survivor.host().name());
+                    AgentProcess agent = trial.agent(survivor);
+                    agent.awaitSwarmState("HAS_LEADER", SwarmTrial.RAFT);
+                    Await.until("two managers", SwarmTrial.RAFT, () -> SwarmCluster.reachableManagers(survivor) == 2);
+                    trial.configure(survivor, survivor.restartSetting());
+                    trial.agent(first).close();
+                    first.kill();
+                    agent.process()
+                            .awaitLine("restart Docker on " + worker.host().name(), CURE);
+                    Await.holdsFor("the engines stay apart", SwarmTrial.RAFT, () -> gossipPeers(survivor) == 1);
+                    worker.stop();
+                    worker.restart(lab);
+                    Await.untilEqual(
+                            "missing answers",
+                            SwarmTrial.REUNION,
+                            () -> ServiceClient.unanswered(
+                                    trial.cluster(), trial.cluster().workers()),
+                            List.of());
+                    assertThat(agent.log()).doesNotContain("Swarm: restart-engine", "Swarm: refresh-service");
+                });
+    }
+
+    private static int gossipPeers(Dockerd engine) {
+        return engine.get("/networks/ingress").path("Peers").size();
+    }
+
     /** Two lost hosts return while the one that healed is off. Raft merges when it is back, but the engines' gossip does not. */
     @Test
     @Tag("soak")
@@ -104,26 +142,6 @@ class CuresTest {
                 trial -> {
                     Dockerd healer = trial.manager(1);
                     List<Dockerd> lost = trial.managersBut(List.of(healer));
-                    // With a second service on each node, each agent can tell a split from one wrong name.
-                    healer.docker(
-                            "service",
-                            "create",
-                            "--quiet",
-                            "--no-resolve-image",
-                            "--name",
-                            "logs",
-                            "--mode",
-                            "global",
-                            "--network",
-                            "backend",
-                            "--endpoint-mode",
-                            "dnsrr",
-                            "--stop-grace-period",
-                            "1s",
-                            Dockerd.IMAGE,
-                            "/bin/busybox",
-                            "sleep",
-                            "9000");
                     trial.managers()
                             .forEach(engine -> trial.agent(engine).process().awaitLine("the services are whole", CURE));
                     for (Dockerd engine : lost) {

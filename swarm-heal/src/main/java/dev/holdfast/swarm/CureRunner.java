@@ -32,11 +32,13 @@ final class CureRunner {
     private final HealDependencies dependencies;
     private final ServiceWatcher services;
     private final Journal journal;
+    private final EngineRestarter restarter;
     private @Nullable ServiceHealth handled;
     private Plan plan = Plan.allWell();
     private boolean wasBlocked;
 
-    CureRunner(HealDependencies dependencies, ServiceWatcher services, Journal journal) {
+    CureRunner(HealDependencies dependencies, ServiceWatcher services, Journal journal, EngineRestarter restarter) {
+        this.restarter = restarter;
         this.dependencies = dependencies;
         this.services = services;
         this.journal = journal;
@@ -84,8 +86,7 @@ final class CureRunner {
         Journal.logChange("services", before, plan);
         if (plan instanceof Plan.Act act && !act.dryRun() && configUnchanged.getAsBoolean()) {
             ApiReply<String> reply = journal.perform(act, () -> switch (act.action()) {
-                case RESTART_ENGINE ->
-                    services.restartEngine(() -> dependencies.commands().apply(heal.restartEngine()));
+                case RESTART_ENGINE -> restarter.run(heal.restartEngine());
                 case RESTART_TASK -> dependencies.services().stop(act.subject());
                 default -> dependencies.services().refresh(act.subject());
             });
@@ -128,9 +129,12 @@ final class CureRunner {
         return plan;
     }
 
+    /** Leaves out the restarts right after a force, which have no subject. */
     private int countInLastHour(Action action) {
         try {
-            return journal.countCalls(action, Duration.ofHours(1));
+            return (int) journal.entries(action).stream()
+                    .filter(call -> !call.subject().isEmpty() && call.age().compareTo(Duration.ofHours(1)) < 0)
+                    .count();
         } catch (IOException e) {
             LOG.warn("Swarm: cannot read the journal: {}", e.toString());
             return Integer.MAX_VALUE;

@@ -137,6 +137,11 @@ final class EngineWatcher {
         return poll().selfIsLeader();
     }
 
+    /** Another manager may join right after a force. A second force would remove it, and a restart would cost the quorum. */
+    boolean leadsAloneNow() {
+        return isLeaderNow() && managers().size() <= 1;
+    }
+
     /**
      * The engine says {@code pending} after a start without a quorum, until it has seen a leader. A time-out keeps the
      * timer; a stopped engine resets it.

@@ -80,8 +80,8 @@ final class HealCycle {
     private final HealClock clock;
     private final StateFolder folder;
     private final Executor executor;
-    /** Updates the status before the slow force call. */
-    private final Runnable beforeForce;
+    /** Updates the status around slow calls. */
+    private final Runnable updateStatus;
 
     private final HealRecorder recorder;
     private final EngineWatcher engine;
@@ -92,6 +92,7 @@ final class HealCycle {
     private final ServiceWatcher services;
     private final BrokenNodeWatcher diagnoses;
     private final OverlayNetworkRecovery overlayRecovery;
+    private final EngineRestarter restarter;
     private final Journal journal;
     private final CureRunner cures;
     private Outage outage;
@@ -108,12 +109,12 @@ final class HealCycle {
             PeerCoordinator peers,
             PromiseStore promises,
             Executor executor,
-            Runnable beforeForce) {
+            Runnable updateStatus) {
         this.dependencies = dependencies;
         this.clock = dependencies.clock();
         this.folder = journal.folder();
         this.executor = executor;
-        this.beforeForce = beforeForce;
+        this.updateStatus = updateStatus;
         this.recorder = recorder;
         this.engine = engine;
         this.evidence = new EvidenceGatherer(dependencies, executor);
@@ -124,8 +125,9 @@ final class HealCycle {
                 dependencies.services(), dependencies.peers(), dependencies.managers(), folder, clock, executor);
         this.diagnoses = new BrokenNodeWatcher(dependencies, engine, folder, executor);
         this.overlayRecovery = new OverlayNetworkRecovery(dependencies, engine, folder, journal);
+        this.restarter = new EngineRestarter(dependencies, engine, services, journal, executor, updateStatus);
         this.journal = journal;
-        this.cures = new CureRunner(dependencies, services, journal);
+        this.cures = new CureRunner(dependencies, services, journal, restarter);
         this.outage = Outage.unknown(clock.nanos(), 0);
     }
 
@@ -349,7 +351,7 @@ final class HealCycle {
         }
         // Only log it: the journal already has the attempt.
         recorder.decided(decided, snapshot.state(), false);
-        beforeForce.run();
+        updateStatus.run();
         InetAddress address = InetAddress.ofLiteral(decided.subject());
         return call(
                 authority,
@@ -400,6 +402,7 @@ final class HealCycle {
     }
 
     private HealOutcome call(Authority authority, Plan.Act decided, String id, SwarmGateway.ForceRequest request) {
+        Instant calledAt = clock.now();
         String answer;
         boolean accepted = false;
         try {
@@ -411,7 +414,13 @@ final class HealCycle {
         }
         // The answer proves nothing: a force that succeeded can report an error. Only the state does.
         boolean leads = clock.await(engine::isLeaderNow, VERIFY_WITHIN);
-        boolean networkWorks = leads && overlayRecovery.ensure(request, accepted, authority.configLasts());
+        updateStatus.run();
+        boolean restarted = leads && restarter.renewLoadBalancers(authority, calledAt);
+        boolean networkWorks =
+                leads && overlayRecovery.ensure(request, accepted && !restarted, authority.configLasts());
+        if (restarter.startStuckNode(authority)) {
+            networkWorks = overlayRecovery.isAlive(request);
+        }
         // The call has changed the node, whatever it answered: restart the hold time.
         engine.restartStateTimer(clock.nanos());
         SwarmSnapshot snapshot = engine.snapshot();

@@ -88,8 +88,8 @@ final class OverlayNetworkRecovery {
                 || Thread.currentThread().isInterrupted()) {
             return true;
         }
-        if (!leadsAlone() || !mayAct.getAsBoolean()) {
-            return accepted && isAlive(request, NETWORK_WITHIN);
+        if (!engine.leadsAloneNow() || !mayAct.getAsBoolean()) {
+            return accepted && isAlive(request);
         }
         long index = dependencies.gateway().lastIndex();
         folder.trySave(FILE, new LogEnd(index));
@@ -103,9 +103,9 @@ final class OverlayNetworkRecovery {
             return false;
         }
         // Check again: the writes may have taken seconds.
-        if (!leadsAlone() || !mayAct.getAsBoolean()) {
+        if (!engine.leadsAloneNow() || !mayAct.getAsBoolean()) {
             journal.end(id, Action.REVIVE_NETWORK, false, "cancelled right before the call");
-            return accepted && isAlive(request, NETWORK_WITHIN);
+            return accepted && isAlive(request);
         }
         String answer = dependencies.gateway().reviveNetwork(request).text();
         stoppedNode = new StoppedNode(
@@ -121,17 +121,17 @@ final class OverlayNetworkRecovery {
                     return stoppedNode == null;
                 },
                 HealCycle.VERIFY_WITHIN);
-        return finished && isAlive(request, NETWORK_WITHIN);
-    }
-
-    /** Another manager may have joined since the force, and a second force would remove it. */
-    private boolean leadsAlone() {
-        return engine.isLeaderNow() && engine.managers().size() <= 1;
+        return finished && isAlive(request);
     }
 
     /** An agent that can't read the raft log would not notice that an operator made the node leave, so it gives up sooner. */
     private static Duration recoveryTimeout(long index) {
         return index > 0 ? RECOVERY_TIMEOUT : HealCycle.VERIFY_WITHIN;
+    }
+
+    /** {@return whether the network opens its port in time} */
+    boolean isAlive(SwarmGateway.ForceRequest request) {
+        return isAlive(request, NETWORK_WITHIN);
     }
 
     private boolean isAlive(SwarmGateway.ForceRequest request, Duration within) {

@@ -25,6 +25,7 @@ import dev.holdfast.swarm.promise.PromiseStore;
 import dev.holdfast.swarm.repair.DownNodeReconnector;
 import dev.holdfast.swarm.repair.StaleVxlanCleaner;
 import dev.holdfast.swarm.repair.StalledConnectionResetter;
+import dev.holdfast.swarm.services.StaleLoadBalancers;
 import dev.holdfast.swarm.services.StoppedTasks;
 import java.io.IOException;
 import java.time.Duration;
@@ -484,6 +485,11 @@ public final class SwarmHealer implements AutoCloseable {
     /** {@return the tasks that healing or a reboot has stopped} */
     public StoppedTasks stoppedTasks() {
         return cycle.services().stopped();
+    }
+
+    /** {@return what is known about the load balancers that a force has cut off} */
+    public StaleLoadBalancers loadBalancers() {
+        return cycle.services().loadBalancers();
     }
 
     /** {@return the status after the latest poll, with the current policy} */

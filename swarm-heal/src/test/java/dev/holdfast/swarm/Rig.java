@@ -91,6 +91,9 @@ final class Rig implements HealListener {
 
     ApiReply<String> commandResult = new ApiReply.Ok<>("done");
 
+    /** Called for each command. */
+    Runnable onCommand = () -> {};
+
     /** What was run on this host. */
     final List<List<String>> commands = new ArrayList<>();
 
@@ -227,6 +230,7 @@ final class Rig implements HealListener {
                         () -> uptime,
                         words -> {
                             commands.add(words);
+                            onCommand.run();
                             return commandResult;
                         }),
                 new Journal(store, clock),

@@ -123,6 +123,20 @@ class StoppedTasksTest {
         assertThat(missing()).isEmpty();
     }
 
+    /** The engine restarts right after the force, and its last attempt goes to a task that had not started yet. */
+    @Test
+    void itIsStartedAgainIfItsReplacementLostItsContainer() {
+        var force = rig.onForce;
+        rig.onForce = request -> {
+            Instant later = rig.clock.now().plusSeconds(9);
+            tasks.add(new SwarmTask(
+                    "next", "db", "m1", 1, "shutdown", "failed", "No such container: db.1", later, Map.of()));
+            return force.apply(request);
+        };
+        heal();
+        assertThat(started).containsExactly("db");
+    }
+
     @Test
     void oneThatMustNeverRestartIsOnlyReportedAlsoByTheNextAgent() {
         oneShot = true;

@@ -1,11 +1,13 @@
 package dev.holdfast.swarm.api;
 
 import dev.holdfast.swarm.cluster.CheckResult;
+import dev.holdfast.swarm.cluster.LoadBalancer;
 import dev.holdfast.swarm.cluster.Placements;
 import dev.holdfast.swarm.cluster.SwarmService;
 import dev.holdfast.swarm.cluster.SwarmTask;
 import dev.holdfast.swarm.cluster.TaskContainer;
 import java.util.List;
+import java.util.Set;
 
 /**
  * The engine's service API. Methods may block for the engine's time-outs, and throw nothing: a failure is a return
@@ -35,6 +37,16 @@ public interface ServiceGateway extends AutoCloseable {
     /** The running containers of services on this engine; every engine answers, in any Swarm state. */
     ApiReply<List<TaskContainer>> containers();
 
+    /** The addresses of the engines that this one gossips with, and its own; empty without an ingress network. */
+    default ApiReply<Set<String>> gossipPeers() {
+        return new ApiReply.Ok<>(Set.of());
+    }
+
+    /** This engine's load balancers; only a manager with a leader answers. */
+    default ApiReply<List<LoadBalancer>> loadBalancers(String nodeAddress) {
+        return new ApiReply.Ok<>(List.of());
+    }
+
     /** {@return a failed check for each container outside of services that has dropped off an overlay network} */
     List<CheckResult> standaloneContainers();
 
@@ -56,6 +68,16 @@ public interface ServiceGateway extends AutoCloseable {
 
     /** Why a restart of this engine could do harm to what runs on it; empty if there is no known risk. */
     default ApiReply<String> engineRestartRisk() {
+        return new ApiReply.Ok<>("");
+    }
+
+    /** The part of {@link #engineRestartRisk} that concerns the containers outside of services. */
+    default ApiReply<String> standaloneRisk() {
+        return engineRestartRisk();
+    }
+
+    /** The part of {@link #engineRestartRisk} that concerns running tasks that may need long to stop. */
+    default ApiReply<String> slowStopRisk() {
         return new ApiReply.Ok<>("");
     }
 

@@ -25,11 +25,13 @@ public record CheckResult(Kind kind, String subject, String target, boolean good
         PORT,
         /** Whether an ingress port that answers on other nodes also answers on this one. It passes only on a node without a task of the service. */
         MESH,
+        /** Whether this node's load balancers reach the tasks on other nodes. After a force they don't. */
+        LOAD_BALANCER,
         /** Whether a local container works: it is not paused, is on its networks, and resolves a name. */
         CONTAINER,
         /** Whether a service name resolves to exactly the running tasks. */
         NAME,
-        /** Whether the names know the tasks of the other nodes at all. If not, the engines' gossip has split into parts. */
+        /** Whether this engine gossips with every manager. If not, the overlay networks have split into parts. */
         GOSSIP,
         /** Whether a local container reaches the tasks' own addresses. */
         ADDRESS,

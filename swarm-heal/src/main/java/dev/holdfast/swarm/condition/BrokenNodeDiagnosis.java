@@ -99,10 +99,7 @@ public record BrokenNodeDiagnosis(Reason reason, String detail, List<String> ste
                                 || message.contains("cannot assign requested address"))) {
                     yield moved(known.moved(), known);
                 }
-                yield snapshot.state() == SwarmState.BROKEN
-                                && STUCK.matcher(message).find()
-                        ? restart()
-                        : null;
+                yield isStuck(snapshot) ? restart() : null;
             }
             case WORKER ->
                 known.forcedInVain() && known.self() != null
@@ -134,6 +131,12 @@ public record BrokenNodeDiagnosis(Reason reason, String detail, List<String> ste
     private static final String START = "systemctl start docker";
     private static final List<String> LEAVE = List.of("docker swarm leave --force   # stops the tasks of this host");
     private static final String RESTART = "systemctl restart docker";
+
+    /** {@return whether the engine has stopped its node, with all its tasks, and can't start a new one} */
+    public static boolean isStuck(SwarmSnapshot snapshot) {
+        return snapshot.state() == SwarmState.BROKEN
+                && STUCK.matcher(snapshot.detail()).find();
+    }
 
     private static BrokenNodeDiagnosis restart() {
         return new BrokenNodeDiagnosis(Reason.ENGINE_STUCK, "", List.of(RESTART));

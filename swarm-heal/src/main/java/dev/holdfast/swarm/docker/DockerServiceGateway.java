@@ -10,6 +10,7 @@ import com.fasterxml.jackson.databind.node.ObjectNode;
 import dev.holdfast.swarm.api.ApiReply;
 import dev.holdfast.swarm.api.ServiceGateway;
 import dev.holdfast.swarm.cluster.CheckResult;
+import dev.holdfast.swarm.cluster.LoadBalancer;
 import dev.holdfast.swarm.cluster.Placements;
 import dev.holdfast.swarm.cluster.SwarmService;
 import dev.holdfast.swarm.cluster.SwarmTask;
@@ -23,6 +24,7 @@ import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.function.Predicate;
 
 /** Services, tasks and their containers from the engine's HTTP API. */
@@ -129,7 +131,7 @@ public final class DockerServiceGateway implements ServiceGateway {
         return periodic && text(task, "DesiredState").equals("ready") ? "waiting" : text(task.path("Status"), "State");
     }
 
-    private static Instant instant(String text) {
+    static Instant instant(String text) {
         try {
             return Instant.parse(text);
         } catch (DateTimeParseException e) {
@@ -189,6 +191,26 @@ public final class DockerServiceGateway implements ServiceGateway {
     /** A limit that is missing, 0 or too large for a long means unlimited. */
     private static boolean isFree(JsonNode limit, long used, long needed) {
         return !limit.canConvertToLong() || limit.asLong() == 0 || limit.asLong() - used >= needed;
+    }
+
+    @Override
+    public ApiReply<List<LoadBalancer>> loadBalancers(String nodeAddress) {
+        return OverlayNetworks.loadBalancers(api, nodeAddress);
+    }
+
+    @Override
+    public ApiReply<Set<String>> gossipPeers() {
+        return OverlayNetworks.gossipPeers(api);
+    }
+
+    @Override
+    public ApiReply<String> standaloneRisk() {
+        return RestartRisk.ofStandalone(api);
+    }
+
+    @Override
+    public ApiReply<String> slowStopRisk() {
+        return RestartRisk.ofSlowStop(api);
     }
 
     @Override

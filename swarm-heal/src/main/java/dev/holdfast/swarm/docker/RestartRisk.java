@@ -5,12 +5,17 @@ import static dev.holdfast.swarm.docker.DockerApi.text;
 import com.fasterxml.jackson.databind.JsonNode;
 import dev.holdfast.swarm.api.ApiReply;
 import dev.holdfast.swarm.cluster.SwarmService;
+import dev.holdfast.swarm.cluster.TaskContainer;
 import java.time.Duration;
 import java.util.List;
 import java.util.function.Function;
+import java.util.stream.Stream;
 
 /** Says why the tasks of a service must not be restarted or moved: they might lose data or not come back. Empty means no known risk. */
 final class RestartRisk {
+
+    /** An engine that shuts down gives every task this long, whatever its service says. */
+    private static final Duration ENGINE_STOP_GRACE = Duration.ofSeconds(10);
 
     private RestartRisk() {}
 
@@ -20,18 +25,60 @@ final class RestartRisk {
 
     /** A restart stops every container of the engine. */
     static ApiReply<String> ofEngineRestart(DockerApi api) {
-        return api.get(
-                        "/containers/json",
-                        list -> DockerApi.items(
-                                list, container -> text(container.path("Labels"), "com.docker.swarm.service.id")))
-                .then(serviceIds -> new ApiReply.Ok<>(serviceIds.stream()
-                        .distinct()
-                        .map(id -> id.isEmpty()
-                                ? "it would stop a container that is not part of the Swarm"
-                                : withImage(api, id, RestartRisk::riskOfStop).text())
-                        .filter(risk -> !risk.isEmpty())
-                        .findFirst()
-                        .orElse("")));
+        return ofStandalone(api)
+                .then(risk -> !risk.isEmpty()
+                        ? new ApiReply.Ok<>(risk)
+                        : ofRunningServices(api, id -> withImage(api, id, RestartRisk::riskOfStop)));
+    }
+
+    static ApiReply<String> ofSlowStop(DockerApi api) {
+        return ofRunningServices(api, id -> api.get("/services/" + id, service -> riskOfKill(service.path("Spec"))));
+    }
+
+    private static ApiReply<String> ofRunningServices(DockerApi api, Function<String, ApiReply<String>> byId) {
+        return api.containers()
+                .then(tasks -> firstRisk(
+                        tasks.stream().map(TaskContainer::serviceId).distinct().map(byId)));
+    }
+
+    static String riskOfKill(JsonNode spec) {
+        Duration grace = Duration.ofNanos(
+                spec.at("/TaskTemplate/ContainerSpec/StopGracePeriod").asLong());
+        return grace.compareTo(ENGINE_STOP_GRACE) > 0
+                ? "it would kill " + text(spec, "Name") + " before the end of its stop grace period"
+                : "";
+    }
+
+    static ApiReply<String> ofStandalone(DockerApi api) {
+        return api.get("/containers/json", list -> DockerApi.items(list, container -> container))
+                .then(all -> firstRisk(all.stream()
+                        .filter(container -> !container.path("Labels").has("com.docker.swarm.service.id"))
+                        .map(container -> api.get(
+                                "/containers/" + text(container, "Id") + "/json", RestartRisk::riskOfStandalone))));
+    }
+
+    /** A question that the engine does not answer counts as a risk. */
+    private static ApiReply<String> firstRisk(Stream<ApiReply<String>> risks) {
+        return new ApiReply.Ok<>(risks.map(ApiReply::text)
+                .filter(risk -> !risk.isEmpty())
+                .findFirst()
+                .orElse(""));
+    }
+
+    /** The engine tries only once to start a container. That may fail if it needs the Swarm or another container. */
+    static String riskOfStandalone(JsonNode container) {
+        boolean returns =
+                text(container.at("/HostConfig/RestartPolicy"), "Name").matches("always|unless-stopped")
+                        && text(container.path("State"), "Status").equals("running")
+                        && Stream.of("NetworkMode", "PidMode", "IpcMode")
+                                .noneMatch(mode ->
+                                        text(container.path("HostConfig"), mode).startsWith("container:"))
+                        && container.at("/NetworkSettings/Networks").findValuesAsText("NetworkID").stream()
+                                .noneMatch(StandaloneContainers::isSwarmId);
+        return returns
+                ? ""
+                : "it would stop the container " + text(container, "Name").replaceFirst("^/", "")
+                        + ", which may not start again by itself";
     }
 
     private static String riskOfStop(JsonNode spec) {
@@ -39,7 +86,7 @@ final class RestartRisk {
                         DockerApi.JSON.createObjectNode().set("Spec", spec))
                 .once();
         String risk = once ? "it must not run twice" : riskOf(spec);
-        return risk.isEmpty() ? "" : "it would stop " + text(spec, "Name") + ": " + risk;
+        return risk.isEmpty() ? riskOfKill(spec) : "it would stop " + text(spec, "Name") + ": " + risk;
     }
 
     /** Only the risk for the data, whatever the restart policy is. */

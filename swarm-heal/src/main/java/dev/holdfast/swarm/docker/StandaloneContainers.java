@@ -34,7 +34,7 @@ final class StandaloneContainers {
         standalone.stream()
                 .flatMap(container -> container.at("/NetworkSettings/Networks").valueStream())
                 .map(network -> text(network, "NetworkID"))
-                .filter(id -> id.length() == SWARM_ID_LENGTH)
+                .filter(StandaloneContainers::isSwarmId)
                 .distinct()
                 .forEach(id -> checks.addAll(
                         api.get("/networks/" + id + "?verbose=true", network -> droppedOff(network, ids))
@@ -59,5 +59,9 @@ final class StandaloneContainers {
                         "container %1$s has dropped off network %2$s; docker restart %1$s brings it back"
                                 .formatted(text(each.getValue(), "Name"), text(network, "Name"))))
                 .toList();
+    }
+
+    static boolean isSwarmId(String networkId) {
+        return networkId.length() == SWARM_ID_LENGTH;
     }
 }

@@ -225,7 +225,9 @@ public final class Journal {
                 entries.remove(id);
             } else if (wanted && !id.isEmpty() && age != null && (ended != null || result.isEmpty())) {
                 Duration pause = Duration.ofMillis(line.path("pauseMillis").asLong());
-                entries.put(id, new Entry(id, line.path("subject").asText(""), age, ended, pause));
+                Entry begun = entries.get(id);
+                String subject = begun == null ? line.path("subject").asText("") : begun.subject();
+                entries.put(id, new Entry(id, subject, age, ended, pause));
             }
         }
         return List.copyOf(entries.values());

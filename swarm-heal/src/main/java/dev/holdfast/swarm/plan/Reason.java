@@ -107,6 +107,7 @@ public enum Reason implements LabelledEnum {
     SETTLING("a service runs but is unreachable; it may still recover"),
     /** A check that used to pass fails while the tasks run. */
     NOT_REACHED("a service runs, and clients do not reach it"),
+    STALE_LOAD_BALANCER("after a force, this engine's load balancers reach no task on another node until it restarts"),
     STOPPED_BY_FORCE("healing stopped a service, and its restart policy does not start it again"),
     CONNECTION_STALLED("a manager is reachable again, but the engine still waits on its old connection"),
     DOWN_BUT_CONNECTED("the leader lists a node as down although it is connected, so it gets no tasks"),

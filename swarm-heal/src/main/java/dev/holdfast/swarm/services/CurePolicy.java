@@ -12,6 +12,7 @@ import dev.holdfast.swarm.plan.Reason;
 import java.time.Duration;
 import java.util.Comparator;
 import java.util.List;
+import java.util.Set;
 import java.util.function.ToIntFunction;
 import java.util.function.UnaryOperator;
 import java.util.stream.Stream;
@@ -48,6 +49,10 @@ public final class CurePolicy {
     /** Limit per hour for each kind of fix. For engine restarts the limit is one. */
     static final int MAX_FIXES_PER_HOUR = 3;
 
+    /** Faults of the engine while its tasks run. They explain wrong names and ports, and only a restart of the engine ends them. */
+    static final Set<CheckResult.Kind> NEEDS_ENGINE_RESTART =
+            Set.of(CheckResult.Kind.GOSSIP, CheckResult.Kind.LOAD_BALANCER);
+
     private CurePolicy() {}
 
     /**
@@ -66,10 +71,10 @@ public final class CurePolicy {
             ToIntFunction<Action> begun,
             UnaryOperator<String> risk,
             long nowNanos) {
-        boolean split = health.faults().stream().anyMatch(fault -> fault.check().kind() == CheckResult.Kind.GOSSIP);
+        boolean engineFault = health.faults().stream()
+                .anyMatch(fault -> NEEDS_ENGINE_RESTART.contains(fault.check().kind()));
         List<Plan> plans = health.faults().stream()
-                // A split explains wrong names and ports, and only an engine that starts joins the parts.
-                .filter(fault -> !split || cure(fault.check()) != Action.REFRESH_SERVICE)
+                .filter(fault -> !engineFault || cure(fault.check()) != Action.REFRESH_SERVICE)
                 .filter(fault -> isCurable(fault.check(), seen.nodeId()))
                 // A worker knows the tasks only from another agent, so it stops none of them.
                 .filter(fault ->
@@ -118,7 +123,7 @@ public final class CurePolicy {
 
     private static Action cure(CheckResult check) {
         return switch (check.kind()) {
-            case NETWORK, GOSSIP -> Action.RESTART_ENGINE;
+            case NETWORK, GOSSIP, LOAD_BALANCER -> Action.RESTART_ENGINE;
             case LOCAL_TASK -> Action.RESTART_TASK;
             default -> Action.REFRESH_SERVICE;
         };
@@ -137,18 +142,17 @@ public final class CurePolicy {
         boolean task = action == Action.RESTART_TASK;
         boolean engine = action == Action.RESTART_ENGINE;
         boolean network = check.kind() == CheckResult.Kind.NETWORK;
-        Reason reason = network ? Reason.NETWORK_DEAD : Reason.NOT_REACHED;
+        boolean balancer = check.kind() == CheckResult.Kind.LOAD_BALANCER;
+        Reason reason = network ? Reason.NETWORK_DEAD : balancer ? Reason.STALE_LOAD_BALANCER : Reason.NOT_REACHED;
         // All managers see the same split. If the restart of one does not help, that of the others would not either.
-        if (engine && !network && rank(seen, health) > 0) {
+        if (check.kind() == CheckResult.Kind.GOSSIP && rank(seen, health) > 0) {
             return new Plan.Refuse(Reason.NO_CURE, check.text());
         }
-        long until = fault.sinceNanos()
-                + (network ? NETWORK_GRACE : FAULT_GRACE).toNanos()
-                + (task ? 0 : rank(seen, health)) * (network ? ENGINE_STAGGER : SERVICE_STAGGER).toNanos();
+        long until = fault.sinceNanos() + grace(check, rank(seen, health)).toNanos();
         if (until - nowNanos > 0) {
             return new Plan.Wait(Reason.SETTLING, check.text(), until);
         }
-        if (!fault.worked() || (!task && !network && isRestartUseless(check, health, begun))) {
+        if (!fault.worked() || (!task && !network && !balancer && isRestartUseless(check, health, begun))) {
             return network
                     ? new Plan.Refuse(
                             Reason.NETWORK_DEAD, "restarting the engine did not help; see journalctl -u docker")
@@ -161,6 +165,9 @@ public final class CurePolicy {
             String first = leaderUnknown ? "if docker node ls answers on a manager, " : "";
             return new Plan.Refuse(reason, first + "restart the engine: systemctl restart docker");
         }
+        if (engine && seen.cluster() != null && seen.cluster().autolock()) {
+            return new Plan.Refuse(Reason.RESTART_UNSAFE, check.text() + "; the engine would start locked");
+        }
         if (engine && (isNeededForQuorum(seen) || (!network && seen.managers().size() == 2))) {
             return new Plan.Refuse(Reason.WOULD_LOSE_QUORUM, "when this host's engine restarts");
         }
@@ -169,6 +176,16 @@ public final class CurePolicy {
         }
         return new Plan.Act(
                 action, task ? check.target() : check.subject(), reason, check.text(), mode == HealMode.OBSERVE);
+    }
+
+    /** Where several agents may act on the same fault, they take turns by their rank. */
+    private static Duration grace(CheckResult check, long rank) {
+        return switch (check.kind()) {
+            case NETWORK -> NETWORK_GRACE.plus(ENGINE_STAGGER.multipliedBy(rank));
+            case LOAD_BALANCER -> NETWORK_GRACE;
+            case LOCAL_TASK -> FAULT_GRACE;
+            default -> FAULT_GRACE.plus(SERVICE_STAGGER.multipliedBy(rank));
+        };
     }
 
     /** A restart does not help while gossip is blocked, which spreads the names, or VXLAN, which the mesh uses, or if a refresh did not help. */
@@ -187,7 +204,7 @@ public final class CurePolicy {
     private static boolean isCurable(CheckResult check, String ownNodeId) {
         return switch (check.kind()) {
             case NODE, OVERLAY, TASKS, PORT, CONTAINER, ADDRESS, NOT_CHECKED -> false;
-            case NETWORK, GOSSIP, NAME, LOCAL_TASK -> true;
+            case NETWORK, GOSSIP, LOAD_BALANCER, NAME, LOCAL_TASK -> true;
             // Between this host and another there may be a firewall.
             case MESH -> check.target().startsWith(ownNodeId + ":");
         };

@@ -80,8 +80,11 @@ final class FaultTracker {
                 ServiceHealth.Fault known = before.get(check.key());
                 long since = known == null || !known.check().target().equals(check.target()) ? now : known.sinceNanos();
                 unchangedSince.putIfAbsent(check.text(), now);
-                boolean passed =
-                        network ? !restart.inVain() : isCurable.test(check.key()) && passedKeys.contains(check.key());
+                boolean passed = switch (check.kind()) {
+                    case NETWORK -> !restart.inVain();
+                    case LOAD_BALANCER -> true;
+                    default -> isCurable.test(check.key()) && passedKeys.contains(check.key());
+                };
                 faults.put(check.key(), new ServiceHealth.Fault(check, since, now, passed));
             } else if (network && restart.inVain()) {
                 saveRestart(new Restart(false));
@@ -98,7 +101,7 @@ final class FaultTracker {
         }
         boolean deploying = !current.equals(versions) || !changing.isEmpty();
         faults.replaceAll((_, fault) -> {
-            if (fault.check().kind() == CheckResult.Kind.GOSSIP) {
+            if (CurePolicy.NEEDS_ENGINE_RESTART.contains(fault.check().kind())) {
                 return deploying ? withTimerReset(fault, now) : fault;
             }
             String id = fault.check().subject();

@@ -14,10 +14,9 @@ import java.util.HashSet;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
-import java.util.regex.Matcher;
+import java.util.regex.MatchResult;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
@@ -30,7 +29,7 @@ import org.jspecify.annotations.Nullable;
 final class InContainerCheck {
 
     /**
-     * Arguments with a dot are addresses to ping; others are names to resolve. Nothing runs in the background, because
+     * Arguments with a dot are addresses to ping, those with {@code @} are names to connect to, and others are names to resolve. Nothing runs in the background, because
      * the container has limits and its PID 1 may not reap children. Ping is skipped if it fails on loopback. TCP is tried on
      * port 9, where nobody listens: a refusal shows that it gets through. The last line marks complete output.
      */
@@ -44,14 +43,24 @@ final class InContainerCheck {
               answers "$1" || answers "$1" || { echo "silent $1"; return; }
               ! hangs "$1" || ! hangs "$1" || echo "no-tcp $1"
             }
+            loses() {
+              lost=
+              for each in 1 2 3 4 5 6 7 8; do
+                hangs "$1" || continue
+                [ -z "$lost" ] || return 0
+                lost=1
+              done
+              return 1
+            }
             command -v nslookup >/dev/null || command -v getent >/dev/null || exit 1
             resolve() { if command -v nslookup >/dev/null; then nslookup "$1" 127.0.0.11; else getent ahostsv4 "$1"; fi; } 2>&1
             answers 127.0.0.1 && ping=1
             read begun rest </proc/uptime
             for word; do
               read now rest </proc/uptime
-              [ $((${now%.*} - ${begun%.*})) -lt 8 ] || break
+              [ $((${now%.*} - ${begun%.*})) -lt 8 ] || { echo "untried $word"; continue; }
               case $word in
+                @*) command -v nc >/dev/null || echo "untried $word"; ! loses "${word#@}." || echo "lossy ${word#@}" ;;
                 *.*) [ -z "$ping" ] || { echo "address $word"; try "$word"; } ;;
                 *) echo "name $word"; ! resolve "tasks.$word" || { echo "service $word"; resolve "$word."; } ;;
               esac
@@ -88,13 +97,17 @@ final class InContainerCheck {
      * @param addresses the addresses it pinged
      * @param silent which of them did not answer
      * @param withoutTcp which of them answered a ping, but not TCP
+     * @param lossy the names to which two of eight connections hung; the load balancer takes turns between the tasks
+     * @param untried the arguments for which it had no time, or no {@code nc}
      */
     record Answer(
             Map<String, Set<String>> names,
             Map<String, Set<String>> plainNames,
             Set<String> addresses,
             Set<String> silent,
-            Set<String> withoutTcp) {
+            Set<String> withoutTcp,
+            Set<String> lossy,
+            Set<String> untried) {
 
         /** {@return whether no name at all was found} */
         boolean resolvedNoName() {
@@ -155,17 +168,13 @@ final class InContainerCheck {
             // A container that reaches nobody may be broken itself, so try the next one.
             failures += done.containsAll(localTask.networks()) ? 0 : 5;
         }
-        // A split affects all networks.
-        if (checks.stream().anyMatch(check -> check.kind() == CheckResult.Kind.GOSSIP && check.good())) {
-            checks.removeIf(check -> check.kind() == CheckResult.Kind.GOSSIP && !check.good());
-        }
         if (localTasks.stream().anyMatch(localTask -> !asked.containsAll(localTask.networks()))) {
             checks.add(CheckResult.notChecked(NOT_TRIED));
         }
         return List.copyOf(checks);
     }
 
-    /** {@return one line for the names and one for the tasks that the script did not try, if there are any} */
+    /** {@return one line each for the names, the connections and the tasks that the script did not try} */
     private static List<CheckResult> skippedChecks(
             LocalTask localTask, List<SwarmService> services, List<SwarmTask> tasks, Answer answer) {
         Set<String> unresolved = new TreeSet<>();
@@ -186,6 +195,14 @@ final class InContainerCheck {
         List<CheckResult> checks = new ArrayList<>();
         if (!unresolved.isEmpty()) {
             checks.add(CheckResult.notChecked("names of " + String.join(", ", unresolved) + from + limit));
+        }
+        List<String> unconnected = answer.names().keySet().stream()
+                .filter(name -> answer.untried().contains("@" + name) && !unpinged.contains(name))
+                .sorted()
+                .toList();
+        if (!unconnected.isEmpty()) {
+            checks.add(CheckResult.notChecked(
+                    "connections to " + String.join(", ", unconnected) + from + " (it has no nc, or time ran out)"));
         }
         if (!unpinged.isEmpty()) {
             String why = answer.addresses().isEmpty() ? " (it has no working ping, or time ran out)" : limit;
@@ -237,6 +254,7 @@ final class InContainerCheck {
         List<String> arguments =
                 new ArrayList<>(names.stream().limit(MAX_TARGETS).toList());
         arguments.addAll(addresses.stream().limit(MAX_TARGETS).toList());
+        names.stream().limit(MAX_TARGETS).forEach(name -> arguments.add("@" + name));
         return arguments;
     }
 
@@ -269,27 +287,24 @@ final class InContainerCheck {
         Set<String> addresses = new HashSet<>();
         Set<String> silent = new HashSet<>();
         Set<String> withoutTcp = new HashSet<>();
+        Set<String> lossy = new HashSet<>();
+        Set<String> untried = new HashSet<>();
         Set<String> listed = new HashSet<>();
         for (String line : text.lines().toList()) {
             String[] words = line.strip().split(" ", 2);
-            if (words.length == 2 && words[0].equals("name")) {
-                listed = names.computeIfAbsent(words[1], _ -> new LinkedHashSet<>());
-            } else if (words.length == 2 && words[0].equals("service")) {
-                listed = plainNames.computeIfAbsent(words[1], _ -> new HashSet<>());
-            } else if (words.length == 2 && words[0].equals("address")) {
-                addresses.add(words[1]);
-            } else if (words.length == 2 && words[0].equals("silent")) {
-                silent.add(words[1]);
-            } else if (words.length == 2 && words[0].equals("no-tcp")) {
-                withoutTcp.add(words[1]);
-            } else {
-                Matcher address = ADDRESS.matcher(line);
-                while (address.find()) {
-                    listed.add(address.group());
-                }
+            switch (words.length == 2 ? words[0] : "") {
+                case "name" -> listed = names.computeIfAbsent(words[1], _ -> new LinkedHashSet<>());
+                case "service" -> listed = plainNames.computeIfAbsent(words[1], _ -> new HashSet<>());
+                case "address" -> addresses.add(words[1]);
+                case "silent" -> silent.add(words[1]);
+                case "no-tcp" -> withoutTcp.add(words[1]);
+                case "lossy" -> lossy.add(words[1]);
+                case "untried" -> untried.add(words[1]);
+                default ->
+                    ADDRESS.matcher(line).results().map(MatchResult::group).forEach(listed::add);
             }
         }
-        return new Answer(names, plainNames, addresses, silent, withoutTcp);
+        return new Answer(names, plainNames, addresses, silent, withoutTcp, lossy, untried);
     }
 
     /** {@return how many tasks fit in a DNS answer over UDP} */
@@ -339,7 +354,8 @@ final class InContainerCheck {
                     service.id(),
                     correct && found,
                     "name " + service.name() + from + ": " + verdict));
-            String fault = unreached(wanted, answer);
+            String fault =
+                    unreached(wanted, answer, correct && found && answer.lossy().contains(service.name()));
             if (!fault.isEmpty() || wanted.stream().allMatch(answer.addresses()::containsAll)) {
                 checks.add(CheckResult.of(
                         CheckResult.Kind.ADDRESS,
@@ -349,52 +365,12 @@ final class InContainerCheck {
             }
         }
         checks.add(CheckResult.of(CheckResult.Kind.CONTAINER, asked.serviceId(), true, "names are found" + from));
-        checkGossip(asked, networks, services, tasks, answer).ifPresent(checks::add);
+
         return List.copyOf(checks);
     }
 
-    /** Fails if the names lack all tasks of another node, and those are of several services. One service may be broken itself. */
-    private static Optional<CheckResult> checkGossip(
-            TaskContainer asked,
-            Set<String> networks,
-            List<SwarmService> services,
-            List<SwarmTask> tasks,
-            Answer answer) {
-        Map<String, Set<String>> servicesByNode = new HashMap<>();
-        Set<String> heard = new HashSet<>();
-        for (SwarmService service : services) {
-            Set<String> listed = answer.names().get(service.name());
-            List<SwarmTask> running = tasks.stream()
-                    .filter(task -> task.isRunning() && task.serviceId().equals(service.id()))
-                    .filter(task -> !Collections.disjoint(task.addresses().keySet(), networks))
-                    .toList();
-            if (listed == null || service.changing() || running.size() > maxDnsRecords(service.name())) {
-                continue;
-            }
-            for (SwarmTask task : running) {
-                servicesByNode
-                        .computeIfAbsent(task.nodeId(), _ -> new HashSet<>())
-                        .add(service.id());
-                if (!Collections.disjoint(task.addresses().values(), listed)) {
-                    heard.add(task.nodeId());
-                }
-            }
-        }
-        servicesByNode.remove(asked.nodeId());
-        boolean whole = !servicesByNode.isEmpty() && heard.containsAll(servicesByNode.keySet());
-        servicesByNode.keySet().removeAll(heard);
-        boolean split = servicesByNode.values().stream().anyMatch(ids -> ids.size() > 1);
-        String text = whole
-                ? "the names know the tasks of the other nodes"
-                : "the overlay network is split: the names here lack all tasks of another node;"
-                        + " if port 7946 is open, a restart of Docker on any one host joins the parts";
-        return whole || split
-                ? Optional.of(CheckResult.of(CheckResult.Kind.GOSSIP, asked.nodeId(), whole, text))
-                : Optional.empty();
-    }
-
     /** {@return which of the tasks are not reached; empty if all are} */
-    private static String unreached(List<Set<String>> tasks, Answer answer) {
+    private static String unreached(List<Set<String>> tasks, Answer answer, boolean lossy) {
         List<String> all = tasks.stream().flatMap(Set::stream).sorted().toList();
         List<String> silent = all.stream().filter(answer.silent()::contains).toList();
         List<String> withoutTcp =
@@ -402,9 +378,13 @@ final class InContainerCheck {
         if (!silent.isEmpty()) {
             return "no answer from " + silent;
         }
-        return withoutTcp.isEmpty()
-                ? ""
-                : "ping gets through to " + withoutTcp
-                        + ", but not TCP; in a virtual machine, try on each host: ethtool -K INTERFACE tx-checksum-ip-generic off";
+        if (withoutTcp.isEmpty()) {
+            String cause = answer.addresses().containsAll(all)
+                    ? ", although its tasks answer; a restart of Docker on this host renews its load balancer"
+                    : "";
+            return lossy ? "connections to the name hang" + cause : "";
+        }
+        return "ping gets through to " + withoutTcp
+                + ", but not TCP; in a virtual machine, try on each host: ethtool -K INTERFACE tx-checksum-ip-generic off";
     }
 }

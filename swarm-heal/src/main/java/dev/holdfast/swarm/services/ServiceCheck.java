@@ -1,5 +1,6 @@
 package dev.holdfast.swarm.services;
 
+import dev.holdfast.swarm.api.ApiReply;
 import dev.holdfast.swarm.api.ServiceGateway;
 import dev.holdfast.swarm.cluster.CheckResult;
 import dev.holdfast.swarm.cluster.Endpoint;
@@ -17,13 +18,11 @@ import java.util.Comparator;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.function.BinaryOperator;
 import java.util.stream.Collectors;
-import java.util.stream.IntStream;
 
 /**
  * Checks the services as a client on this host: every published port on every node that should answer there, and names
@@ -42,9 +41,6 @@ public final class ServiceCheck {
     /** This many recent failures in one slot mean that a service keeps failing. */
     private static final int REPEATED_FAILURES = 2;
 
-    /** The mesh takes turns between its tasks, so one connection does not find a dead one. */
-    private static final int MORE_MESH_TRIES = 7;
-
     private ServiceCheck() {}
 
     /**
@@ -59,106 +55,21 @@ public final class ServiceCheck {
         List<SwarmService> services = list.services();
         List<SwarmTask> tasks = SwarmTask.markUnknownOnUnreadyNodes(list.tasks(), seen.nodes());
         List<CheckResult> checks = new ArrayList<>(list.checks());
-        Map<CheckResult, Endpoint> ports = new LinkedHashMap<>();
-        if (seen.state() == SwarmState.WORKER && !seen.nodeAddress().isEmpty()) {
-            ports.put(
-                    CheckResult.of(CheckResult.Kind.NETWORK, seen.nodeId(), true, "overlay network of this worker"),
-                    new Endpoint(seen.nodeAddress(), ServiceWatcher.NETWORK_PORT));
-            // Only this host can tell whether a connection ends here.
-            for (SwarmService service : seen.nodeAddress().contains(":") ? List.<SwarmService>of() : services) {
-                service.ports()
-                        .forEach(port -> ports.put(
-                                new CheckResult(
-                                        CheckResult.Kind.MESH,
-                                        service.id(),
-                                        seen.nodeId() + ":" + port.port(),
-                                        true,
-                                        service.name() + " at this worker, port " + port.port()),
-                                new Endpoint(seen.nodeAddress(), port.port())));
-            }
+        CompletableFuture<List<CheckResult>> gossip =
+                CompletableFuture.supplyAsync(() -> gossipPorts(seen, probe, executor), executor);
+        List<CheckResult> ports = PortCheck.run(seen, services, tasks, probe, executor);
+        checks.addAll(gossip.join());
+        checks.addAll(ports);
+        if (seen.state() == SwarmState.HAS_LEADER
+                && usesOverlay(services, tasks)
+                && gateway.gossipPeers() instanceof ApiReply.Ok<Set<String>>(Set<String> peers)) {
+            Set<String> blocked = gossip.join().stream()
+                    .filter(check -> !check.good())
+                    .map(CheckResult::subject)
+                    .collect(Collectors.toSet());
+            checks.addAll(GossipCheck.run(seen, peers, blocked));
         }
-        for (SwarmNode node : seen.nodes()) {
-            String host = node.hostAddress();
-            if (!node.isReady() || host.isEmpty()) {
-                continue;
-            }
-            CheckResult.Kind kind =
-                    node.id().equals(seen.nodeId()) ? CheckResult.Kind.NETWORK : CheckResult.Kind.OVERLAY;
-            String overlay = OVERLAY_OF + node.hostname();
-            ports.put(CheckResult.of(kind, node.id(), true, overlay), new Endpoint(host, ServiceWatcher.NETWORK_PORT));
-            for (SwarmService service : services) {
-                for (SwarmService.PublishedPort port : service.ports()) {
-                    boolean runs = tasks.stream()
-                            .anyMatch(task -> task.isRunning()
-                                    && task.serviceId().equals(service.id())
-                                    && (port.ingress() || task.nodeId().equals(node.id())));
-                    String what = service.name() + " at " + node.hostname() + ", port " + port.port();
-                    if (runs && port.ingress() && host.contains(":")) {
-                        checks.add(CheckResult.notChecked(what + ", because the ingress mesh has no IPv6"));
-                    } else if (runs && port.protocol().equals("tcp")) {
-                        CheckResult.Kind kindOfPort = port.ingress() ? CheckResult.Kind.MESH : CheckResult.Kind.PORT;
-                        ports.put(
-                                new CheckResult(kindOfPort, service.id(), node.id() + ":" + port.port(), true, what),
-                                new Endpoint(host, port.port()));
-                    }
-                }
-            }
-        }
-        Map<CheckResult, CompletableFuture<Boolean>> asked = new LinkedHashMap<>();
-        ports.forEach((check, port) -> asked.put(
-                check,
-                CompletableFuture.supplyAsync(
-                        () -> check.kind() == CheckResult.Kind.NETWORK ? probe.listensHere(port) : probe.answers(port),
-                        executor)));
-        Map<CheckResult, CompletableFuture<Boolean>> lossy = new LinkedHashMap<>();
-        asked.forEach((check, first) -> lossy.put(
-                check,
-                first.thenApplyAsync(
-                        good -> good
-                                && check.kind() == CheckResult.Kind.MESH
-                                && !answersEachTime(probe, Objects.requireNonNull(ports.get(check))),
-                        executor)));
         checks.addAll(downButGossiping(seen, probe, executor));
-        Set<String> reached = asked.entrySet().stream()
-                .filter(each -> each.getValue().exceptionally(_ -> false).join())
-                .map(each -> publishedPort(each.getKey()))
-                .collect(Collectors.toSet());
-        asked.forEach((check, answer) -> {
-            boolean good = answer.exceptionally(_ -> false).join();
-            boolean endsHere = good
-                    && check.kind() == CheckResult.Kind.MESH
-                    && isOn(check, seen.nodeId())
-                    && probe.endsHere(Objects.requireNonNull(ports.get(check)));
-            if (endsHere
-                    || Objects.requireNonNull(lossy.get(check))
-                            .exceptionally(_ -> false)
-                            .join()) {
-                String why = endsHere
-                        ? ": does not lead to the service, because Docker's firewall rule is gone; restart Docker there"
-                        : ": answers only some connections";
-                checks.add(new CheckResult(
-                        CheckResult.Kind.PORT, check.subject(), check.target(), false, check.text() + why));
-                return;
-            }
-            String text = check.text() + (good ? ": accepts connections" : ": does not answer");
-            // If the port answers nowhere, the mesh is not the cause. If a task on that node answers, it says nothing
-            // about the mesh.
-            boolean saysNothingOfMesh = good
-                    ? tasks.stream()
-                            .anyMatch(task -> task.isRunning()
-                                    && task.serviceId().equals(check.subject())
-                                    && isOn(check, task.nodeId()))
-                    : !reached.contains(publishedPort(check));
-            CheckResult.Kind kind =
-                    check.kind() == CheckResult.Kind.MESH && saysNothingOfMesh ? CheckResult.Kind.PORT : check.kind();
-            checks.add(new CheckResult(kind, check.subject(), check.target(), good, text));
-        });
-        for (SwarmService service : services) {
-            service.ports().stream()
-                    .filter(port -> service.wantsTasks() && !port.protocol().equals("tcp"))
-                    .forEach(port -> checks.add(CheckResult.notChecked("port " + port.port() + "/" + port.protocol()
-                            + " of " + service.name() + ", because only TCP ports can be tried")));
-        }
         if (!gateway.listsEndedTasks()) {
             checks.add(CheckResult.notChecked(
                     "tasks that have ended or fail again and again, because the Swarm keeps too many."
@@ -170,12 +81,38 @@ public final class ServiceCheck {
         return checks;
     }
 
-    private static boolean answersEachTime(ManagerProbe probe, Endpoint port) {
-        return IntStream.range(0, MORE_MESH_TRIES).allMatch(_ -> probe.answers(port));
+    private static boolean usesOverlay(List<SwarmService> services, List<SwarmTask> tasks) {
+        return tasks.stream()
+                        .anyMatch(task -> task.isRunning() && !task.addresses().isEmpty())
+                || services.stream()
+                        .flatMap(service -> service.ports().stream())
+                        .anyMatch(SwarmService.PublishedPort::ingress);
     }
 
-    private static boolean isOn(CheckResult portCheck, String nodeId) {
-        return portCheck.target().startsWith(nodeId + ":");
+    /** One check for the gossip port of each ready node. A worker knows only its own. */
+    private static List<CheckResult> gossipPorts(SwarmSnapshot seen, ManagerProbe probe, Executor executor) {
+        List<CompletableFuture<CheckResult>> asked = new ArrayList<>();
+        if (seen.state() == SwarmState.WORKER && !seen.nodeAddress().isEmpty()) {
+            asked.add(gossipPort(seen, seen.nodeId(), "this worker", seen.nodeAddress(), probe, executor));
+        }
+        seen.nodes().stream()
+                .filter(node -> node.isReady() && !node.hostAddress().isEmpty())
+                .forEach(node ->
+                        asked.add(gossipPort(seen, node.id(), node.hostname(), node.hostAddress(), probe, executor)));
+        return asked.stream().map(CompletableFuture::join).toList();
+    }
+
+    private static CompletableFuture<CheckResult> gossipPort(
+            SwarmSnapshot seen, String nodeId, String name, String host, ManagerProbe probe, Executor executor) {
+        boolean own = nodeId.equals(seen.nodeId());
+        Endpoint port = new Endpoint(host, ServiceWatcher.NETWORK_PORT);
+        return CompletableFuture.supplyAsync(() -> own ? probe.listensHere(port) : probe.answers(port), executor)
+                .exceptionally(_ -> false)
+                .thenApply(good -> CheckResult.of(
+                        own ? CheckResult.Kind.NETWORK : CheckResult.Kind.OVERLAY,
+                        nodeId,
+                        good,
+                        OVERLAY_OF + name + (good ? ": accepts connections" : ": does not answer")));
     }
 
     /** One failed check for each node that has lost only its managers. Its old tasks stay in the names of their services. */
@@ -203,11 +140,6 @@ public final class ServiceCheck {
                         "the engine of " + node.hostname()
                                 + " runs, but the leader does not hear it; its old tasks may still get traffic"))
                 .toList();
-    }
-
-    /** {@return the service and the port of a check, without the node} */
-    private static String publishedPort(CheckResult check) {
-        return check.subject() + check.target().replaceFirst("^[^:]*", "");
     }
 
     /** One failed check for each node that is not ready. */

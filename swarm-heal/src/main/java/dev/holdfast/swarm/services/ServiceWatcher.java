@@ -101,6 +101,7 @@ public final class ServiceWatcher {
 
     private final FaultTracker tracker;
     private final StoppedTasks stopped;
+    private final StaleLoadBalancers loadBalancers;
     private List<SwarmService> toStart = List.of();
     private Set<String> ready = Set.of();
     private Map<String, String> loggedMissing = Map.of();
@@ -147,6 +148,7 @@ public final class ServiceWatcher {
         this.executor = executor;
         this.tracker = new FaultTracker(folder);
         this.stopped = new StoppedTasks(folder);
+        this.loadBalancers = new StaleLoadBalancers(folder);
         this.map = folder.loadOrNull(
                 FILE,
                 TaskMap.class,
@@ -326,7 +328,8 @@ public final class ServiceWatcher {
         }
         requested.set(false);
         boolean wasRechecking = rechecking;
-        List<CheckResult> checks = ServiceCheck.run(gateway, seen, list, probe, executor);
+        List<CheckResult> checks = new ArrayList<>(ServiceCheck.run(gateway, seen, list, probe, executor));
+        checks.addAll(loadBalancers.check(gateway, seen, list.tasks()));
         tracker.update(Set.of(CheckResult.Kind.values()), checks, list.services(), clock.nanos());
         reportNotChecked(checks);
         reportUnreached();
@@ -481,6 +484,10 @@ public final class ServiceWatcher {
     /** {@return the tasks that healing or a reboot has stopped; may be called from any thread} */
     public StoppedTasks stopped() {
         return stopped;
+    }
+
+    public StaleLoadBalancers loadBalancers() {
+        return loadBalancers;
     }
 
     /** {@return the services that healing has stopped and Swarm does not start again, at the last poll} */

@@ -13,6 +13,8 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Remembers the tasks that a force, a restart of the engine or a reboot stops. Swarm does not replace one that exits with 0 under
@@ -144,13 +146,25 @@ public final class StoppedTasks {
     }
 
     private boolean isLeftStopped(SwarmTask task, SwarmService service, List<SwarmTask> tasks) {
-        Long at = stopped.tasks().get(task.id());
+        Long at = stoppedAt(task, tasks);
         return at != null
                 && task.serviceId().equals(service.id())
                 && task.desired().equals("shutdown")
                 && List.of("complete", "failed").contains(task.state())
                 && task.at().isBefore(Instant.ofEpochSecond(at).plus(ENDS_WITHIN))
                 && isLast(task, tasks);
+    }
+
+    /** A restart of the engine right after a force also removes the container that was made to replace a stopped task. */
+    private @Nullable Long stoppedAt(SwarmTask task, List<SwarmTask> tasks) {
+        boolean lostContainer = task.state().equals("failed") && task.message().contains("No such container");
+        return (lostContainer ? tasks.stream() : Stream.of(task))
+                .filter(other -> other.serviceId().equals(task.serviceId())
+                        && other.slotKey().equals(task.slotKey()))
+                .map(other -> stopped.tasks().get(other.id()))
+                .filter(Objects::nonNull)
+                .max(Long::compare)
+                .orElse(null);
     }
 
     /** It may also have finished its work just then, so it is only reported. */

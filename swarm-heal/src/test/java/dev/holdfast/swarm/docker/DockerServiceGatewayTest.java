@@ -39,6 +39,35 @@ class DockerServiceGatewayTest {
         assertThat(RestartRisk.riskOf(DockerApi.JSON.readTree(spec))).containsPattern(risk);
     }
 
+    @ParameterizedTest
+    @CsvSource(textBlock = """
+            # policy,       network mode,  network id,                returns
+            always,         bridge,        local,                     true
+            unless-stopped, host,          local,                     true
+            no,             bridge,        local,                     false
+            on-failure,     bridge,        local,                     false
+            always,         container:vpn, local,                     false
+            always,         backend,       bjut31wdmk5jfi2dki5f6fm86, false
+            """)
+    void whichContainerOutsideOfServicesReturnsAfterARestart(
+            String policy, String mode, String network, boolean returns) throws Exception {
+        String container = """
+                {"Name":"/dns","State":{"Status":"running"},"HostConfig":{"RestartPolicy":{"Name":"%s"},"NetworkMode":"%s"},
+                 "NetworkSettings":{"Networks":{"n":{"NetworkID":"%s"}}}}
+                """.formatted(policy, mode, network);
+        assertThat(RestartRisk.riskOfStandalone(DockerApi.JSON.readTree(container)))
+                .containsPattern(returns ? "^$" : "container dns,");
+    }
+
+    @ParameterizedTest
+    @CsvSource({"0, ^$", "10000000000, ^$", "11000000000, kill db"})
+    void anEngineThatRestartsKillsATaskAfterTenSeconds(long graceNanos, String risk) throws Exception {
+        String spec = """
+                {"Name":"db","TaskTemplate":{"ContainerSpec":{"StopGracePeriod":%d}}}
+                """.formatted(graceNanos);
+        assertThat(RestartRisk.riskOfKill(DockerApi.JSON.readTree(spec))).containsPattern(risk);
+    }
+
     @Test
     void theLabelOnceAlsoCountsOnTheContainers() throws Exception {
         String service = """

@@ -3,6 +3,7 @@ package dev.holdfast.swarm.services;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.holdfast.swarm.cluster.CheckResult;
+import dev.holdfast.swarm.cluster.ClusterFacts;
 import dev.holdfast.swarm.cluster.Manager;
 import dev.holdfast.swarm.cluster.SwarmNode;
 import dev.holdfast.swarm.cluster.SwarmSnapshot;
@@ -30,6 +31,23 @@ class CurePolicyTest {
             managers.add(new Manager("m" + (managers.size() + 1), "", null, each, managers.isEmpty()));
         }
         return new SwarmSnapshot(SwarmState.HAS_LEADER, "", null, "m1", "10.0.0.1", managers, List.of(), null, 0);
+    }
+
+    @Test
+    void anEngineThatWouldStartLockedIsNotRestarted() {
+        SwarmSnapshot seen = new SwarmSnapshot(
+                SwarmState.HAS_LEADER,
+                "",
+                null,
+                "m1",
+                "10.0.0.1",
+                List.of(),
+                List.of(),
+                new ClusterFacts("c", true, 0, null),
+                0);
+        assertThat(decide(HealMode.GUARDED, true, 0, seen, fault("NETWORK", 600, true))
+                        .reasonLabel())
+                .isEqualTo("restart-unsafe");
     }
 
     private static ServiceHealth.Fault fault(String kind, int seconds, boolean worked) {

@@ -67,34 +67,6 @@ class InContainerCheckTest {
         return checks.stream().filter(check -> !check.good()).toList();
     }
 
-    private static SwarmTask elsewhere(String service, String address) {
-        return new SwarmTask(address, service, "n2", 3, "running", "running", "", Instant.EPOCH, Map.of("n", address));
-    }
-
-    private List<Boolean> gossip(String... lines) {
-        faults(lines);
-        return checks.stream()
-                .filter(check -> check.kind() == CheckResult.Kind.GOSSIP)
-                .map(CheckResult::good)
-                .toList();
-    }
-
-    @Test
-    void namesThatLackAllTasksOfAnotherNodeMeanASplit() {
-        String localWeb = found("web", "10.0.1.3", "10.0.1.4");
-        String localDb = found("db", "10.0.1.7");
-        assertThat(gossip(localWeb, localDb, "asked")).as("no task elsewhere").isEmpty();
-        tasks.add(elsewhere("web", "10.0.1.20"));
-        tasks.add(elsewhere("web", "10.0.1.22"));
-        assertThat(gossip(localWeb, localDb, "asked"))
-                .as("only one service is missing")
-                .isEmpty();
-        tasks.add(elsewhere("db", "10.0.1.21"));
-        assertThat(gossip(localWeb, localDb, "asked")).containsExactly(false);
-        assertThat(gossip(localWeb, found("db", "10.0.1.7", "10.0.1.21"), "asked"))
-                .containsExactly(true);
-    }
-
     private static String found(String service, String... addresses) {
         return "name " + service + "\n" + NSLOOKUP
                 + Stream.of(addresses)
@@ -108,7 +80,31 @@ class InContainerCheckTest {
         List<CheckResult> faults =
                 faults(found("web", "10.0.1.3", "10.0.1.4"), "name db", "10.0.1.7  STREAM tasks.db", "asked");
         assertThat(faults).isEmpty();
-        assertThat(asked).containsExactly(List.of("web", "db", "10.0.1.3", "10.0.1.4", "10.0.1.7"));
+        assertThat(asked).containsExactly(List.of("web", "db", "10.0.1.3", "10.0.1.4", "10.0.1.7", "@web", "@db"));
+    }
+
+    /** Clients use the service's virtual address, which this host's load balancer forwards. */
+    @Test
+    void aNameWhoseConnectionsHangIsNotReachedAlthoughItsTasksAnswer() {
+        assertThat(faults(
+                        found("web", "10.0.1.3", "10.0.1.4"),
+                        "address 10.0.1.3",
+                        "address 10.0.1.4",
+                        "lossy web",
+                        "asked"))
+                .singleElement()
+                .satisfies(fault -> {
+                    assertThat(fault.kind()).isEqualTo(CheckResult.Kind.ADDRESS);
+                    assertThat(fault.text()).contains("web", "hang");
+                });
+    }
+
+    @Test
+    void aNameThatWasNotConnectedToIsNamed() {
+        faults(found("db", "10.0.1.7"), "address 10.0.1.7", "untried @db", "asked");
+        assertThat(checks)
+                .extracting(CheckResult::text)
+                .anyMatch(text -> text.startsWith("not checked: connections to db,"));
     }
 
     /** As with a network card whose checksum offload is broken for VXLAN. No task is restarted for it. */

@@ -537,10 +537,18 @@ class ServiceWatcherTest {
         AtomicInteger turn = new AtomicInteger();
         assertThat(checkPort(
                         "tcp",
-                        to -> to.port() != 80 || !to.host().equals("10.0.0.3") || turn.incrementAndGet() % 4 != 0))
+                        to -> to.port() != 80 || !to.host().equals("10.0.0.1") || turn.incrementAndGet() % 3 != 0))
                 .filteredOn(check -> !check.good())
                 .extracting(CheckResult::key)
-                .containsExactly("PORT web n3:80");
+                .containsExactly("PORT web n1:80");
+    }
+
+    /** sshd locks a source out after some fifteen connections without a login. */
+    @Test
+    void aMeshPortOfAnotherNodeGetsOneConnection() {
+        AtomicInteger connections = new AtomicInteger();
+        checkPort("tcp", to -> to.port() != 80 || !to.host().equals("10.0.0.3") || connections.incrementAndGet() > 0);
+        assertThat(connections).hasValue(1);
     }
 
     @Test

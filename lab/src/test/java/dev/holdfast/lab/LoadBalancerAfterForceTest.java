@@ -1,0 +1,87 @@
+package dev.holdfast.lab;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import dev.holdfast.lab.SwarmTrial.Setup;
+import java.time.Instant;
+import java.util.List;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+
+/** A force cuts the load balancers of its engine off from the tasks on other nodes, until that engine restarts. */
+@EndToEnd
+@Tag("swarm-matrix")
+class LoadBalancerAfterForceTest {
+
+    @Test
+    void theEngineIsRestartedRightAfterTheForce(Lab lab) throws Exception {
+        SwarmTrial.run("a force with an ingress port", lab, Setup.of(2).withWorkers(1), trial -> {
+            Dockerd survivor = trial.manager(1);
+            trial.configure(survivor, survivor.restartSetting());
+            loseTheOtherManager(trial);
+            trial.agent(survivor).process().awaitLine("quorum healed", SwarmTrial.RAFT);
+            awaitWorkerReached(trial);
+            assertThat(trial.agent(survivor).log()).containsOnlyOnce("[stale-load-balancer]");
+            trial.assertForces(1);
+            trial.assertKept(survivor);
+        });
+    }
+
+    @Test
+    @Tag("soak")
+    void withoutARestartCommandTheFaultIsToldAndCuredWhenThereIsOne(Lab lab) throws Exception {
+        SwarmTrial.run(
+                "a force with an ingress port and no restart command",
+                lab,
+                Setup.of(2).withWorkers(1),
+                trial -> {
+                    Dockerd survivor = trial.manager(1);
+                    AgentProcess agent = trial.agent(survivor);
+                    loseTheOtherManager(trial);
+                    agent.process().awaitLine("not reached: since a force", SwarmTrial.REUNION);
+                    replaceTask(trial);
+                    assertThat(reachesWorker(trial)).isFalse();
+                    trial.configure(survivor, survivor.restartSetting());
+                    agent.process().awaitLine("succeeded", SwarmTrial.REUNION);
+
+                    awaitWorkerReached(trial);
+                });
+    }
+
+    private static void loseTheOtherManager(SwarmTrial trial) {
+        Swarm.createWebService(
+                trial.manager(1), "page", List.of("--constraint", "node.role==worker", "--publish", "80:80"));
+        Await.until("the load balancer to reach the task", SwarmTrial.RAFT, () -> reachesWorker(trial));
+        trial.agent(trial.manager(2)).close();
+        trial.manager(2).kill();
+    }
+
+    private static void awaitWorkerReached(SwarmTrial trial) {
+        replaceTask(trial);
+        Instant start = Instant.now();
+        Await.until("the load balancer to reach the task again", SwarmTrial.RAFT, () -> reachesWorker(trial));
+        trial.took("reached", start);
+    }
+
+    /** An old task may still have the load balancer in its ARP cache. */
+    private static void replaceTask(SwarmTrial trial) {
+        Dockerd leader = SwarmCluster.awaitLeader(List.of(trial.manager(1)), SwarmTrial.RAFT);
+        leader.docker("service", "update", "--quiet", "--no-resolve-image", "--force", "page");
+    }
+
+    /** A ping takes the way of a forwarded connection, and needs no ip_vs. */
+    private static boolean reachesWorker(SwarmTrial trial) {
+        Dockerd engine = trial.manager(1);
+        for (JsonNode task : engine.get("/tasks")) {
+            String address =
+                    task.at("/NetworksAttachments/0/Addresses/0").asText().replaceFirst("/.*", "");
+            if (!address.isEmpty() && task.at("/Status/State").asText().equals("running")) {
+                return engine.host()
+                        .succeeds(
+                                "nsenter", "--net=" + engine.ingressNamespace(), "ping", "-c", "1", "-W", "1", address);
+            }
+        }
+        return false;
+    }
+}

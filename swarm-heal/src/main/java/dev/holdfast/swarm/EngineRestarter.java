@@ -1,0 +1,185 @@
+package dev.holdfast.swarm;
+
+import static dev.holdfast.swarm.SwarmHealer.LOG;
+
+import dev.holdfast.swarm.api.ApiReply;
+import dev.holdfast.swarm.api.ServiceGateway;
+import dev.holdfast.swarm.cluster.ConnectionFault;
+import dev.holdfast.swarm.cluster.LoadBalancer;
+import dev.holdfast.swarm.cluster.SwarmSnapshot;
+import dev.holdfast.swarm.cluster.SwarmState;
+import dev.holdfast.swarm.condition.BrokenNodeDiagnosis;
+import dev.holdfast.swarm.config.HealConfig;
+import dev.holdfast.swarm.config.HealMode;
+import dev.holdfast.swarm.host.HealClock;
+import dev.holdfast.swarm.journal.Journal;
+import dev.holdfast.swarm.plan.Action;
+import dev.holdfast.swarm.plan.Plan;
+import dev.holdfast.swarm.plan.Reason;
+import dev.holdfast.swarm.services.ServiceWatcher;
+import dev.holdfast.swarm.services.StaleLoadBalancers;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.List;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.Executor;
+import java.util.concurrent.FutureTask;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
+import java.util.function.BooleanSupplier;
+
+/**
+ * Restarts the engine: for a cure, or right after a force that has damaged it. The force has just stopped this host's tasks, so a restart costs least
+ * then. Healer thread only.
+ */
+final class EngineRestarter {
+
+    /** How long to wait for the engine to list its networks, and for frozen tasks to end. */
+    private static final Duration READY_WITHIN = Duration.ofSeconds(10);
+
+    /** How long to wait for a moment in which no task with a long stop grace period runs. */
+    private static final Duration STOPPED_WITHIN = Duration.ofSeconds(30);
+
+    private final HealDependencies dependencies;
+    private final HealClock clock;
+    private final ServiceGateway gateway;
+    private final EngineWatcher engine;
+    private final ServiceWatcher services;
+    private final Journal journal;
+    private final Executor executor;
+    private final Runnable updateStatus;
+
+    EngineRestarter(
+            HealDependencies dependencies,
+            EngineWatcher engine,
+            ServiceWatcher services,
+            Journal journal,
+            Executor executor,
+            Runnable updateStatus) {
+        this.dependencies = dependencies;
+        this.clock = dependencies.clock();
+        this.gateway = dependencies.services();
+        this.engine = engine;
+        this.services = services;
+        this.journal = journal;
+        this.executor = executor;
+        this.updateStatus = updateStatus;
+    }
+
+    /** Runs the command. Polls meanwhile, so that {@code track.swarm} and the other agents learn that the engine is down. */
+    ApiReply<String> run(List<String> command) {
+        return services.restartEngine(() -> {
+            FutureTask<ApiReply<String>> reply =
+                    new FutureTask<>(() -> dependencies.commands().apply(command));
+            executor.execute(reply);
+            while (true) {
+                try {
+                    return reply.get(1, TimeUnit.SECONDS);
+                } catch (TimeoutException e) {
+                    poll();
+                } catch (ExecutionException e) {
+                    return new ApiReply.Failed<>(ConnectionFault.NO_ANSWER, String.valueOf(e.getCause()));
+                } catch (InterruptedException e) {
+                    Thread.currentThread().interrupt();
+                    return new ApiReply.Failed<>(ConnectionFault.NO_ANSWER, "the agent stops");
+                }
+            }
+        });
+    }
+
+    private SwarmSnapshot poll() {
+        SwarmSnapshot snapshot = engine.poll();
+        updateStatus.run();
+        return snapshot;
+    }
+
+    /** Restarts the engine if a service uses one of its {@link StaleLoadBalancers}; {@return whether it did} */
+    boolean renewLoadBalancers(HealCycle.Authority authority, Instant forcedAt) {
+        clock.await(() -> stale(forcedAt) instanceof ApiReply.Ok<List<LoadBalancer>>, READY_WITHIN);
+        if (!(stale(forcedAt) instanceof ApiReply.Ok<List<LoadBalancer>>(List<LoadBalancer> stale))
+                || stale.isEmpty()) {
+            return false;
+        }
+        String networks = StaleLoadBalancers.networks(stale);
+        String obstacle = obstacle(authority.config().heal());
+        if (obstacle.isEmpty()
+                && !clock.await(
+                        () -> poll().selfIsLeader()
+                                && gateway.slowStopRisk().text().isEmpty(),
+                        STOPPED_WITHIN)) {
+            obstacle = "a task with a long stop grace period may still run";
+        }
+        if (!obstacle.isEmpty()) {
+            LOG.warn(
+                    "Swarm: {} ({}); the agent does not restart it now: {} [{}]",
+                    Reason.STALE_LOAD_BALANCER.text(),
+                    networks,
+                    obstacle,
+                    Reason.STALE_LOAD_BALANCER.label());
+            return false;
+        }
+        // The command may return before the engine has stopped. Only the old engine has the stale load balancers.
+        BooleanSupplier renewed = () -> poll().selfIsLeader()
+                && stale(Instant.MIN) instanceof ApiReply.Ok<List<LoadBalancer>>(List<LoadBalancer> left)
+                && left.isEmpty();
+        return restart(authority, Reason.STALE_LOAD_BALANCER, networks, engine::leadsAloneNow, renewed);
+    }
+
+    private ApiReply<List<LoadBalancer>> stale(Instant forcedAt) {
+        SwarmSnapshot snapshot = engine.snapshot();
+        return snapshot == null
+                ? new ApiReply.NotAsked<>()
+                : services.loadBalancers().find(gateway, snapshot.nodeAddress(), forcedAt);
+    }
+
+    private String obstacle(HealConfig heal) {
+        if (heal.restartEngine().isEmpty()) {
+            return "swarm.heal.restart-engine names no command";
+        }
+        if (heal.mode() == HealMode.OBSERVE) {
+            return "the policy is observe";
+        }
+        // An engine can't end a frozen container, and would lose track of it.
+        if (!clock.await(() -> gateway.containers().equals(gateway.allContainers()), READY_WITHIN)) {
+            return "a task is frozen";
+        }
+        return gateway.standaloneRisk().text();
+    }
+
+    /**
+     * On a slow host the engine can fail to stop its node in time, and then refuses every call. {@return whether this node leads after a restart}
+     */
+    boolean startStuckNode(HealCycle.Authority authority) {
+        BooleanSupplier stuck = () -> BrokenNodeDiagnosis.isStuck(engine.poll());
+        return engine.state() == SwarmState.BROKEN
+                && stuck.getAsBoolean()
+                && obstacle(authority.config().heal()).isEmpty()
+                && restart(authority, Reason.ENGINE_STUCK, "", stuck, () -> poll().selfIsLeader())
+                && engine.isLeaderNow();
+    }
+
+    /**
+     * {@return whether the command succeeded}
+     *
+     * @param stillWanted asked again after the journal was written
+     */
+    private boolean restart(
+            HealCycle.Authority authority,
+            Reason reason,
+            String detail,
+            BooleanSupplier stillWanted,
+            BooleanSupplier done) {
+        // Without a subject it does not count towards the hourly limit of cures.
+        Plan.Act act = new Plan.Act(Action.RESTART_ENGINE, "", reason, detail, false);
+        ApiReply<String> reply = journal.perform(
+                act,
+                () -> stillWanted.getAsBoolean() && authority.configLasts().getAsBoolean()
+                        ? run(authority.config().heal().restartEngine())
+                        : new ApiReply.NotAsked<>());
+        if (!(reply instanceof ApiReply.Ok<String>)) {
+            return false;
+        }
+        clock.await(done, HealCycle.VERIFY_WITHIN);
+        return true;
+    }
+}

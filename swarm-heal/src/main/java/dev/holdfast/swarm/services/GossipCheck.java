@@ -1,0 +1,61 @@
+package dev.holdfast.swarm.services;
+
+import dev.holdfast.swarm.cluster.CheckResult;
+import dev.holdfast.swarm.cluster.SwarmNode;
+import dev.holdfast.swarm.cluster.SwarmSnapshot;
+import java.util.List;
+import java.util.Set;
+import java.util.stream.Collectors;
+
+/**
+ * Compares the nodes that the leader hears with those that this engine gossips with. Gossip spreads the names and the addresses of tasks. Pure.
+ *
+ * <p>An engine looks for gossip only at the managers that it knew when it started. So the restart of one manager joins all managers, but a worker
+ * that never knew the remaining ones needs a restart of its own.
+ */
+final class GossipCheck {
+
+    private GossipCheck() {}
+
+    /**
+     * @param peers the addresses that this engine gossips with, and its own
+     * @param blocked the ids of the nodes whose gossip port does not answer
+     */
+    static List<CheckResult> run(SwarmSnapshot seen, Set<String> peers, Set<String> blocked) {
+        List<SwarmNode> others = seen.nodes().stream()
+                .filter(node -> node.isReady() && !node.id().equals(seen.nodeId()))
+                .toList();
+        // A node with several addresses may gossip from one that the leader does not list.
+        boolean allKnown = peers.stream()
+                .allMatch(peer -> peer.equals(seen.nodeAddress())
+                        || seen.nodes().stream()
+                                .anyMatch(node -> node.hostAddress().equals(peer)));
+        if (others.isEmpty() || peers.isEmpty() || !allKnown) {
+            return List.of();
+        }
+        List<SwarmNode> missing = others.stream()
+                .filter(node -> !peers.contains(node.hostAddress()) && !blocked.contains(node.id()))
+                .toList();
+        if (missing.isEmpty()) {
+            return List.of(CheckResult.of(CheckResult.Kind.GOSSIP, seen.nodeId(), true, "gossip reaches all nodes"));
+        }
+        if (missing.stream().anyMatch(node -> node.manager() != null)) {
+            String names = missing.stream().map(SwarmNode::hostname).sorted().collect(Collectors.joining(", "));
+            return List.of(CheckResult.of(
+                    CheckResult.Kind.GOSSIP,
+                    seen.nodeId(),
+                    false,
+                    "the overlay network is split: this node does not gossip with " + names
+                            + "; a restart of Docker on one manager joins the parts"));
+        }
+        return missing.stream()
+                .map(node -> CheckResult.of(
+                        CheckResult.Kind.OVERLAY,
+                        node.id(),
+                        false,
+                        "the worker " + node.hostname()
+                                + " does not gossip with this node, so their tasks don't find each other;"
+                                + " if that lasts two minutes, restart Docker on " + node.hostname()))
+                .toList();
+    }
+}

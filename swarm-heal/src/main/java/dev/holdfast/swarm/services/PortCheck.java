@@ -1,0 +1,150 @@
+package dev.holdfast.swarm.services;
+
+import dev.holdfast.swarm.cluster.CheckResult;
+import dev.holdfast.swarm.cluster.Endpoint;
+import dev.holdfast.swarm.cluster.SwarmNode;
+import dev.holdfast.swarm.cluster.SwarmService;
+import dev.holdfast.swarm.cluster.SwarmSnapshot;
+import dev.holdfast.swarm.cluster.SwarmState;
+import dev.holdfast.swarm.cluster.SwarmTask;
+import dev.holdfast.swarm.probe.ManagerProbe;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
+import java.util.stream.IntStream;
+
+/** Connects to every published port on every node that should answer there. A worker tries only its own ingress ports. */
+final class PortCheck {
+
+    /**
+     * The mesh takes turns between its tasks, so one connection does not find a dead one. But a server such as sshd locks a source out after many
+     * connections, and in the mesh all clients have the same source. So only the own port gets more: one for each task, up to this limit.
+     */
+    private static final int MORE_MESH_TRIES = 7;
+
+    private enum Outcome {
+        ACCEPTS("accepts connections"),
+        SILENT("does not answer"),
+        LOSSY("answers only some connections"),
+        ENDS_HERE("does not lead to the service, because Docker's firewall rule is gone; restart Docker there");
+
+        private final String text;
+
+        Outcome(String text) {
+            this.text = text;
+        }
+    }
+
+    /**
+     * One port on one node.
+     *
+     * @param runsOn the id of the node of each running task of the service
+     */
+    private record Target(
+            SwarmService service,
+            SwarmService.PublishedPort port,
+            String nodeId,
+            String nodeName,
+            String host,
+            List<String> runsOn) {
+
+        String name() {
+            return service.name() + " at " + nodeName + ", port " + port.port();
+        }
+    }
+
+    private record Result(Target target, Outcome outcome) {}
+
+    private PortCheck() {}
+
+    static List<CheckResult> run(
+            SwarmSnapshot seen,
+            List<SwarmService> services,
+            List<SwarmTask> tasks,
+            ManagerProbe probe,
+            Executor executor) {
+        List<CheckResult> checks = new ArrayList<>();
+        List<CompletableFuture<Result>> asked = new ArrayList<>();
+        for (Target target : targets(seen, services, tasks)) {
+            if (target.port().ingress() && target.host().contains(":")) {
+                checks.add(CheckResult.notChecked(target.name() + ", because the ingress mesh has no IPv6"));
+            } else if (target.port().protocol().equals("tcp")) {
+                asked.add(CompletableFuture.supplyAsync(() -> connect(target, seen.nodeId(), probe), executor)
+                        .handle((outcome, _) -> new Result(target, outcome == null ? Outcome.SILENT : outcome)));
+            }
+        }
+        List<Result> results = asked.stream().map(CompletableFuture::join).toList();
+        results.forEach(result -> checks.add(evaluate(result, results)));
+        for (SwarmService service : services) {
+            service.ports().stream()
+                    .filter(port -> service.wantsTasks() && !port.protocol().equals("tcp"))
+                    .forEach(port -> checks.add(CheckResult.notChecked("port " + port.port() + "/" + port.protocol()
+                            + " of " + service.name() + ", because only TCP ports can be tried")));
+        }
+        return checks;
+    }
+
+    private static List<Target> targets(SwarmSnapshot seen, List<SwarmService> services, List<SwarmTask> tasks) {
+        List<Target> targets = new ArrayList<>();
+        for (SwarmService service : services) {
+            List<String> runsOn = tasks.stream()
+                    .filter(task -> task.isRunning() && task.serviceId().equals(service.id()))
+                    .map(SwarmTask::nodeId)
+                    .toList();
+            for (SwarmService.PublishedPort port : service.ports()) {
+                // A worker's list has only the ingress ports of services that run.
+                if (seen.state() == SwarmState.WORKER && !seen.nodeAddress().isEmpty()) {
+
+                    targets.add(new Target(service, port, seen.nodeId(), "this worker", seen.nodeAddress(), runsOn));
+                }
+                for (SwarmNode node : seen.nodes()) {
+
+                    boolean serves = port.ingress() ? !runsOn.isEmpty() : runsOn.contains(node.id());
+                    if (serves && node.isReady() && !node.hostAddress().isEmpty()) {
+                        targets.add(new Target(service, port, node.id(), node.hostname(), node.hostAddress(), runsOn));
+                    }
+                }
+            }
+        }
+        return targets;
+    }
+
+    private static Outcome connect(Target target, String ownNodeId, ManagerProbe probe) {
+        Endpoint endpoint = new Endpoint(target.host(), target.port().port());
+        if (!probe.answers(endpoint)) {
+            return Outcome.SILENT;
+        }
+        if (!target.port().ingress() || !target.nodeId().equals(ownNodeId)) {
+            return Outcome.ACCEPTS;
+        }
+        // Only this host can tell whether a connection ends here.
+        if (probe.endsHere(endpoint)) {
+            return Outcome.ENDS_HERE;
+        }
+        return IntStream.range(0, Math.clamp(target.runsOn().size(), 1, MORE_MESH_TRIES))
+                        .allMatch(_ -> probe.answers(endpoint))
+                ? Outcome.ACCEPTS
+                : Outcome.LOSSY;
+    }
+
+    private static CheckResult evaluate(Result result, List<Result> all) {
+        Target target = result.target();
+        boolean showsMesh = switch (result.outcome()) {
+            // A task on that node can answer without the mesh.
+            case ACCEPTS -> !target.runsOn().contains(target.nodeId());
+            // If the port answers nowhere, the mesh is not the cause.
+            case SILENT ->
+                all.stream()
+                        .anyMatch(other -> other.outcome() != Outcome.SILENT
+                                && other.target().port().equals(target.port()));
+            case LOSSY, ENDS_HERE -> false;
+        };
+        return new CheckResult(
+                target.port().ingress() && showsMesh ? CheckResult.Kind.MESH : CheckResult.Kind.PORT,
+                target.service().id(),
+                target.nodeId() + ":" + target.port().port(),
+                result.outcome() == Outcome.ACCEPTS,
+                target.name() + ": " + result.outcome().text);
+    }
+}

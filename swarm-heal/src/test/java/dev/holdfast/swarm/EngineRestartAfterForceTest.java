@@ -1,0 +1,226 @@
+package dev.holdfast.swarm;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.holdfast.swarm.api.ApiReply;
+import dev.holdfast.swarm.api.EngineReplies;
+import dev.holdfast.swarm.api.EngineReplies.EngineInfo;
+import dev.holdfast.swarm.cluster.LoadBalancer;
+import dev.holdfast.swarm.cluster.SwarmService;
+import dev.holdfast.swarm.cluster.SwarmState;
+import dev.holdfast.swarm.cluster.SwarmTask;
+import dev.holdfast.swarm.cluster.TaskContainer;
+import dev.holdfast.swarm.config.HealMode;
+import dev.holdfast.swarm.plan.Reason;
+import dev.holdfast.swarm.services.FakeServices;
+import java.nio.file.Path;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** A service has an ingress port. As in Docker, a force renames the engine's gossip, and only a restart renews its load balancer. */
+class EngineRestartAfterForceTest {
+
+    @TempDir
+    Path stateDir;
+
+    private Rig rig;
+    private Instant created = Instant.EPOCH;
+    private String gossip = "first";
+    private String taskNode = "m1";
+    private String risk = "";
+    private int secondsToStop;
+    private Instant stopsAt = Instant.EPOCH;
+    private Set<String> users = Set.of("web");
+    private List<TaskContainer> frozen = List.of();
+
+    @BeforeEach
+    void aServiceHasAnIngressPort() {
+        rig = new Rig(stateDir);
+        rig.services = new FakeServices() {
+            @Override
+            public ApiReply<List<SwarmService>> services() {
+                return new ApiReply.Ok<>(
+                        List.of(new SwarmService("web", "web", 1, Map.of(), List.of(), 1, false, false, false)));
+            }
+
+            @Override
+            public ApiReply<List<SwarmTask>> tasks() {
+                return new ApiReply.Ok<>(List.of(
+                        new SwarmTask("t1", "web", taskNode, 1, "running", "running", "", Instant.EPOCH, Map.of())));
+            }
+
+            @Override
+            public ApiReply<List<TaskContainer>> containers() {
+                return new ApiReply.Ok<>(List.of());
+            }
+
+            @Override
+            public ApiReply<List<TaskContainer>> allContainers() {
+                return new ApiReply.Ok<>(frozen);
+            }
+
+            @Override
+            public ApiReply<List<LoadBalancer>> loadBalancers(String nodeAddress) {
+                return new ApiReply.Ok<>(
+                        List.of(new LoadBalancer("ingress", "made " + created, created, Set.of(gossip), users)));
+            }
+
+            @Override
+            public ApiReply<String> slowStopRisk() {
+                return new ApiReply.Ok<>(rig.clock.now().isBefore(stopsAt) ? "it would kill db" : "");
+            }
+
+            @Override
+            public ApiReply<String> engineRestartRisk() {
+                return new ApiReply.Ok<>(risk);
+            }
+        };
+        rig.onForce = _ -> {
+            gossip = "forced";
+            stopsAt = rig.clock.now().plusSeconds(secondsToStop);
+            rig.engine = () -> Swarms.hasLeader(1, 1);
+            return new ApiReply.Ok<>("m1");
+        };
+        rig.onCommand = () -> {
+            gossip = "restarted";
+            created = rig.clock.now();
+            rig.engine = () -> Swarms.hasLeader(1, 1);
+        };
+        rig.newHealer(HealMode.GUARDED);
+        rig.master();
+    }
+
+    private void heal() {
+        rig.runSeconds(30);
+        rig.engine = () -> Swarms.noLeader(2);
+        for (int i = 0; i < 300 && rig.forced.isEmpty(); i++) {
+            rig.runSeconds(1);
+        }
+        assertThat(rig.forced).hasSize(1);
+    }
+
+    private void othersReturnAndTakeTheTask() {
+        taskNode = "m2";
+        rig.engine = () -> Swarms.hasLeader(3, 1);
+        rig.runSeconds(120);
+    }
+
+    @Test
+    void theEngineIsRestartedOnceInTheRoundOfTheForce() {
+        heal();
+        assertThat(rig.commands).hasSize(1);
+        assertThat(rig.heard).contains("forced success");
+        othersReturnAndTakeTheTask();
+        assertThat(rig.commands).hasSize(1);
+        assertThat(rig.healer.status().services().faults()).isEmpty();
+    }
+
+    @Test
+    void aTaskThatStopsSlowlyIsWaitedFor() {
+        secondsToStop = 20;
+        heal();
+        assertThat(created).isAfterOrEqualTo(stopsAt);
+    }
+
+    @Test
+    void aTaskThatIsStillStoppingIsNotKilled() {
+        secondsToStop = 100;
+        heal();
+        assertThat(rig.commands).isEmpty();
+    }
+
+    /** Otherwise a manager that returns would read "no leader" here, and could force too. */
+    @Test
+    void theStatusShowsTheLeaderBeforeTheRestart() {
+        List<SwarmState> shown = new ArrayList<>();
+        Runnable restart = rig.onCommand;
+        rig.onCommand = () -> {
+            shown.add(rig.healer.status().state());
+            restart.run();
+        };
+        heal();
+        assertThat(shown).containsExactly(SwarmState.HAS_LEADER);
+    }
+
+    @Test
+    void aLoadBalancerThatNoServiceUsesIsNoReason() {
+        users = Set.of();
+        heal();
+        othersReturnAndTakeTheTask();
+        assertThat(rig.commands).isEmpty();
+    }
+
+    /** An engine that starts without a leader has no ingress network. */
+    @Test
+    void aLoadBalancerThatCameAfterTheForceIsNoReason() {
+        rig.onForce = _ -> {
+            rig.onCommand.run();
+            return new ApiReply.Ok<>("m1");
+        };
+        heal();
+        othersReturnAndTakeTheTask();
+        assertThat(rig.commands).isEmpty();
+    }
+
+    @Test
+    void aManagerThatHasJoinedMeanwhileKeepsItsQuorum() {
+        rig.onForce = _ -> {
+            rig.engine = () -> Swarms.hasLeader(2, 1);
+            return new ApiReply.Ok<>("m1");
+        };
+        heal();
+        assertThat(rig.commands).isEmpty();
+    }
+
+    @Test
+    void anEngineWithAFrozenTaskIsLeftRunning() {
+        frozen = List.of(new TaskContainer("c1", "t0", "db", "db", "m1", true, false));
+        heal();
+        assertThat(rig.commands).isEmpty();
+    }
+
+    @Test
+    void anUnsafeRestartIsLeftOutAndTheFaultIsToldOnceClientsMeetIt() {
+        risk = "it would stop the container dns";
+        heal();
+        rig.runSeconds(120);
+        assertThat(rig.healer.status().services().faults()).isEmpty();
+        rig.newHealer(HealMode.GUARDED);
+        rig.master();
+        othersReturnAndTakeTheTask();
+        assertThat(rig.commands).isEmpty();
+        assertThat(rig.healer.status().services().text()).contains("network ingress", "restart of Docker");
+        assertThat(rig.healer.status().cure().reason()).isEqualTo(Reason.RESTART_UNSAFE);
+        risk = "";
+        rig.runSeconds(120);
+        assertThat(rig.commands).hasSize(1);
+    }
+
+    @Test
+    void aForceByHandIsFoundByTheNewGossipName() {
+        rig.runSeconds(60);
+        gossip = "forced by hand";
+        othersReturnAndTakeTheTask();
+        assertThat(rig.forced).isEmpty();
+        assertThat(rig.commands).hasSize(1);
+    }
+
+    /** As seen on a slow host. */
+    @Test
+    void anEngineThatTheRevivalLeftStuckIsRestarted() {
+        users = Set.of();
+        rig.networkAlive = false;
+        rig.onRevive = () -> rig.engine = () -> new EngineReplies(
+                new ApiReply.Ok<>(new EngineInfo("active", true, "", "", "connection is closing", List.of(), null)),
+                new ApiReply.NotAsked<>());
+        heal();
+        assertThat(rig.commands).hasSize(1);
+        assertThat(rig.heard).contains("forced success");
+    }
+}
