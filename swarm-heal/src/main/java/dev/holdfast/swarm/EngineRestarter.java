@@ -37,7 +37,7 @@ final class EngineRestarter {
     /** How long to wait for the engine to list its networks, and for frozen tasks to end. */
     private static final Duration READY_WITHIN = Duration.ofSeconds(10);
 
-    /** How long to wait for a moment in which no task with a long stop grace period runs. */
+    /** How long to wait for a task with a long stop grace period to end. */
     private static final Duration STOPPED_WITHIN = Duration.ofSeconds(30);
 
     private final HealDependencies dependencies;
@@ -102,12 +102,8 @@ final class EngineRestarter {
         }
         String networks = StaleLoadBalancers.networks(stale);
         String obstacle = obstacle(authority.config().heal());
-        if (obstacle.isEmpty()
-                && !clock.await(
-                        () -> poll().selfIsLeader()
-                                && gateway.slowStopRisk().text().isEmpty(),
-                        STOPPED_WITHIN)) {
-            obstacle = "a task with a long stop grace period may still run";
+        if (obstacle.isEmpty() && !gateway.slowStopRisk().text().isEmpty()) {
+            obstacle = awaitSafeRestart();
         }
         if (!obstacle.isEmpty()) {
             LOG.warn(
@@ -123,6 +119,12 @@ final class EngineRestarter {
                 && stale(Instant.MIN) instanceof ApiReply.Ok<List<LoadBalancer>>(List<LoadBalancer> left)
                 && left.isEmpty();
         return restart(authority, Reason.STALE_LOAD_BALANCER, networks, engine::leadsAloneNow, renewed);
+    }
+
+    /** Swarm starts other tasks again while a slow one stops, so every risk counts from now on. {@return the risk that stays} */
+    private String awaitSafeRestart() {
+        clock.await(() -> poll().selfIsLeader() && gateway.engineRestartRisk().text().isEmpty(), STOPPED_WITHIN);
+        return gateway.engineRestartRisk().text();
     }
 
     private ApiReply<List<LoadBalancer>> stale(Instant forcedAt) {

@@ -35,6 +35,7 @@ class EngineRestartAfterForceTest {
     private String taskNode = "m1";
     private String risk = "";
     private int secondsToStop;
+ private String riskOfNewTask = "";
     private Instant stopsAt = Instant.EPOCH;
     private Set<String> users = Set.of("web");
     private List<TaskContainer> frozen = List.of();
@@ -77,9 +78,10 @@ class EngineRestartAfterForceTest {
             }
 
             @Override
-            public ApiReply<String> engineRestartRisk() {
-                return new ApiReply.Ok<>(risk);
-            }
+            public ApiReply<String> standaloneRisk() { return new ApiReply.Ok<>(risk); }
+
+ @Override
+ public ApiReply<String> engineRestartRisk() { return new ApiReply.Ok<>(risk + riskOfNewTask + slowStopRisk().text()); }
         };
         rig.onForce = _ -> {
             gossip = "forced";
@@ -126,6 +128,14 @@ class EngineRestartAfterForceTest {
         secondsToStop = 20;
         heal();
         assertThat(created).isAfterOrEqualTo(stopsAt);
+    }
+
+    @Test
+    void aDatabaseThatStartedAgainDuringThatWaitIsNotStoppedASecondTime() {
+        secondsToStop = 20;
+        riskOfNewTask = "it would stop db: it must not run twice";
+        heal();
+        assertThat(rig.commands).isEmpty();
     }
 
     @Test

@@ -380,7 +380,7 @@ final class InContainerCheck {
         }
         if (withoutTcp.isEmpty()) {
             String cause = answer.addresses().containsAll(all)
-                    ? ", although its tasks answer; a restart of Docker on this host renews its load balancer"
+                    ? ", although its tasks answer; this host's load balancer needs the kernel module ip_vs, or a restart of Docker"
                     : "";
             return lossy ? "connections to the name hang" + cause : "";
         }
