@@ -285,7 +285,7 @@ final class RejoinKeeper implements Keeper {
             return leave(act);
         }
         return switch (act.action()) {
-            case LEAVE -> startDeadline(repairs.perform(act, SwarmAdministration::leave));
+            case LEAVE -> leaveOrJoin(act, SwarmAdministration::leave);
             case LABEL -> {
                 Obstacle failed = repairs.perform(act, swarm -> swarm.inherit(join.formerNodeId(), act.subject()));
                 labelTries = failed == null ? 0 : labelTries - 1;
@@ -294,8 +294,7 @@ final class RejoinKeeper implements Keeper {
             default ->
                 switch (findJoinAccess(join)) {
                     case JoinAccess.Closed(Plan plan) -> repairs.pauseWith(plan, RepairRunner.PAUSE);
-                    case JoinAccess.Open access ->
-                        startDeadline(repairs.perform(act, swarm -> swarm.join(access.request())));
+                    case JoinAccess.Open access -> leaveOrJoin(act, swarm -> swarm.join(access.request()));
                 };
         };
     }
@@ -325,11 +324,12 @@ final class RejoinKeeper implements Keeper {
         leftNanos = repairs.nanos();
         lateTries = 0;
         labelTries = MAX_LABEL_TRIES;
-        return startDeadline(repairs.perform(act, SwarmAdministration::leave));
+        return leaveOrJoin(act, SwarmAdministration::leave);
     }
 
-    /** Starts the time limit for a leave or join. */
-    private @Nullable Obstacle startDeadline(@Nullable Obstacle failed) {
+    /** Makes the call, and starts its time limit. */
+    private @Nullable Obstacle leaveOrJoin(Plan.Act act, Function<SwarmAdministration, ApiReply<String>> call) {
+        Obstacle failed = repairs.perform(act, call);
         deadlineNanos = repairs.nanos() + LEAVE_OR_JOIN_TIMEOUT.toNanos();
         return failed;
     }

@@ -127,28 +127,24 @@ final class RejoinPolicy {
         if (!in.channel()) {
             return new Plan.Refuse(Reason.PEER_CHANNEL_MISSING, in.snapshot().detail());
         }
+        Survivor survivor = in.survivor();
         NodeStatus nodeStatus = nodeStatus(in);
-        if (nodeStatus == null) {
+        if (survivor == null || nodeStatus == null) {
             return new Plan.Refuse(Reason.NO_SURVIVOR, in.snapshot().detail());
         }
+        boolean forcedSince = survivor.report().lineage().epoch() > in.own().epoch();
         return switch (nodeStatus.kind()) {
-            case REACHABLE -> new Plan.Nothing(Reason.LEADER_REACHES_IT, source(in));
-            case WORKER -> new Plan.Nothing(Reason.ON_PURPOSE, source(in));
+            case REACHABLE -> new Plan.Nothing(Reason.LEADER_REACHES_IT, source(survivor));
+            case WORKER -> new Plan.Nothing(Reason.ON_PURPOSE, source(survivor));
             case LIMBO -> leave(error ? Reason.ERROR : Reason.LIMBO);
             case ABSENT ->
-                nodeStatus.demoted() || !forcedSince(in)
-                        ? new Plan.Nothing(Reason.ON_PURPOSE, "no longer listed, " + source(in))
+                nodeStatus.demoted() || !forcedSince
+                        ? new Plan.Nothing(Reason.ON_PURPOSE, "no longer listed, " + source(survivor))
                         : leave(Reason.EVICTED);
             // Raft still counts it. With an error it can't start its raft; otherwise it may be about to.
             case UNREACHABLE ->
                 error ? leave(Reason.ERROR) : new Plan.Wait(Reason.GRACE, "raft still counts this node", in.nowNanos());
         };
-    }
-
-    private static boolean forcedSince(Inputs in) {
-        Survivor survivor = in.survivor();
-        return survivor != null
-                && survivor.report().lineage().epoch() > in.own().epoch();
     }
 
     /** The engine has a copy of the cluster: is it the right one? */
@@ -174,7 +170,7 @@ final class RejoinPolicy {
             int managers = seen.managers().size();
             return leads && managers > 1 && in.mode() != RejoinMode.FORCE
                     ? new Plan.Refuse(
-                            Reason.FORK_IS_A_QUORUM, managers + " managers; a newer copy is there, " + source(in))
+                            Reason.FORK_IS_A_QUORUM, managers + " managers; a newer copy is there, " + source(survivor))
                     : leave(Reason.STALE_FORK);
         }
         if (leads) {
@@ -230,8 +226,8 @@ final class RejoinPolicy {
     }
 
     /** Names the source, because the report may be false. */
-    private static String source(Inputs in) {
-        return in.survivor() == null ? "" : "as " + in.survivor().report().agent() + " says";
+    private static String source(Survivor survivor) {
+        return "as " + survivor.report().agent() + " says";
     }
 
     private static Plan leave(Reason reason) {
