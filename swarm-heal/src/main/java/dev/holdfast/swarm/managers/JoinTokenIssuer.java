@@ -70,11 +70,9 @@ final class JoinTokenIssuer {
         return switch (request) {
             case PeerRequest.Standing(String nodeId) -> new PeerReply.Standing(cluster, statusOf(nodeId, seen));
             case PeerRequest.Inventory() ->
-                switch (ports.administration().inventory()) {
-                    case ApiReply.Ok<SwarmObjects>(SwarmObjects inventory) ->
-                        new PeerReply.Inventory(cluster, inventory);
-                    default -> PeerReply.refused(Reason.INVENTORY_UNKNOWN, "");
-                };
+                ports.administration().inventory() instanceof ApiReply.Ok<SwarmObjects>(var inventory)
+                        ? new PeerReply.Inventory(cluster, inventory)
+                        : PeerReply.refused(Reason.INVENTORY_UNKNOWN, "");
             case PeerRequest.Tokens(String wanted, String formerNodeId) -> {
                 if (!wanted.equals(cluster)) {
                     yield PeerReply.refused(Reason.NO_TOKEN, "this is another cluster");
@@ -201,11 +199,9 @@ final class JoinTokenIssuer {
                 .map(Manager::endpoint)
                 .filter(Objects::nonNull)
                 .toList();
-        return switch (ports.administration().tokens()) {
-            case ApiReply.Ok<SwarmAdministration.JoinTokens>(var tokens) ->
-                new PeerReply.Tokens(manager ? tokens.manager() : tokens.worker(), manager, managers);
-            default -> PeerReply.refused(Reason.NO_TOKEN, "the engine did not return it");
-        };
+        return ports.administration().tokens() instanceof ApiReply.Ok<SwarmAdministration.JoinTokens>(var tokens)
+                ? new PeerReply.Tokens(manager ? tokens.manager() : tokens.worker(), manager, managers)
+                : PeerReply.refused(Reason.NO_TOKEN, "the engine did not return it");
     }
 
     /** Demotes an unreachable node, and records that it may return as a manager. */

@@ -136,7 +136,7 @@ public final class ManagerCountPolicy {
             if (!promoting && membership != Membership.LEAVING) {
                 continue;
             }
-            long end = now - in.history().membershipAge(node, now) + CHANGE_TIMEOUT.toNanos();
+            long end = in.history().membershipSince(node, now) + CHANGE_TIMEOUT.toNanos();
             if (end - now > 0) {
                 return new Plan.Wait(
                         Reason.CHANGE_UNDER_WAY,

@@ -81,9 +81,9 @@ public record NodeHistory(Map<String, Seen> nodes, long membersSince, long pollN
         return seen != null && !seen.well() ? nowNanos - seen.healthSince() : 0;
     }
 
-    /** {@return how long the node's membership has been unchanged, in nanoseconds} */
-    long membershipAge(SwarmNode node, long nowNanos) {
+    /** {@return since when the node's membership has been unchanged} */
+    long membershipSince(SwarmNode node, long nowNanos) {
         Seen seen = nodes.get(node.id());
-        return seen == null ? 0 : nowNanos - seen.membershipSince();
+        return seen == null ? nowNanos : seen.membershipSince();
     }
 }

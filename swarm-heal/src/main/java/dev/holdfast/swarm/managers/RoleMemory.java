@@ -50,7 +50,7 @@ final class RoleMemory {
 
     /** Records the roles from a poll. Without a leader nobody is listed. */
     synchronized void polled(List<SwarmNode> nodes) {
-        Map<String, String> next = new LinkedHashMap<>(roles);
+        LinkedHashMap<String, String> next = new LinkedHashMap<>(roles);
         for (SwarmNode node : nodes) {
             Manager raft = node.manager();
             if (!isReturning(node.id()) || (raft != null && raft.isReached())) {
@@ -58,7 +58,7 @@ final class RoleMemory {
             }
         }
         while (next.size() > MAX_NODES) {
-            next.remove(next.keySet().iterator().next());
+            next.pollFirstEntry();
         }
         save(next);
     }
