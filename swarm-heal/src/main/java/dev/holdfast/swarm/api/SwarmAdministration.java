@@ -82,11 +82,6 @@ public interface SwarmAdministration extends AutoCloseable {
         }
     }
 
-    /**
-     * The join tokens of a Swarm.
-     *
-     * @param worker for joining as a worker
-     * @param manager for joining as a manager
-     */
+    /** The join tokens of a Swarm, one for each role. */
     record JoinTokens(Secret worker, Secret manager) {}
 }

@@ -80,7 +80,6 @@ sealed interface JoinAccess {
         return new Closed(refusal);
     }
 
-    /** Tests the managers in parallel. */
     static List<Endpoint> filterInParallel(List<Endpoint> managers, Predicate<Endpoint> wanted) {
         return managers.stream()
                 .limit(MAX_MANAGERS)

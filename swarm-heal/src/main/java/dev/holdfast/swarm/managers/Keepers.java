@@ -42,7 +42,6 @@ public final class Keepers implements Maintenance, PeerRequestHandler, AutoClose
      * @param journal shared with the healer
      */
     public Keepers(ManagersConfig config, SwarmConfig swarm, KeeperDependencies ports, Journal journal) {
-
         this.config = config;
         this.swarm = swarm;
         this.ports = ports;

@@ -37,15 +37,15 @@ import org.jspecify.annotations.Nullable;
  * <p><b>Remaining risk.</b> The leader needs some seconds to notice a failure. If the dead member returns and another
  * one dies in those seconds, the demotion removes a needed vote.
  */
-public final class ManagerCountPolicy {
+final class ManagerCountPolicy {
 
     /** How long a change must have been in effect before the next one. */
-    public static final Duration STABLE_TIME = Duration.ofSeconds(30);
+    static final Duration STABLE_TIME = Duration.ofSeconds(30);
 
     /**
      * A promotion that has not taken effect after this time is undone. Longer than a manager needs to return and rejoin.
      */
-    public static final Duration CHANGE_TIMEOUT = Duration.ofMinutes(5);
+    static final Duration CHANGE_TIMEOUT = Duration.ofMinutes(5);
 
     private ManagerCountPolicy() {}
 
@@ -58,7 +58,7 @@ public final class ManagerCountPolicy {
      * @param agentNodes node ids of hosts whose agent was heard recently
      * @param passedOver node ids not to promote now, after a recent demotion or failed call
      */
-    public record Inputs(
+    record Inputs(
             ManagersConfig config,
             boolean master,
             SwarmSnapshot snapshot,
@@ -76,8 +76,7 @@ public final class ManagerCountPolicy {
         }
     }
 
-    /** Decides what to do now. */
-    public static Plan decide(Inputs in) {
+    static Plan decide(Inputs in) {
         if (in.config().mode() == ManagersConfig.MaintenanceMode.OFF) {
             return new Plan.Nothing(Reason.DISABLED, "swarm.managers.mode is off");
         }

@@ -16,13 +16,13 @@ import org.jspecify.annotations.Nullable;
  * @param membersSince since when roles and raft's members have been the same
  * @param pollNanos when the latest poll with a leader was; meaningless if {@code nodes} is empty
  */
-public record NodeHistory(Map<String, Seen> nodes, long membersSince, long pollNanos) {
+record NodeHistory(Map<String, Seen> nodes, long membersSince, long pollNanos) {
 
     /** Nothing was seen yet. */
-    public static final NodeHistory NONE = new NodeHistory(Map.of(), 0, 0);
+    static final NodeHistory NONE = new NodeHistory(Map.of(), 0, 0);
 
     /** A node's role and raft membership. */
-    public enum Membership {
+    enum Membership {
         /** A manager by role, and a member. */
         MANAGER,
         /** A manager by role, and no member: it is joining, or stuck outside raft. */
@@ -49,7 +49,7 @@ public record NodeHistory(Map<String, Seen> nodes, long membersSince, long pollN
     }
 
     /** {@return the history updated with a poll} */
-    public NodeHistory after(SwarmSnapshot poll) {
+    NodeHistory after(SwarmSnapshot poll) {
         if (poll.state() != SwarmState.HAS_LEADER) {
             return NONE;
         }
