@@ -325,7 +325,7 @@ final class DockerApi implements AutoCloseable {
     private static <T> ApiReply<T> read(byte[] answer, Function<JsonNode, T> reader) {
         try {
             JsonNode node = JSON.readTree(answer);
-            return node == null || node.isMissingNode()
+            return node.isMissingNode()
                     ? new ApiReply.Failed<>(ConnectionFault.NOT_UNDERSTOOD, "an empty answer")
                     : new ApiReply.Ok<>(reader.apply(node));
         } catch (StreamConstraintsException e) {

@@ -189,9 +189,9 @@ public interface StateFolder {
         @Override
         public void replace(String name, byte[] content) throws IOException {
             Files.createDirectories(directory);
-            Path temporary = directory.resolve(name + ".tmp");
-            Files.write(temporary, content, CREATE, WRITE, TRUNCATE_EXISTING, SYNC);
-            rename(temporary.getFileName().toString(), name);
+            String temporary = name + ".tmp";
+            Files.write(directory.resolve(temporary), content, CREATE, WRITE, TRUNCATE_EXISTING, SYNC);
+            rename(temporary, name);
         }
 
         @Override

@@ -3,6 +3,7 @@ package dev.holdfast.swarm.peer;
 import dev.holdfast.swarm.cluster.Endpoint;
 import dev.holdfast.swarm.cluster.Secret;
 import dev.holdfast.swarm.cluster.ServiceList;
+import dev.holdfast.swarm.cluster.SwarmObjects;
 import dev.holdfast.swarm.plan.Reason;
 import java.util.List;
 
@@ -57,7 +58,7 @@ public sealed interface PeerReply {
     record Services(ServiceList list) implements PeerReply {}
 
     /** The Swarm's objects. */
-    record Inventory(String clusterId, dev.holdfast.swarm.cluster.SwarmObjects inventory) implements PeerReply {}
+    record Inventory(String clusterId, SwarmObjects inventory) implements PeerReply {}
 
     /**
      * The peer has promised, and has saved its promise.
@@ -70,7 +71,7 @@ public sealed interface PeerReply {
     /**
      * The peer does not promise.
      *
-     * @param reason the label of a {@link dev.holdfast.swarm.plan.Reason}
+     * @param reason the label of a {@link Reason}
      * @param highest the greatest epoch it knows of
      */
     record NotPromised(String reason, String detail, long highest) implements PeerReply {}

@@ -70,9 +70,6 @@ public interface WitnessProbe {
         @Override
         public Answer ask(Witness witness, @Nullable InetAddress swarmAddress) {
             InetAddress address = addressOf(witness, swarmAddress);
-            if (address != null && isOwn(address)) {
-                return new Answer(witness, Outcome.SELF, address.getHostAddress() + " is an address of this host");
-            }
             if (address == null) {
                 return witness instanceof Witness.Tcp(Endpoint endpoint)
                         ? new Answer(witness, Outcome.SILENT, "the name " + endpoint.host() + " does not resolve")
@@ -81,6 +78,9 @@ public interface WitnessProbe {
                                 Outcome.ABSENT,
                                 "this host has no default gateway"
                                         + (swarmAddress == null ? "" : " for " + swarmAddress.getHostAddress()));
+            }
+            if (isOwn(address)) {
+                return new Answer(witness, Outcome.SELF, address.getHostAddress() + " is an address of this host");
             }
             Answer answer = witness instanceof Witness.Tcp tcp ? askService(tcp, address) : askHost(witness, address);
             return answer.outcome() == Outcome.ANSWERED && swarmAddress != null && !leadsTo(address, swarmAddress)
