@@ -11,7 +11,6 @@ import org.jspecify.annotations.Nullable;
  * @param endpoint its raft address; null if the engine does not say
  * @param reachability as the leader reports it ({@code reachable}, {@code unreachable}, {@code unknown}), empty without
  *     a leader
- * @param leader whether it is the leader
  */
 public record Manager(String id, String hostname, @Nullable Endpoint endpoint, String reachability, boolean leader) {
 

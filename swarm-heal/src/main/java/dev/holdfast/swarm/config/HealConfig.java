@@ -53,7 +53,6 @@ public record HealConfig(
                 List.of());
     }
 
-    /** {@return a copy with another policy} */
     HealConfig withMode(HealMode changed) {
         return new HealConfig(
                 changed,

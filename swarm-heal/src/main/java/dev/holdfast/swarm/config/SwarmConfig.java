@@ -27,7 +27,6 @@ public record SwarmConfig(
         vips = Set.copyOf(vips);
     }
 
-    /** {@return a copy with another policy} */
     public SwarmConfig withMode(HealMode changed) {
         return new SwarmConfig(enabled, dockerHost, advertiseAddress, heal.withMode(changed), vips);
     }

@@ -92,11 +92,6 @@ public final class DefaultGateway {
                 && (HexFormat.fromHexDigits(flags) & (RTF_UP | RTF_GATEWAY | RTF_REJECT)) == (RTF_UP | RTF_GATEWAY);
     }
 
-    /**
-     * A default route.
-     *
-     * @param interfaceName the outgoing interface
-     * @param gateway the next hop
-     */
+    /** The outgoing interface and the next hop. */
     public record DefaultRoute(String interfaceName, InetAddress gateway) {}
 }

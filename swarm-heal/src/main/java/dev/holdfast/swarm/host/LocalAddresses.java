@@ -17,12 +17,7 @@ public interface LocalAddresses {
     /** {@return the addresses as they are now; empty if they cannot be read} */
     Set<InetAddress> current();
 
-    /**
-     * The source of outgoing packets.
-     *
-     * @param interfaceName the interface
-     * @param address the source address
-     */
+    /** The source of outgoing packets. */
     record Source(String interfaceName, InetAddress address) {}
 
     /** {@return the source for packets to that host; null without a route} Sends nothing. */

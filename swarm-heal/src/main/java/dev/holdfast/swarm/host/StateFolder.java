@@ -156,7 +156,6 @@ public interface StateFolder {
         return new OnDisk(directory);
     }
 
-    /** The files of a directory, which is made when something is written. */
     record OnDisk(Path directory) implements StateFolder {
 
         /** Several times the size of the largest file, the journal. A huge file must not exhaust memory at startup. */

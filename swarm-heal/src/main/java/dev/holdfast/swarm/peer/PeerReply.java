@@ -25,7 +25,6 @@ public sealed interface PeerReply {
         };
     }
 
-    /** The peer's report. */
     record Report(AgentReport theirs) implements PeerReply {}
 
     /** Whether the peer reached the manager. */
@@ -42,7 +41,6 @@ public sealed interface PeerReply {
      *
      * @param token for the role that the answering agent chose
      * @param manager whether that role is manager
-     * @param managers whom to join
      */
     record Tokens(Secret token, boolean manager, List<Endpoint> managers) implements PeerReply {
 
@@ -57,7 +55,6 @@ public sealed interface PeerReply {
     /** The services and their running tasks. */
     record Services(ServiceList list) implements PeerReply {}
 
-    /** The Swarm's objects. */
     record Inventory(String clusterId, SwarmObjects inventory) implements PeerReply {}
 
     /**

@@ -22,9 +22,7 @@ public interface ManagerProbe {
         ANSWERS,
         /** Nobody listens there, or there is no such host. */
         SILENT,
-        /**
-         * A firewall or a route seems to block the connection, so the manager may be running.
-         */
+        /** A firewall or a route seems to block the connection, so the manager may be running. */
         HIDDEN
     }
 

@@ -44,12 +44,7 @@ public interface WitnessProbe {
         ELSEWHERE
     }
 
-    /**
-     * An answer.
-     *
-     * @param witness who was asked
-     * @param detail which address, and how it answered or failed
-     */
+    /** The detail says which address was asked, and how it answered or failed. */
     record Answer(Witness witness, Outcome outcome, String detail) {}
 
     /**

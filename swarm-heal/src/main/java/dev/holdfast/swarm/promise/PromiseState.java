@@ -76,7 +76,6 @@ public record PromiseState(
      *
      * @param state to be on disk before the answer is given
      * @param refusal null if it is promised
-     * @param detail details of the refusal
      */
     public record Answer(PromiseState state, @Nullable Reason refusal, String detail) {}
 
