@@ -123,7 +123,10 @@ final class EngineRestarter {
 
     /** Swarm starts other tasks again while a slow one stops, so every risk counts from now on. {@return the risk that stays} */
     private String awaitSafeRestart() {
-        clock.await(() -> poll().selfIsLeader() && gateway.engineRestartRisk().text().isEmpty(), STOPPED_WITHIN);
+        clock.await(
+                () -> poll().selfIsLeader()
+                        && gateway.engineRestartRisk().text().isEmpty(),
+                STOPPED_WITHIN);
         return gateway.engineRestartRisk().text();
     }
 

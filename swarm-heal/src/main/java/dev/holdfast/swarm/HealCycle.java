@@ -415,7 +415,9 @@ final class HealCycle {
         // The answer proves nothing: a force that succeeded can report an error. Only the state does.
         boolean leads = clock.await(engine::isLeaderNow, VERIFY_WITHIN);
         updateStatus.run();
-        boolean restarted = leads && restarter.renewLoadBalancers(authority, calledAt);
+        // After a call that failed, this node may have won an ordinary election.
+        boolean forced = leads && (accepted || engine.leadsAloneNow());
+        boolean restarted = forced && restarter.renewLoadBalancers(authority, calledAt);
         boolean networkWorks =
                 leads && overlayRecovery.ensure(request, accepted && !restarted, authority.configLasts());
         if (restarter.startStuckNode(authority)) {

@@ -35,7 +35,7 @@ class EngineRestartAfterForceTest {
     private String taskNode = "m1";
     private String risk = "";
     private int secondsToStop;
- private String riskOfNewTask = "";
+    private String riskOfNewTask = "";
     private Instant stopsAt = Instant.EPOCH;
     private Set<String> users = Set.of("web");
     private List<TaskContainer> frozen = List.of();
@@ -78,10 +78,14 @@ class EngineRestartAfterForceTest {
             }
 
             @Override
-            public ApiReply<String> standaloneRisk() { return new ApiReply.Ok<>(risk); }
+            public ApiReply<String> standaloneRisk() {
+                return new ApiReply.Ok<>(risk);
+            }
 
- @Override
- public ApiReply<String> engineRestartRisk() { return new ApiReply.Ok<>(risk + riskOfNewTask + slowStopRisk().text()); }
+            @Override
+            public ApiReply<String> engineRestartRisk() {
+                return new ApiReply.Ok<>(risk + riskOfNewTask + slowStopRisk().text());
+            }
         };
         rig.onForce = _ -> {
             gossip = "forced";
@@ -185,6 +189,17 @@ class EngineRestartAfterForceTest {
             return new ApiReply.Ok<>("m1");
         };
         heal();
+        assertThat(rig.commands).isEmpty();
+    }
+
+    @Test
+    void anElectionAfterACallThatFailedLeavesTheLoadBalancersWhole() {
+        rig.onForce = _ -> {
+            rig.engine = () -> Swarms.hasLeader(3, 1);
+            return new ApiReply.Refused<>(500, "no");
+        };
+        heal();
+        othersReturnAndTakeTheTask();
         assertThat(rig.commands).isEmpty();
     }
 

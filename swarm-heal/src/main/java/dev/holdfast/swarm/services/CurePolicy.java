@@ -181,8 +181,8 @@ public final class CurePolicy {
     /** Where several agents may act on the same fault, they take turns by their rank. */
     private static Duration grace(CheckResult check, long rank) {
         return switch (check.kind()) {
-            case NETWORK -> NETWORK_GRACE.plus(ENGINE_STAGGER.multipliedBy(rank));
-            case LOAD_BALANCER -> NETWORK_GRACE;
+            case NETWORK, LOAD_BALANCER -> NETWORK_GRACE.plus(ENGINE_STAGGER.multipliedBy(rank));
+
             case LOCAL_TASK -> FAULT_GRACE;
             default -> FAULT_GRACE.plus(SERVICE_STAGGER.multipliedBy(rank));
         };

@@ -25,20 +25,23 @@ final class GossipCheck {
         List<SwarmNode> others = seen.nodes().stream()
                 .filter(node -> node.isReady() && !node.id().equals(seen.nodeId()))
                 .toList();
-        // A node with several addresses may gossip from one that the leader does not list.
-        boolean allKnown = peers.stream()
-                .allMatch(peer -> peer.equals(seen.nodeAddress())
-                        || seen.nodes().stream()
-                                .anyMatch(node -> node.hostAddress().equals(peer)));
-        if (others.isEmpty() || peers.isEmpty() || !allKnown) {
+        if (others.isEmpty() || peers.isEmpty()) {
             return List.of();
         }
-        List<SwarmNode> missing = others.stream()
-                .filter(node -> !peers.contains(node.hostAddress()) && !blocked.contains(node.id()))
+        // A worker may gossip from another address than the leader lists. A manager has only one.
+        long unknown = peers.stream()
+                .filter(peer -> !peer.equals(seen.nodeAddress())
+                        && seen.nodes().stream()
+                                .noneMatch(node -> node.hostAddress().equals(peer)))
+                .count();
+        List<SwarmNode> unmatched = others.stream()
+                .filter(node -> !peers.contains(node.hostAddress()))
                 .toList();
-        if (missing.isEmpty()) {
+        if (unmatched.size() <= unknown) {
             return List.of(CheckResult.of(CheckResult.Kind.GOSSIP, seen.nodeId(), true, "gossip reaches all nodes"));
         }
+        List<SwarmNode> missing =
+                unmatched.stream().filter(node -> !blocked.contains(node.id())).toList();
         if (missing.stream().anyMatch(node -> node.manager() != null)) {
             String names = missing.stream().map(SwarmNode::hostname).sorted().collect(Collectors.joining(", "));
             return List.of(CheckResult.of(
@@ -47,6 +50,10 @@ final class GossipCheck {
                     false,
                     "the overlay network is split: this node does not gossip with " + names
                             + "; a restart of Docker on one manager joins the parts"));
+        }
+        if (unknown > 0) {
+            return List.of(CheckResult.notChecked(
+                    "which worker does not gossip with this node, because some use other addresses"));
         }
         return missing.stream()
                 .map(node -> CheckResult.of(

@@ -122,8 +122,9 @@ final class PortCheck {
         if (probe.endsHere(endpoint)) {
             return Outcome.ENDS_HERE;
         }
-        return IntStream.range(0, Math.clamp(target.runsOn().size(), 1, MORE_MESH_TRIES))
-                        .allMatch(_ -> probe.answers(endpoint))
+        // A worker's list lacks the tasks that are only on the ingress network.
+        int tasks = Math.max(target.runsOn().size(), target.service().replicas());
+        return IntStream.range(0, Math.clamp(tasks, 1, MORE_MESH_TRIES)).allMatch(_ -> probe.answers(endpoint))
                 ? Outcome.ACCEPTS
                 : Outcome.LOSSY;
     }

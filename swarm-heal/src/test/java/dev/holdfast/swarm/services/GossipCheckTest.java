@@ -29,8 +29,9 @@ class GossipCheckTest {
             1 3,     '',      GOSSIP n1 false
             1,       '',      GOSSIP n1 false
             1 2,     '',      OVERLAY n3 false
-            1 3,     n2,      GOSSIP n1 true
-            1 2 77,  '',      ''
+            1 3,     n2,      ''
+            1 2 77,  '',      GOSSIP n1 true
+            1 77,    '',      GOSSIP n1 false
             '',      '',      ''
             """)
     void onlyAMissingManagerIsASplitThatAManagerCanEnd(String peers, String blocked, String result) {
