@@ -11,6 +11,7 @@ import org.jspecify.annotations.Nullable;
 public final class Await {
     private static final long FIRST_SECOND_NANOS = Duration.ofSeconds(1).toNanos();
     private static final long QUICK_POLL_NANOS = Duration.ofMillis(5).toNanos();
+    private static final long LONGEST_POLL_NANOS = Duration.ofMillis(250).toNanos();
     private static final long PATIENT_POLL_NANOS = Duration.ofMillis(50).toNanos();
 
     /** How many times longer everything may take than on an ordinary machine: more than once on an emulated one. */
@@ -37,6 +38,7 @@ public final class Await {
     public static <T> T value(String what, Duration limit, Supplier<@Nullable T> supplier) {
         long start = System.nanoTime();
         while (true) {
+            long asked = System.nanoTime();
             T value = supplier.get();
             if (value != null) {
                 return value;
@@ -48,7 +50,7 @@ public final class Await {
             if (Thread.currentThread().isInterrupted()) {
                 throw new LabException("interrupted while waiting for " + what);
             }
-            LockSupport.parkNanos(waited < FIRST_SECOND_NANOS ? QUICK_POLL_NANOS : PATIENT_POLL_NANOS);
+            pause(waited < FIRST_SECOND_NANOS ? QUICK_POLL_NANOS : PATIENT_POLL_NANOS, asked);
         }
     }
 
@@ -78,10 +80,16 @@ public final class Await {
     public static void holdsFor(String what, Duration time, BooleanSupplier condition) {
         long deadline = System.nanoTime() + time.toNanos();
         while (System.nanoTime() - deadline < 0) {
+            long asked = System.nanoTime();
             if (!condition.getAsBoolean()) {
                 throw new LabException("no longer true: " + what);
             }
-            LockSupport.parkNanos(PATIENT_POLL_NANOS);
+            pause(PATIENT_POLL_NANOS, asked);
         }
+    }
+
+    /** A look that starts processes gets a longer pause, so that polling does not take the processors from the hosts. */
+    private static void pause(long leastNanos, long askedNanos) {
+        LockSupport.parkNanos(Math.clamp(3 * (System.nanoTime() - askedNanos), leastNanos, LONGEST_POLL_NANOS));
     }
 }

@@ -7,6 +7,7 @@ import java.time.Instant;
 import java.util.Arrays;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Order;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.parallel.Execution;
 import org.junit.jupiter.api.parallel.ExecutionMode;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -19,11 +20,25 @@ import org.junit.jupiter.params.provider.MethodSource;
 @Execution(ExecutionMode.CONCURRENT)
 class FaultsTest {
     static Stream<Arguments> faults() {
-        return Arrays.stream(Fault.values())
-                .flatMap(fault -> Arrays.stream(Program.values())
-                        .flatMap(first -> Arrays.stream(Program.values())
-                                .filter(second -> fault.concerns(first, second))
-                                .map(second -> Arguments.of(fault, first, second))));
+        return Arrays.stream(Fault.values()).flatMap(fault -> pairings(fault).limit(1));
+    }
+
+    static Stream<Arguments> otherPairings() {
+        return Arrays.stream(Fault.values()).flatMap(fault -> pairings(fault).skip(1));
+    }
+
+    private static Stream<Arguments> pairings(Fault fault) {
+        return Arrays.stream(Program.values())
+                .flatMap(first -> Arrays.stream(Program.values())
+                        .filter(second -> fault.concerns(first, second))
+                        .map(second -> Arguments.of(fault, first, second)));
+    }
+
+    @ParameterizedTest(name = "{0}: {1}, then {2}")
+    @MethodSource("otherPairings")
+    @Tag("soak")
+    void alsoWithOtherPrograms(Fault fault, Program first, Program second, Lab lab) {
+        oneOwnerAndTheRightOne(fault, first, second, lab);
     }
 
     @ParameterizedTest(name = "{0}: {1}, then {2} in its place, and {1} again")

@@ -6,11 +6,13 @@ import com.fasterxml.jackson.databind.JsonNode;
 import dev.holdfast.lab.SwarmTrial.Setup;
 import java.time.Instant;
 import java.util.List;
+import org.junit.jupiter.api.Order;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** A force cuts the load balancers of its engine off from the tasks on other nodes, until that engine restarts. */
 @EndToEnd
+@Order(1)
 @Tag("swarm-matrix")
 class LoadBalancerAfterForceTest {
 

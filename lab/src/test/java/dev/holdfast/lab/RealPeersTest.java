@@ -32,17 +32,29 @@ class RealPeersTest {
 
     static Stream<Arguments> pairs() {
         List<Arguments> pairs = new ArrayList<>();
-        for (Mode mode : List.of(Mode.V2_MULTICAST, Mode.V3_FAST, Mode.V3_IPV6)) {
-            addBothWays(pairs, mode, Program.FRR);
-            addBothWays(pairs, mode, Program.KEEPALIVED);
-        }
-        for (Mode mode : List.of(Mode.V3_UNICAST, Mode.V3_IPV6_UNICAST)) {
-            addBothWays(pairs, mode, Program.KEEPALIVED);
-        }
-        for (Mode mode : List.of(Mode.V3_FAST, Mode.V3_IPV6)) {
-            addBothWays(pairs, mode, Program.KEEPALIVED_VMAC);
-        }
+        addBothWays(pairs, Mode.V3_FAST, Program.FRR);
+        addBothWays(pairs, Mode.V3_IPV6, Program.KEEPALIVED);
+        addBothWays(pairs, Mode.V3_UNICAST, Program.KEEPALIVED);
+        addBothWays(pairs, Mode.V3_FAST, Program.KEEPALIVED_VMAC);
         return pairs.stream();
+    }
+
+    static Stream<Arguments> morePairs() {
+        List<Arguments> pairs = new ArrayList<>();
+        addBothWays(pairs, Mode.V2_MULTICAST, Program.FRR);
+        addBothWays(pairs, Mode.V3_IPV6, Program.FRR);
+        addBothWays(pairs, Mode.V2_MULTICAST, Program.KEEPALIVED);
+        addBothWays(pairs, Mode.V3_FAST, Program.KEEPALIVED);
+        addBothWays(pairs, Mode.V3_IPV6_UNICAST, Program.KEEPALIVED);
+        addBothWays(pairs, Mode.V3_IPV6, Program.KEEPALIVED_VMAC);
+        return pairs.stream();
+    }
+
+    @ParameterizedTest(name = "{0}: {1}, then {2}")
+    @MethodSource("morePairs")
+    @Tag("soak")
+    void alsoInTheOtherModes(Mode mode, Program first, Program second, Lab lab) {
+        theBackupTakesOverAndGivesBack(mode, first, second, lab);
     }
 
     private static void addBothWays(List<Arguments> pairs, Mode mode, Program other) {

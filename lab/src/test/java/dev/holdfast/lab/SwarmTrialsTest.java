@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.holdfast.lab.SwarmTrial.Setup;
 import java.util.List;
 import org.junit.jupiter.api.Order;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
@@ -23,6 +24,7 @@ class SwarmTrialsTest {
     }
 
     @Test
+    @Tag("soak")
     void oneThatBootsAloneIsHealedOnceAlthoughItsAgentIsKilledMeanwhile(Lab lab) throws Exception {
         SwarmTrial.run("cold boot, the others do not come, agent killed during the call", lab, Setup.of(2), trial -> {
             Dockerd only = trial.manager(2);

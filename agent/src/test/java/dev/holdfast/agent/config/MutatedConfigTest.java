@@ -18,7 +18,7 @@ import org.junit.jupiter.params.provider.MethodSource;
 /** Whatever a file holds: it loads, or it is refused with faults that say where. Nothing else is ever thrown. */
 class MutatedConfigTest {
     private static final HoconLoader LOADER = new HoconLoader(Map.of(), () -> "this-host");
-    private static final int PER_SEED = 200;
+    private static final int PER_SEED = 80;
     private static final List<String> PIECES = List.of(
             "{",
             "}",

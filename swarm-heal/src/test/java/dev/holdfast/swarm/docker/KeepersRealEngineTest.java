@@ -482,6 +482,7 @@ class KeepersRealEngineTest {
 
     /** Both sides were forced, the first after the second: the older copy stays as long as it has something of its own. */
     @Test
+    @Tag("soak")
     void aStaleForkComesBackOnceItHoldsNothingThatTheOtherLacks() throws Exception {
         clock = new FastClock();
         try (Cluster cluster = Cluster.start(2, directory)) {

@@ -118,6 +118,7 @@ class RealEngineTest {
     }
 
     @Test
+    @Tag("soak")
     void twoManagersOfWhichTheLeaderDiesAreHealed() throws Exception {
         try (Engine survivor = Engine.start(left, directory.resolve("a"));
                 DockerSwarmGateway gateway = new DockerSwarmGateway(survivor.uri())) {
