@@ -16,6 +16,7 @@ import java.net.Socket;
 import java.time.Duration;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.Set;
 import java.util.function.Consumer;
 import java.util.function.IntPredicate;
 import org.jspecify.annotations.Nullable;
@@ -38,11 +39,13 @@ final class SwarmProbe implements Probe {
 
     private final String name;
     private final SwarmTracking tracking;
+    private final Set<InetAddress> vips;
     private final LatestSwarmSnapshot polls;
     private LatestSwarmSnapshot.@Nullable Poll last;
 
     /** @param name {@link SwarmTracking#HEALTH} or {@link SwarmTracking#LEADER} */
-    SwarmProbe(String name, SwarmTracking tracking, LatestSwarmSnapshot polls) {
+    SwarmProbe(String name, SwarmTracking tracking, Set<InetAddress> vips, LatestSwarmSnapshot polls) {
+        this.vips = vips;
         this.name = name;
         this.tracking = tracking.withoutWeights();
         this.polls = polls;
@@ -79,7 +82,7 @@ final class SwarmProbe implements Probe {
         last = seen;
         Optional<ProbeResult> reading = name.equals(SwarmTracking.LEADER)
                 ? leader(seen.snapshot())
-                : lostAddress(seen, tracking, LocalAddresses.ofThisHost())
+                : lostAddress(seen, tracking, vips, LocalAddresses.ofThisHost())
                         .or(() -> health(seen, tracking, SwarmProbe::answers));
         reading.ifPresent(outcome);
     }
@@ -122,13 +125,15 @@ final class SwarmProbe implements Probe {
 
     /** A manager with a new address is out of its overlay networks. It can't heal either, so it leaves the address to a host that can. */
     static Optional<ProbeResult> lostAddress(
-            LatestSwarmSnapshot.Poll poll, SwarmTracking tracking, LocalAddresses host) {
+            LatestSwarmSnapshot.Poll poll, SwarmTracking tracking, Set<InetAddress> vips, LocalAddresses host) {
         SwarmSnapshot seen = poll.snapshot();
         InetAddress known = AdvertiseAddress.literal(seen.nodeAddress());
         // It is a worker for some time before it joins again.
         return (seen.state() == SwarmState.NO_LEADER || seen.state() == SwarmState.WORKER)
                         && tracking.require().contains(Condition.READY)
                         && known != null
+                        // A host in FAULT would never get a virtual address back.
+                        && !vips.contains(known)
                         && host.replacementFor(known) != null
                         && poll.othersLeadOrCanHeal().getAsBoolean()
                 ? bad("this host has lost " + seen.nodeAddress() + ", by which the Swarm knows it")
@@ -200,11 +205,14 @@ final class SwarmProbe implements Probe {
 
     @Override
     public boolean equals(@Nullable Object other) {
-        return other instanceof SwarmProbe probe && name.equals(probe.name) && tracking.equals(probe.tracking);
+        return other instanceof SwarmProbe probe
+                && name.equals(probe.name)
+                && tracking.equals(probe.tracking)
+                && vips.equals(probe.vips);
     }
 
     @Override
     public int hashCode() {
-        return Objects.hash(name, tracking);
+        return Objects.hash(name, tracking, vips);
     }
 }

@@ -8,6 +8,7 @@ import dev.holdfast.vrrp.engine.status.LinkState;
 import dev.holdfast.vrrp.policy.EffectivePriority;
 import dev.holdfast.vrrp.policy.EffectivePriority.TrackerState;
 import dev.holdfast.vrrp.policy.RiseFall;
+import java.net.InetAddress;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -213,7 +214,10 @@ public final class Trackers implements AutoCloseable {
 
     private Probe probe(InstanceConfig instance, TrackerKind kind, TrackerReference tracked) {
         if (kind == TrackerKind.SWARM) {
-            return new SwarmProbe(tracked.name(), instance.track().swarm().orElseThrow(), swarm);
+            Set<InetAddress> vips = instance.spec().addresses().stream()
+                    .map(vip -> vip.address().toInetAddress())
+                    .collect(Collectors.toSet());
+            return new SwarmProbe(tracked.name(), instance.track().swarm().orElseThrow(), vips, swarm);
         }
         if (kind == TrackerKind.INTERFACE) {
             return new InterfaceProbe(tracked.name(), interfaces);

@@ -152,8 +152,11 @@ class SwarmProbeTest {
             }
         };
         var poll = new LatestSwarmSnapshot.Poll(poll(1, SwarmState.NO_LEADER, null), false, () -> elsewhere);
-        assertThat(verdict(SwarmProbe.lostAddress(poll, SwarmTracking.ON, host)))
+        assertThat(verdict(SwarmProbe.lostAddress(poll, SwarmTracking.ON, Set.of(), host)))
                 .isEqualTo(wanted);
+        assertThat(SwarmProbe.lostAddress(poll, SwarmTracking.ON, Set.of(InetAddress.ofLiteral("10.0.0.1")), host))
+                .as("the Swarm knows it by the virtual address")
+                .isEmpty();
     }
 
     @Test

@@ -25,7 +25,8 @@ final class NoManagerHidden implements OverridableCondition {
         }
         for (List<Manager> view : situation.membership().views()) {
             List<Manager> hidden = view.stream()
-                    .filter(manager -> evidence.hidden().contains(manager.endpoint()))
+                    .filter(manager ->
+                            manager.endpoint() != null && evidence.hidden().contains(manager.endpoint()))
                     .toList();
             long perhapsAlive = view.stream()
                     .filter(manager -> hidden.contains(manager) || situation.answer(manager) != Situation.Answer.SILENT)

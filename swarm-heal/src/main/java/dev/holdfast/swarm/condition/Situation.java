@@ -82,8 +82,9 @@ public record Situation(
 
     /** {@return the manager's name, plus the reporting agent if only another agent reached it} */
     String name(Manager manager) {
-        Evidence.Sighting sighting =
-                evidence == null ? null : evidence.sightings().get(manager.endpoint());
+        Evidence.Sighting sighting = evidence == null || manager.endpoint() == null
+                ? null
+                : evidence.sightings().get(manager.endpoint());
         return sighting == null || sighting.reporter().isEmpty()
                 ? manager.displayName()
                 : manager.displayName() + " as " + sighting.reporter() + " says";
