@@ -67,8 +67,9 @@ class HealingTest {
         agentB.awaitSwarmState("HAS_LEADER", RAFT);
         Await.untilEqual("b's secrets", RAFT, () -> Swarm.secrets(engineB), List.of("password"));
         Await.untilEqual("b's services", RAFT, () -> Swarm.services(engineB), List.of("web"));
+        // The agent shows the leader at once, and counts the force when it has checked the network.
+        Await.untilEqual("force calls the agent counted", RAFT, agentB::forceCalls, 1L);
         assertThat(engineB.forceCalls()).as("force calls the engine received").isOne();
-        assertThat(agentB.forceCalls()).as("force calls the agent counted").isOne();
 
         assertThat(engineA.changingCalls()).isEqualTo(callsOfA);
         assertThat(agentA.forceCalls()).isZero();

@@ -78,7 +78,7 @@ class OperatorTest {
         Await.until("b to lead", RAFT, () -> Swarm.leads(engineB));
         Await.untilEqual("b's secrets", RAFT, () -> Swarm.secrets(engineB), List.of("password"));
         assertThat(engineB.forceCalls()).isOne();
-        assertThat(agentB.forceCalls()).isOne();
+        Await.untilEqual("force calls the agent counted", SwarmTrial.RAFT, agentB::forceCalls, 1L);
         assertThat(agentB.command("heal", "status")).contains("the last one", "success", "an operator's order");
     }
 

@@ -105,6 +105,9 @@ final class EngineRestarter {
         if (obstacle.isEmpty() && !gateway.slowStopRisk().text().isEmpty()) {
             obstacle = awaitSafeRestart();
         }
+        if (obstacle.isEmpty() && !engine.leadsAloneNow()) {
+            obstacle = "this node is no longer the only manager";
+        }
         if (!obstacle.isEmpty()) {
             LOG.warn(
                     "Swarm: {} ({}); the agent does not restart it now: {} [{}]",

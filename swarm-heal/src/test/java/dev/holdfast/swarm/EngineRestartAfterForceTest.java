@@ -236,6 +236,16 @@ class EngineRestartAfterForceTest {
         assertThat(rig.commands).hasSize(1);
     }
 
+    @Test
+    void aRestartThatDidNotHelpIsNotRepeated() {
+        rig.onCommand = () -> {};
+        rig.runSeconds(60);
+        gossip = "forced by hand";
+        othersReturnAndTakeTheTask();
+        rig.runSeconds(4_000);
+        assertThat(rig.commands).hasSize(1);
+    }
+
     /** As seen on a slow host. */
     @Test
     void anEngineThatTheRevivalLeftStuckIsRestarted() {

@@ -214,7 +214,8 @@ public final class Trackers implements AutoCloseable {
 
     private Probe probe(InstanceConfig instance, TrackerKind kind, TrackerReference tracked) {
         if (kind == TrackerKind.SWARM) {
-            Set<InetAddress> vips = instance.spec().addresses().stream()
+            Set<InetAddress> vips = instances.stream()
+                    .flatMap(each -> each.spec().addresses().stream())
                     .map(vip -> vip.address().toInetAddress())
                     .collect(Collectors.toSet());
             return new SwarmProbe(tracked.name(), instance.track().swarm().orElseThrow(), vips, swarm);

@@ -58,7 +58,8 @@ record HealingForecast(String host, String plan, String reason, long afterSecond
             case Plan.Act _ ->
                 host + " heals it " + HostStatusText.span(seconds)
                         + " after Docker reports the loss, which takes 15 to 45 s." + waited
-                        + " Healing stops the service containers on " + host + " for about 40 s.";
+                        + " Healing stops the service containers on " + host
+                        + " for about 40 s, and may restart Docker there.";
             default -> host + " does not heal it: " + plan.explanation() + " [" + plan.reasonLabel() + "].";
         };
         return new HealingForecast(host, plan.kind(), plan.reasonLabel(), seconds, text);

@@ -49,6 +49,6 @@ public record Outage(
                 here == NOT_KNOWN ? "the service containers" : here == 1 ? "1 container" : here + " containers";
         return (known ? services : "not known what ran where")
                 + (unschedulable.isEmpty() ? "" : "; a leader could not start " + String.join(", ", unschedulable))
-                + "; a force would stop " + containers + " here for half a minute";
+                + "; a force would stop " + containers + " here for half a minute, and may need a restart of Docker";
     }
 }

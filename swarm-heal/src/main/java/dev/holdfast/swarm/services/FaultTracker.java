@@ -35,6 +35,7 @@ final class FaultTracker {
     private Map<String, Long> versions = Map.of();
     private Set<String> worked = new HashSet<>();
     private Restart restart;
+    private boolean loadBalancerRestartedInVain;
 
     /** What is on disk: {@link CheckResult#key} of each check that ever passed. */
     private record Worked(Set<String> checks) {}
@@ -82,7 +83,7 @@ final class FaultTracker {
                 unchangedSince.putIfAbsent(check.text(), now);
                 boolean passed = switch (check.kind()) {
                     case NETWORK -> !restart.inVain();
-                    case LOAD_BALANCER -> true;
+                    case LOAD_BALANCER -> !loadBalancerRestartedInVain;
                     default -> isCurable.test(check.key()) && passedKeys.contains(check.key());
                 };
                 faults.put(check.key(), new ServiceHealth.Fault(check, since, now, passed));
@@ -90,12 +91,15 @@ final class FaultTracker {
                 saveRestart(new Restart(false));
             }
         }
+        if (kinds.contains(CheckResult.Kind.LOAD_BALANCER) && !has(faults.values(), CheckResult.Kind.LOAD_BALANCER)) {
+            loadBalancerRestartedInVain = false;
+        }
         unchangedSince
                 .keySet()
                 .retainAll(faults.values().stream()
                         .map(fault -> fault.check().text())
                         .toList());
-        if (hasBlockedGossip(before.values()) && !hasBlockedGossip(faults.values())) {
+        if (has(before.values(), CheckResult.Kind.OVERLAY) && !has(faults.values(), CheckResult.Kind.OVERLAY)) {
             // Gossip needs time after a firewall was opened.
             resetTimers(now);
         }
@@ -118,8 +122,8 @@ final class FaultTracker {
         }
     }
 
-    private static boolean hasBlockedGossip(Collection<ServiceHealth.Fault> faults) {
-        return faults.stream().anyMatch(fault -> fault.check().kind() == CheckResult.Kind.OVERLAY);
+    private static boolean has(Collection<ServiceHealth.Fault> faults, CheckResult.Kind kind) {
+        return faults.stream().anyMatch(fault -> fault.check().kind() == kind);
     }
 
     /** After a restart, no other is allowed until the network port is seen open. */
@@ -154,6 +158,9 @@ final class FaultTracker {
                         check.target().equals(target) || check.subject().equals(target))
                 .map(CheckResult::subject)
                 .collect(Collectors.toSet());
+        loadBalancerRestartedInVain |=
+                faults.containsKey(CheckResult.of(CheckResult.Kind.LOAD_BALANCER, target, false, "")
+                        .key());
         faults.values().removeIf(fault -> subjects.contains(fault.check().subject()));
         if (worked.removeIf(key -> subjects.contains(key.split(" ", -1)[1]))) {
             folder.trySave(FILE, new Worked(worked));

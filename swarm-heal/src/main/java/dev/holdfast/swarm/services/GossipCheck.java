@@ -37,7 +37,7 @@ final class GossipCheck {
         List<SwarmNode> unmatched = others.stream()
                 .filter(node -> !peers.contains(node.hostAddress()))
                 .toList();
-        if (unmatched.size() <= unknown) {
+        if (unmatched.size() <= unknown && unmatched.stream().allMatch(node -> node.manager() == null)) {
             return List.of(CheckResult.of(CheckResult.Kind.GOSSIP, seen.nodeId(), true, "gossip reaches all nodes"));
         }
         List<SwarmNode> missing =

@@ -31,6 +31,7 @@ class GossipCheckTest {
             1 2,     '',      OVERLAY n3 false
             1 3,     n2,      ''
             1 2 77,  '',      GOSSIP n1 true
+            1 3 77,  '',      GOSSIP n1 false
             1 77,    '',      GOSSIP n1 false
             '',      '',      ''
             """)
