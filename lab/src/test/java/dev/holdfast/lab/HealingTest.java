@@ -42,7 +42,9 @@ class HealingTest {
         Swarm.createSecret(engineA, "password", "1234");
         engineA.docker("network", "create", "--driver", "overlay", "backend");
         // One on each host, however long a host was away: replicas stay where they moved.
-        Swarm.createWebService(engineA, "web", List.of("--network", "backend", "--mode", "global"));
+        // A virtual address would need ip_vs, which not every kernel has.
+        Swarm.createWebService(
+                engineA, "web", List.of("--network", "backend", "--mode", "global", "--endpoint-mode", "dnsrr"));
         AgentProcess agentA = agent(engineA, 200, "");
         // Right in form and wrong for this host, as after copying a configuration: healing must wait for a better one.
         AgentProcess agentB = agent(engineB, 100, "advertise-address = \"10.77.0.99\"");
