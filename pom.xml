@@ -61,7 +61,9 @@
     <!-- Tags of tests that don't run: ./dev soak runs those tagged soak, ./dev unit leaves out those tagged e2e too. -->
     <holdfast.tests.left-out>soak,attack</holdfast.tests.left-out>
     <holdfast.tests.jvms>2</holdfast.tests.jvms>
-    <holdfast.tests.compiler></holdfast.tests.compiler>
+    <holdfast.tests.options>-XX:+UseSerialGC -Xmn128m --enable-native-access=ALL-UNNAMED --sun-misc-unsafe-memory-access=allow</holdfast.tests.options>
+    <!-- The agent's own compiler. The optimizing one costs more than it saves, except in modules with long simulations. -->
+    <holdfast.tests.compiler>-XX:TieredStopAtLevel=1</holdfast.tests.compiler>
     <!-- Replaying a corpus needs no instrumentation; ./dev soak switches it on. -->
     <jazzer.hooks>false</jazzer.hooks>
   </properties>
@@ -318,8 +320,7 @@
           <!-- 3.7 needs Maven 3.9. Debian 12 and Ubuntu 24.04 have 3.8. -->
           <version>3.6.1</version>
           <configuration>
-            <!-- Jazzer adds to the boot class path, with which the JVM warns unless it shares nothing. -->
-            <argLine>-Xshare:off --enable-native-access=ALL-UNNAMED --sun-misc-unsafe-memory-access=allow -XX:+EnableDynamicAgentLoading ${holdfast.tests.compiler}</argLine>
+            <argLine>${holdfast.tests.options} ${holdfast.tests.compiler}</argLine>
             <trimStackTrace>false</trimStackTrace>
             <!-- Tests wait more than they compute: two classes at a time, each JVM an island. -->
             <forkCount>${holdfast.tests.jvms}</forkCount>
@@ -339,6 +340,12 @@
                 <goal>test</goal>
               </goals>
               <configuration>
+                <!-- Jazzer adds to the boot class path, with which the JVM warns unless it shares nothing. -->
+                <argLine>-Xshare:off -XX:+EnableDynamicAgentLoading ${holdfast.tests.options}</argLine>
+                <forkCount>1</forkCount>
+                <includes>
+                  <include>**/*FuzzTest.java</include>
+                </includes>
                 <groups>fuzz</groups>
                 <excludedGroups>${holdfast.tests.left-out}</excludedGroups>
                 <systemPropertyVariables>

@@ -38,8 +38,6 @@
   <properties>
     <!-- The built image whose agents the end-to-end tests start; ./dev build makes it. -->
     <holdfast.home>${project.basedir}/../agent/target/holdfast</holdfast.home>
-    <!-- These tests only wait for other processes, which need the processors more than an optimizing compiler does. -->
-    <holdfast.tests.compiler>-XX:TieredStopAtLevel=1</holdfast.tests.compiler>
     <!-- Classes run beside each other in one JVM here, see junit-platform.properties. -->
     <holdfast.tests.jvms>1</holdfast.tests.jvms>
   </properties>

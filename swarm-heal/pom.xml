@@ -11,6 +11,11 @@
   <artifactId>swarm-heal</artifactId>
   <name>Holdfast: Swarm healing</name>
 
+  <properties>
+    <!-- The simulations run long enough for the optimizing compiler. -->
+    <holdfast.tests.compiler>-XX:+TieredCompilation</holdfast.tests.compiler>
+  </properties>
+
   <dependencies>
     <dependency>
       <groupId>org.bouncycastle</groupId>

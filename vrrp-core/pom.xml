@@ -11,6 +11,11 @@
   <artifactId>vrrp-core</artifactId>
   <name>Holdfast: the VRRP protocol, pure</name>
 
+  <properties>
+    <!-- The simulations run long enough for the optimizing compiler. -->
+    <holdfast.tests.compiler>-XX:+TieredCompilation</holdfast.tests.compiler>
+  </properties>
+
   <dependencies>
     <!-- Reads the recorded cases; the protocol itself needs no JSON. -->
     <dependency>

@@ -11,11 +11,6 @@
   <artifactId>vrrp-engine</artifactId>
   <name>Holdfast: VRRP on a Linux host</name>
 
-  <properties>
-    <!-- The agent's own: what it allocates is counted here, and the other compiler does away with more. -->
-    <holdfast.tests.compiler>-XX:TieredStopAtLevel=1</holdfast.tests.compiler>
-  </properties>
-
   <dependencies>
     <dependency>
       <groupId>dev.holdfast</groupId>
