@@ -21,8 +21,13 @@ class LoadBalancerAfterForceTest {
         SwarmTrial.run("a force with an ingress port", lab, Setup.of(2).withWorkers(1), trial -> {
             Dockerd survivor = trial.manager(1);
             trial.configure(survivor, survivor.restartSetting());
+            startReloadedProxy(survivor);
             loseTheOtherManager(trial);
             trial.agent(survivor).process().awaitLine("quorum healed", SwarmTrial.RAFT);
+            assertThat(survivor.get("/containers/proxy/json")
+                            .at("/State/Status")
+                            .asText())
+                    .isEqualTo("running");
             awaitWorkerReached(trial);
             assertThat(trial.agent(survivor).log()).containsOnlyOnce("[stale-load-balancer]");
             trial.assertForces(1);
@@ -49,6 +54,26 @@ class LoadBalancerAfterForceTest {
 
                     awaitWorkerReached(trial);
                 });
+    }
+
+    /** After any signal the engine takes it for a container that was stopped by hand. */
+    private static void startReloadedProxy(Dockerd engine) {
+        engine.docker(
+                "run",
+                "--detach",
+                "--name",
+                "proxy",
+                "--network",
+                "none",
+                "--restart",
+                "unless-stopped",
+                "--stop-signal",
+                "KILL",
+                Dockerd.IMAGE,
+                "/bin/busybox",
+                "sleep",
+                "3600");
+        engine.docker("kill", "--signal", "HUP", "proxy");
     }
 
     private static void loseTheOtherManager(SwarmTrial trial) {

@@ -106,6 +106,7 @@ final class BrokenNodeWatcher {
                 backupDetector.missing(snapshot),
                 hasLastForceFailed(snapshot, attempts.last()),
                 dependencies.gateway().freeBytes() < RAFT_FILE_BYTES,
+                dependencies.gateway().hasLiveRestore(),
                 engine.dataFolder());
     }
 

@@ -91,7 +91,7 @@ final class CureRunner {
                 default -> dependencies.services().refresh(act.subject());
             });
             // A refused call has changed nothing, so the fault stays. The hourly limit bounds the retries.
-            if (!(reply instanceof ApiReply.Refused<String>)) {
+            if (!(reply instanceof ApiReply.Refused<String>) && !reply.wasNotSent()) {
                 services.cured(act.subject());
             }
         }

@@ -6,6 +6,7 @@ import dev.holdfast.swarm.api.ApiReply;
 import dev.holdfast.swarm.api.ServiceGateway;
 import dev.holdfast.swarm.cluster.ConnectionFault;
 import dev.holdfast.swarm.cluster.LoadBalancer;
+import dev.holdfast.swarm.cluster.StandaloneContainer;
 import dev.holdfast.swarm.cluster.SwarmSnapshot;
 import dev.holdfast.swarm.cluster.SwarmState;
 import dev.holdfast.swarm.condition.BrokenNodeDiagnosis;
@@ -20,7 +21,9 @@ import dev.holdfast.swarm.services.ServiceWatcher;
 import dev.holdfast.swarm.services.StaleLoadBalancers;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Executor;
 import java.util.concurrent.FutureTask;
@@ -40,6 +43,9 @@ final class EngineRestarter {
     /** How long to wait for a task with a long stop grace period to end. */
     private static final Duration STOPPED_WITHIN = Duration.ofSeconds(30);
 
+    /** How long after a restart a container that has not started is put down to that restart. */
+    private static final Duration RETURN_WITHIN = Duration.ofMinutes(3);
+
     private final HealDependencies dependencies;
     private final HealClock clock;
     private final ServiceGateway gateway;
@@ -48,6 +54,11 @@ final class EngineRestarter {
     private final Journal journal;
     private final Executor executor;
     private final Runnable updateStatus;
+
+    /** The containers outside of services that ran before the last restart and have not started since: their last start, by id. */
+    private final Map<String, Instant> awaited = new HashMap<>();
+
+    private long restartedNanos;
 
     EngineRestarter(
             HealDependencies dependencies,
@@ -66,25 +77,65 @@ final class EngineRestarter {
         this.updateStatus = updateStatus;
     }
 
-    /** Runs the command. Polls meanwhile, so that {@code track.swarm} and the other agents learn that the engine is down. */
+    /** Runs the command, and notes which containers must come back. */
     ApiReply<String> run(List<String> command) {
-        return services.restartEngine(() -> {
-            FutureTask<ApiReply<String>> reply =
-                    new FutureTask<>(() -> dependencies.commands().apply(command));
-            executor.execute(reply);
-            while (true) {
-                try {
-                    return reply.get(1, TimeUnit.SECONDS);
-                } catch (TimeoutException e) {
-                    poll();
-                } catch (ExecutionException e) {
-                    return new ApiReply.Failed<>(ConnectionFault.NO_ANSWER, String.valueOf(e.getCause()));
-                } catch (InterruptedException e) {
-                    Thread.currentThread().interrupt();
-                    return new ApiReply.Failed<>(ConnectionFault.NO_ANSWER, "the agent stops");
-                }
+        awaited.clear();
+        if (gateway.standalone() instanceof ApiReply.Ok<List<StandaloneContainer>>(List<StandaloneContainer> all)) {
+            all.stream().filter(StandaloneContainer::running).forEach(each -> awaited.put(each.id(), each.startedAt()));
+        }
+        ApiReply<String> reply = services.restartEngine(() -> runAndPoll(command));
+        restartedNanos = clock.nanos();
+        if (reply.wasNotSent()) {
+            awaited.clear();
+        }
+        return reply;
+    }
+
+    /** Polls meanwhile, so that {@code track.swarm} and the other agents learn that the engine is down. */
+    private ApiReply<String> runAndPoll(List<String> command) {
+        FutureTask<ApiReply<String>> reply =
+                new FutureTask<>(() -> dependencies.commands().apply(command));
+        executor.execute(reply);
+        while (true) {
+            try {
+                return reply.get(1, TimeUnit.SECONDS);
+            } catch (TimeoutException e) {
+                poll();
+            } catch (ExecutionException e) {
+                return new ApiReply.Failed<>(ConnectionFault.NO_ANSWER, String.valueOf(e.getCause()));
+            } catch (InterruptedException e) {
+                Thread.currentThread().interrupt();
+                return new ApiReply.Failed<>(ConnectionFault.NO_ANSWER, "the agent stops");
             }
-        });
+        }
+    }
+
+    /**
+     * Starts the containers that the last restart has left stopped, once each. For {@code unless-stopped} the engine takes any signal from
+     * {@code docker kill} for a stop by hand, also the HUP of a reload. This only undoes what the agent did, so it asks for no policy.
+     */
+    void startLeftStopped() {
+        if (clock.nanos() - restartedNanos > RETURN_WITHIN.toNanos()) {
+            awaited.clear();
+        }
+        if (awaited.isEmpty()
+                || !(gateway.standalone()
+                        instanceof ApiReply.Ok<List<StandaloneContainer>>(List<StandaloneContainer> all))) {
+            return;
+        }
+        for (StandaloneContainer each : all) {
+            if (!each.running() && awaited.remove(each.id(), each.startedAt())) {
+                Plan.Act act =
+                        new Plan.Act(Action.START_CONTAINER, each.id(), Reason.STOPPED_BY_RESTART, each.name(), false);
+                journal.perform(act, () -> gateway.start(each.id()));
+            }
+        }
+        // The others still run on the old engine: the command may return before that has stopped.
+        awaited.keySet()
+                .retainAll(all.stream()
+                        .filter(each -> each.startedAt().equals(awaited.get(each.id())))
+                        .map(StandaloneContainer::id)
+                        .toList());
     }
 
     private SwarmSnapshot poll() {
@@ -151,7 +202,7 @@ final class EngineRestarter {
         if (!clock.await(() -> gateway.containers().equals(gateway.allContainers()), READY_WITHIN)) {
             return "a task is frozen";
         }
-        return gateway.standaloneRisk().text();
+        return gateway.hostRisk().text();
     }
 
     /**
@@ -188,6 +239,7 @@ final class EngineRestarter {
             return false;
         }
         clock.await(done, HealCycle.VERIFY_WITHIN);
+        startLeftStopped();
         return true;
     }
 }

@@ -140,6 +140,7 @@ final class HealCycle {
         load(authority.config());
         SwarmSnapshot snapshot = poll(authority);
         overlayRecovery.finish();
+        restarter.startLeftStopped();
         probeIfLeaderless(authority);
         Plan plan = Conditions.decide(situation(authority));
         if (plan instanceof Plan.Act act && !act.dryRun()) {

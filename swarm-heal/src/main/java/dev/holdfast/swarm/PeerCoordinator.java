@@ -200,12 +200,23 @@ final class PeerCoordinator {
         StateVersion own = versions.stateVersion();
         return reports.stream()
                 .filter(report -> SwarmState.isOutOfOrder(report.state()))
-                // Without the channel, a manager does not learn the epoch of another one's force.
-                .filter(report -> report.lineage().epoch() >= own.epoch()
-                        && report.lineage().index() > own.index())
-                .filter(report -> !engine.mayBeAsNewAs(report))
+                .filter(report -> mayHaveForced(report, own) || hasMoreChanges(report, own))
                 .findFirst()
                 .map(report -> leaveTo(report, START_DOCKER));
+    }
+
+    /**
+     * An engine is restarted right after a force, before its index shows that force. An engine that stopped with the leader has the epoch of an older
+     * force, which a manager without the channel never learns.
+     */
+    private boolean mayHaveForced(AgentReport stopped, StateVersion own) {
+        return stopped.lineage().epoch() > own.epoch() && engine.outlivedLeader(stopped);
+    }
+
+    private boolean hasMoreChanges(AgentReport stopped, StateVersion own) {
+        return stopped.lineage().epoch() >= own.epoch()
+                && stopped.lineage().index() > own.index()
+                && !engine.mayBeAsNewAs(stopped);
     }
 
     /**

@@ -254,6 +254,7 @@ class ConditionsTest {
                 byHand(Reason.COPY_DAMAGED),
                 byHand(Reason.COPY_OLD),
                 byHand(Reason.DISK_FULL),
+                byHand(Reason.LIVE_RESTORE),
                 force("a cold boot: no leader was ever seen, only the engine knows managers", s -> {
                     s.byLeader = List.of();
                     s.cluster = null;

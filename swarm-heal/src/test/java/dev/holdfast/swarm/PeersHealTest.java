@@ -5,8 +5,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.holdfast.swarm.api.ApiReply;
 import dev.holdfast.swarm.api.EngineReplies;
 import dev.holdfast.swarm.cluster.SwarmNode;
+import dev.holdfast.swarm.cluster.SwarmState;
 import dev.holdfast.swarm.config.HealMode;
 import dev.holdfast.swarm.journal.Journal;
+import dev.holdfast.swarm.peer.AgentReport;
 import dev.holdfast.swarm.peer.PeerRequest;
 import dev.holdfast.swarm.peer.StateVersion;
 import dev.holdfast.swarm.promise.PromiseStore;
@@ -169,6 +171,35 @@ class PeersHealTest {
             assertThat(agents.rig(1).healer.status().plan().explanation())
                     .contains("agent2", "start or repair Docker there");
         }
+    }
+
+    /** Without the channel. The other host restarts its engine right after its force, before its index shows that force. */
+    @ParameterizedTest
+    @CsvSource({"60, 0", "0, 1"})
+    void aLaterEpochBlocksAForceIfThatEngineStoppedAfterTheLeaderWasLost(int secondsLater, int forces) {
+        Rig rig = new Rig(stateDir);
+        rig.engine = () -> hasLeader(3, 3, 50);
+        rig.runSeconds(30);
+        rig.engine = () -> Swarms.noLeader(3);
+        rig.runSeconds(secondsLater);
+        long stopped = rig.clock.nanos();
+        rig.agentOnly.add("m2");
+        rig.told = _ -> new AgentReport(
+                "agent2",
+                false,
+                SwarmState.DOCKER_DOWN,
+                (rig.clock.nanos() - stopped) / 1_000_000,
+                "m2",
+                "at",
+                "",
+                "",
+                new StateVersion(1, 50),
+                true,
+                null,
+                null);
+        rig.master();
+        rig.runSeconds(200);
+        assertThat(rig.forced).hasSize(forces);
     }
 
     @Test

@@ -83,6 +83,9 @@ final class Rig implements HealListener {
             null,
             null);
 
+    /** The managers, by id, whose agent answers although their engine does not. */
+    final Set<String> agentOnly = ConcurrentHashMap.newKeySet();
+
     /** Whether the node's part of the overlay networks is alive. */
     boolean networkAlive = true;
 
@@ -108,6 +111,9 @@ final class Rig implements HealListener {
 
     /** What is free on the engine's disk. */
     long freeBytes = Long.MAX_VALUE;
+
+    boolean liveRestore;
+
     /** How often it was revived. */
     int revived;
 
@@ -166,6 +172,11 @@ final class Rig implements HealListener {
             }
 
             @Override
+            public boolean hasLiveRestore() {
+                return liveRestore;
+            }
+
+            @Override
             public long lastIndex() {
                 return lastIndex;
             }
@@ -217,7 +228,7 @@ final class Rig implements HealListener {
                             @Override
                             public List<AgentReport> ask(List<Manager> managers) {
                                 return managers.stream()
-                                        .filter(m -> answering.contains(m.endpoint()))
+                                        .filter(m -> answering.contains(m.endpoint()) || agentOnly.contains(m.id()))
                                         .map(told)
                                         .toList();
                             }

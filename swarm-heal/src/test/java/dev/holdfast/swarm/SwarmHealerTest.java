@@ -434,6 +434,22 @@ class SwarmHealerTest {
         assertThat(rig.forced).hasSize(1);
     }
 
+    @Test
+    void liveRestoreIsToldAtOnceAndBlocksAForceUntilItIsOff() {
+        Rig rig = new Rig(stateDir);
+        rig.liveRestore = true;
+        rig.runSeconds(10);
+        assertThat(rig.healer.status().diagnosis()).as("also with a leader").isNotNull();
+        rig.engine = () -> Swarms.noLeader(2);
+        rig.master();
+        rig.runSeconds(100);
+        assertThat(rig.forced).isEmpty();
+        assertThat(rig.healer.status().plan().reasonLabel()).isEqualTo("live-restore");
+        rig.liveRestore = false;
+        rig.runSeconds(10);
+        assertThat(rig.forced).hasSize(1);
+    }
+
     /** The engine stops its node and its tasks, and then can't start the node again. */
     @Test
     void aFullDiskBlocksAForceUntilThereIsRoom() {

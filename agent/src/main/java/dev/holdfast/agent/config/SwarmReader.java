@@ -15,6 +15,8 @@ import dev.holdfast.swarm.managers.ManagersConfig.RejoinMode;
 import dev.holdfast.vrrp.net.IpAddress;
 import java.net.InetAddress;
 import java.net.URI;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
@@ -140,8 +142,9 @@ final class SwarmReader {
         Duration cooldown = heal.duration("cooldown", Duration.ofSeconds(1), DAY, defaults.cooldown());
         Duration grace = heal.duration("boot-grace", Duration.ZERO, HOUR, defaults.bootGrace());
         Duration patience = heal.duration("patience", Duration.ZERO, DAY, defaults.patience());
-        // An engine on a non-default socket has a different systemd unit, or none.
-        List<String> defaultRestart = isDefaultSocket ? HealConfig.RESTART_BY_SYSTEMD : List.of();
+        // An engine on a non-default socket has a different systemd unit, or none. A container has no systemctl.
+        boolean hasSystemd = Files.isExecutable(Path.of(HealConfig.RESTART_BY_SYSTEMD.getFirst()));
+        List<String> defaultRestart = isDefaultSocket && hasSystemd ? HealConfig.RESTART_BY_SYSTEMD : List.of();
         List<String> restart = heal.isEmptyList("restart-engine")
                 ? List.of()
                 : heal.command("restart-engine").map(Command::argv).orElse(defaultRestart);

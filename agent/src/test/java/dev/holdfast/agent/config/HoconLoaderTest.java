@@ -215,7 +215,9 @@ class HoconLoaderTest {
                 .usingRecursiveComparison()
                 .ignoringFields("restartEngine")
                 .isEqualTo(HealConfig.defaults());
-        assertThat(config.swarm().heal().restartEngine()).isEqualTo(HealConfig.RESTART_BY_SYSTEMD);
+        assertThat(config.swarm().heal().restartEngine())
+                .isEqualTo(
+                        Files.isExecutable(Path.of("/usr/bin/systemctl")) ? HealConfig.RESTART_BY_SYSTEMD : List.of());
     }
 
     @Test

@@ -3,6 +3,7 @@ package dev.holdfast.swarm.api;
 import dev.holdfast.swarm.cluster.CheckResult;
 import dev.holdfast.swarm.cluster.LoadBalancer;
 import dev.holdfast.swarm.cluster.Placements;
+import dev.holdfast.swarm.cluster.StandaloneContainer;
 import dev.holdfast.swarm.cluster.SwarmService;
 import dev.holdfast.swarm.cluster.SwarmTask;
 import dev.holdfast.swarm.cluster.TaskContainer;
@@ -48,7 +49,17 @@ public interface ServiceGateway extends AutoCloseable {
     }
 
     /** {@return a failed check for each container outside of services that has dropped off an overlay network} */
-    List<CheckResult> standaloneContainers();
+    List<CheckResult> checkStandalone();
+
+    /** The containers outside of services, running or not. */
+    default ApiReply<List<StandaloneContainer>> standalone() {
+        return new ApiReply.Ok<>(List.of());
+    }
+
+    /** Starts a container that has stopped. */
+    default ApiReply<String> start(String containerId) {
+        return new ApiReply.NotAsked<>();
+    }
 
     /**
      * Runs a shell script inside a running container, with the tools of its image; {@return its output}
@@ -71,8 +82,8 @@ public interface ServiceGateway extends AutoCloseable {
         return new ApiReply.Ok<>("");
     }
 
-    /** The part of {@link #engineRestartRisk} that concerns the containers outside of services. */
-    default ApiReply<String> standaloneRisk() {
+    /** The part of {@link #engineRestartRisk} that does not concern tasks: the engine's settings, and containers outside of services. */
+    default ApiReply<String> hostRisk() {
         return engineRestartRisk();
     }
 

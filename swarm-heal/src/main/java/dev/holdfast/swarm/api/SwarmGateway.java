@@ -46,6 +46,11 @@ public interface SwarmGateway extends AutoCloseable {
         return false;
     }
 
+    /** {@return whether the engine last reported {@code live-restore}, with which it can't start a node} */
+    default boolean hasLiveRestore() {
+        return false;
+    }
+
     @Override
     void close();
 

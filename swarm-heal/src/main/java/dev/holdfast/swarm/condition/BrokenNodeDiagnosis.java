@@ -59,6 +59,7 @@ public record BrokenNodeDiagnosis(Reason reason, String detail, List<String> ste
      * @param missing how many raft entries this agent has seen that its engine's copy lacks
      * @param forcedInVain whether the last force failed and no leader was seen since
      * @param diskFull whether Docker's disk has no room for another file of raft's log
+     * @param liveRestore whether the engine has {@code live-restore}; newer engines accept it by a reload, also in a Swarm
      * @param dataFolder where Docker keeps its data
      */
     public record NodeFacts(
@@ -70,11 +71,12 @@ public record BrokenNodeDiagnosis(Reason reason, String detail, List<String> ste
             long missing,
             boolean forcedInVain,
             boolean diskFull,
+            boolean liveRestore,
             String dataFolder) {
 
         /** Nothing, as on a fresh host. */
         public static final NodeFacts NOTHING =
-                new NodeFacts(null, List.of(), "", "", null, 0, false, false, "/var/lib/docker");
+                new NodeFacts(null, List.of(), "", "", null, 0, false, false, false, "/var/lib/docker");
     }
 
     /** {@return the diagnosis; null if no known problem matches} */
@@ -116,7 +118,7 @@ public record BrokenNodeDiagnosis(Reason reason, String detail, List<String> ste
                                 && (snapshot.state() != SwarmState.HAS_LEADER
                                         || known.others().isEmpty())
                         ? moved(known.moved(), known)
-                        : known.diskFull() ? diskFull(known) : known.missing() > 0 ? oldCopy(known) : null;
+                        : obstacleToForce(known);
             case INACTIVE -> known.forcedInVain() ? restart() : null;
             case LOCKED, STARTING -> null;
         };
@@ -140,6 +142,18 @@ public record BrokenNodeDiagnosis(Reason reason, String detail, List<String> ste
 
     private static BrokenNodeDiagnosis restart() {
         return new BrokenNodeDiagnosis(Reason.ENGINE_STUCK, "", List.of(RESTART));
+    }
+
+    private static @Nullable BrokenNodeDiagnosis obstacleToForce(NodeFacts known) {
+        if (known.liveRestore()) {
+            return new BrokenNodeDiagnosis(
+                    Reason.LIVE_RESTORE,
+                    "",
+                    List.of(
+                            "$EDITOR /etc/docker/daemon.json   # set \"live-restore\": false",
+                            "systemctl reload docker"));
+        }
+        return known.diskFull() ? diskFull(known) : known.missing() > 0 ? oldCopy(known) : null;
     }
 
     private static BrokenNodeDiagnosis diskFull(NodeFacts known) {

@@ -12,10 +12,13 @@ import dev.holdfast.swarm.api.ServiceGateway;
 import dev.holdfast.swarm.cluster.CheckResult;
 import dev.holdfast.swarm.cluster.LoadBalancer;
 import dev.holdfast.swarm.cluster.Placements;
+import dev.holdfast.swarm.cluster.StandaloneContainer;
 import dev.holdfast.swarm.cluster.SwarmService;
 import dev.holdfast.swarm.cluster.SwarmTask;
 import dev.holdfast.swarm.cluster.TaskContainer;
+import dev.holdfast.swarm.config.SwarmConfig;
 import java.net.URI;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.format.DateTimeParseException;
@@ -26,6 +29,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.function.Predicate;
+import org.jspecify.annotations.Nullable;
 
 /** Services, tasks and their containers from the engine's HTTP API. */
 public final class DockerServiceGateway implements ServiceGateway {
@@ -48,6 +52,9 @@ public final class DockerServiceGateway implements ServiceGateway {
 
     private final Predicate<String> frozen;
 
+    /** The file that the engine reads at its next start; null if unknown. */
+    private final @Nullable Path settingsFile;
+
     /** Connects at the first call; {@code DOCKER_TLS_VERIFY} and {@code DOCKER_CERT_PATH} are honoured. */
     public DockerServiceGateway(URI dockerHost) {
         this(dockerHost, _ -> false);
@@ -56,6 +63,8 @@ public final class DockerServiceGateway implements ServiceGateway {
     /** @param frozen whether a container, by its id, is frozen; it then does not count as running */
     public DockerServiceGateway(URI dockerHost, Predicate<String> frozen) {
         this.frozen = frozen;
+        this.settingsFile =
+                dockerHost.equals(SwarmConfig.DEFAULT_DOCKER_HOST) ? Path.of("/etc/docker/daemon.json") : null;
         this.api = new DockerApi(dockerHost, DockerApi.READ_TIMEOUT);
         this.execApi = new DockerApi(dockerHost, EXEC_TIMEOUT);
     }
@@ -204,8 +213,8 @@ public final class DockerServiceGateway implements ServiceGateway {
     }
 
     @Override
-    public ApiReply<String> standaloneRisk() {
-        return RestartRisk.ofStandalone(api);
+    public ApiReply<String> hostRisk() {
+        return RestartRisk.ofHost(api, settingsFile);
     }
 
     @Override
@@ -214,8 +223,24 @@ public final class DockerServiceGateway implements ServiceGateway {
     }
 
     @Override
-    public List<CheckResult> standaloneContainers() {
+    public List<CheckResult> checkStandalone() {
         return StandaloneContainers.check(api);
+    }
+
+    @Override
+    public ApiReply<List<StandaloneContainer>> standalone() {
+        return StandaloneContainers.inspect(
+                api,
+                container -> new StandaloneContainer(
+                        text(container, "Id"),
+                        StandaloneContainers.name(container),
+                        !text(container.path("State"), "Status").equals("exited"),
+                        instant(text(container.path("State"), "StartedAt"))));
+    }
+
+    @Override
+    public ApiReply<String> start(String containerId) {
+        return api.command("POST", "/containers/" + containerId + "/start", null);
     }
 
     @Override
@@ -235,7 +260,7 @@ public final class DockerServiceGateway implements ServiceGateway {
 
     @Override
     public ApiReply<String> engineRestartRisk() {
-        return RestartRisk.ofEngineRestart(api);
+        return hostRisk().then(risk -> risk.isEmpty() ? RestartRisk.ofTasks(api) : new ApiReply.Ok<>(risk));
     }
 
     @Override

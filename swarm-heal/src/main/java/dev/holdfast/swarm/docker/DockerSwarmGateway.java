@@ -52,6 +52,7 @@ public final class DockerSwarmGateway implements SwarmGateway {
     private final StaleLeaderDetector heartbeats;
     private final boolean localEngine;
     private volatile String dataFolder = "";
+    private volatile boolean liveRestore;
     private volatile NodeAddresses forcedWith = NodeAddresses.DEFAULTS;
 
     /**
@@ -78,6 +79,7 @@ public final class DockerSwarmGateway implements SwarmGateway {
         ApiReply<EngineInfo> info = pollApi.get("/info", answer -> {
             String folder = text(answer, "DockerRootDir");
             dataFolder = folder.isEmpty() ? dataFolder : folder;
+            liveRestore = answer.path("LiveRestoreEnabled").asBoolean();
             return info(answer);
         });
         if (localEngine && info instanceof ApiReply.Failed<EngineInfo>(ConnectionFault fault, String detail)) {
@@ -108,6 +110,11 @@ public final class DockerSwarmGateway implements SwarmGateway {
     @Override
     public String dataFolder() {
         return dataFolder;
+    }
+
+    @Override
+    public boolean hasLiveRestore() {
+        return liveRestore;
     }
 
     @Override

@@ -2,14 +2,19 @@ package dev.holdfast.swarm.docker;
 
 import static dev.holdfast.swarm.docker.DockerApi.text;
 
+import com.fasterxml.jackson.core.JacksonException;
 import com.fasterxml.jackson.databind.JsonNode;
 import dev.holdfast.swarm.api.ApiReply;
 import dev.holdfast.swarm.cluster.SwarmService;
 import dev.holdfast.swarm.cluster.TaskContainer;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.function.Function;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
 /** Says why the tasks of a service must not be restarted or moved: they might lose data or not come back. Empty means no known risk. */
 final class RestartRisk {
@@ -17,18 +22,18 @@ final class RestartRisk {
     /** An engine that shuts down gives every task this long, whatever its service says. */
     private static final Duration ENGINE_STOP_GRACE = Duration.ofSeconds(10);
 
+    private static final String LIVE_RESTORE =
+            "the engine would not start again, because live-restore does not work with a Swarm";
+
     private RestartRisk() {}
 
     static ApiReply<String> ofRestart(DockerApi api, String serviceId) {
         return withImage(api, serviceId, RestartRisk::riskOf);
     }
 
-    /** A restart stops every container of the engine. */
-    static ApiReply<String> ofEngineRestart(DockerApi api) {
-        return ofStandalone(api)
-                .then(risk -> !risk.isEmpty()
-                        ? new ApiReply.Ok<>(risk)
-                        : ofRunningServices(api, id -> withImage(api, id, RestartRisk::riskOfStop)));
+    /** The risk of an engine restart for the tasks on it. */
+    static ApiReply<String> ofTasks(DockerApi api) {
+        return ofRunningServices(api, id -> withImage(api, id, RestartRisk::riskOfStop));
     }
 
     static ApiReply<String> ofSlowStop(DockerApi api) {
@@ -49,12 +54,30 @@ final class RestartRisk {
                 : "";
     }
 
-    static ApiReply<String> ofStandalone(DockerApi api) {
-        return api.get("/containers/json", list -> DockerApi.items(list, container -> container))
-                .then(all -> firstRisk(all.stream()
-                        .filter(container -> !container.path("Labels").has("com.docker.swarm.service.id"))
-                        .map(container -> api.get(
-                                "/containers/" + text(container, "Id") + "/json", RestartRisk::riskOfStandalone))));
+    /** The risk of an engine restart for the engine itself, and for the containers outside of services. */
+    static ApiReply<String> ofHost(DockerApi api, @Nullable Path settingsFile) {
+        return firstRisk(Stream.of(
+                new ApiReply.Ok<>(settingsFile == null ? "" : riskOfSettings(settingsFile)),
+                api.get("/info", info -> info.path("LiveRestoreEnabled").asBoolean() ? LIVE_RESTORE : ""),
+                StandaloneContainers.inspect(api, RestartRisk::riskOfStandalone)
+                        .then(risks -> firstRisk(risks.stream().map(ApiReply.Ok::new)))));
+    }
+
+    /** A restart applies every edit since the last start. */
+    static String riskOfSettings(Path file) {
+        try {
+            return DockerApi.JSON
+                            .readTree(Files.readAllBytes(file))
+                            .path("live-restore")
+                            .asBoolean()
+                    ? LIVE_RESTORE
+                    : "";
+        } catch (JacksonException e) {
+            return "the engine would not start again, because " + file + " is not valid JSON";
+        } catch (IOException e) {
+            // Most hosts have no such file.
+            return "";
+        }
     }
 
     /** A question that the engine does not answer counts as a risk. */
@@ -67,18 +90,24 @@ final class RestartRisk {
 
     /** The engine tries only once to start a container. That may fail if it needs the Swarm or another container. */
     static String riskOfStandalone(JsonNode container) {
-        boolean returns =
-                text(container.at("/HostConfig/RestartPolicy"), "Name").matches("always|unless-stopped")
-                        && text(container.path("State"), "Status").equals("running")
-                        && Stream.of("NetworkMode", "PidMode", "IpcMode")
-                                .noneMatch(mode ->
-                                        text(container.path("HostConfig"), mode).startsWith("container:"))
-                        && container.at("/NetworkSettings/Networks").findValuesAsText("NetworkID").stream()
-                                .noneMatch(StandaloneContainers::isSwarmId);
-        return returns
-                ? ""
-                : "it would stop the container " + text(container, "Name").replaceFirst("^/", "")
-                        + ", which may not start again by itself";
+        String name = StandaloneContainers.name(container);
+        String policy = text(container.at("/HostConfig/RestartPolicy"), "Name");
+        String status = text(container.path("State"), "Status");
+        if (status.equals("exited")) {
+            // It may take the port or the volume of the service that has replaced it.
+            return policy.equals("always")
+                    ? "it would start the stopped container %1$s; docker update --restart unless-stopped %1$s prevents that"
+                            .formatted(name)
+                    : "";
+        }
+        boolean returns = policy.matches("always|unless-stopped")
+                && status.equals("running")
+                && Stream.of("NetworkMode", "PidMode", "IpcMode")
+                        .noneMatch(
+                                mode -> text(container.path("HostConfig"), mode).startsWith("container:"))
+                && container.at("/NetworkSettings/Networks").findValuesAsText("NetworkID").stream()
+                        .noneMatch(StandaloneContainers::isSwarmId);
+        return returns ? "" : "it would stop the container " + name + ", which may not start again by itself";
     }
 
     private static String riskOfStop(JsonNode spec) {

@@ -8,11 +8,12 @@ import dev.holdfast.swarm.cluster.CheckResult;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
+import java.util.function.Function;
 import java.util.stream.Collectors;
 
 /**
- * Checks the containers that belong to no service but use an overlay network. They outlive a force or a rejoin of their
- * node, but the engine does not announce them again. Then their names are not found, and other hosts don't reach them.
+ * The containers that belong to no service. They outlive a force or a rejoin of their node, but the engine does not
+ * announce them again on an overlay network. Then their names are not found, and other hosts don't reach them.
  */
 final class StandaloneContainers {
     /** The Swarm's ids have this length. Those of local networks have 64 characters. */
@@ -20,15 +21,46 @@ final class StandaloneContainers {
 
     private StandaloneContainers() {}
 
+    /** Inspects each of them, also those that have stopped. */
+    static <T> ApiReply<List<T>> inspect(DockerApi api, Function<JsonNode, T> read) {
+        return api.get("/containers/json?all=true", StandaloneContainers::ids).then(ids -> {
+            List<T> all = new ArrayList<>();
+            for (String id : ids) {
+                ApiReply<T> reply = api.get("/containers/" + id + "/json", read);
+                if (reply instanceof ApiReply.Ok<T>(T container)) {
+                    all.add(container);
+                } else if (!(reply instanceof ApiReply.Refused<T>(int status, String _) && status == 404)) {
+                    return reply.then(_ -> new ApiReply.NotAsked<>());
+                }
+            }
+            return new ApiReply.Ok<>(List.copyOf(all));
+        });
+    }
+
+    private static List<String> ids(JsonNode list) {
+        return DockerApi.items(list, container -> container).stream()
+                .filter(StandaloneContainers::isStandalone)
+                .filter(container -> !text(container, "State").matches("created|removing|dead"))
+                .map(container -> text(container, "Id"))
+                .toList();
+    }
+
+    private static boolean isStandalone(JsonNode container) {
+        return !container.path("Labels").has("com.docker.swarm.service.id");
+    }
+
+    static String name(JsonNode inspected) {
+        return text(inspected, "Name").replaceFirst("^/", "");
+    }
+
     /** {@return a failed check for each container that has dropped off a network} */
     static List<CheckResult> check(DockerApi api) {
         if (!(api.get("/containers/json", list -> DockerApi.items(list, container -> container))
                 instanceof ApiReply.Ok<List<JsonNode>>(List<JsonNode> all))) {
             return List.of(CheckResult.notChecked("containers outside of services, because the engine did not answer"));
         }
-        List<JsonNode> standalone = all.stream()
-                .filter(container -> !container.path("Labels").has("com.docker.swarm.service.id"))
-                .toList();
+        List<JsonNode> standalone =
+                all.stream().filter(StandaloneContainers::isStandalone).toList();
         Set<String> ids = standalone.stream().map(each -> text(each, "Id")).collect(Collectors.toSet());
         List<CheckResult> checks = new ArrayList<>();
         standalone.stream()

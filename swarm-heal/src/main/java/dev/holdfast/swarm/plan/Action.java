@@ -16,6 +16,8 @@ public enum Action implements LabelledEnum {
     REMOVE_LINK,
     /** A service that healing has stopped, and that Swarm does not restart, is started again. */
     START_SERVICE,
+    /** A container outside of services, which a restart of the engine has left stopped, is started again. */
+    START_CONTAINER,
     /** One task on this host is stopped, and the Swarm replaces it. */
     RESTART_TASK,
     /** The Swarm replaces the tasks of a service, one after the other. */

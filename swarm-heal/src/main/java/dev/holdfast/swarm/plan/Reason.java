@@ -55,6 +55,7 @@ public enum Reason implements LabelledEnum {
     /** A manager that was restored from a backup, while the others are away. */
     COPY_OLD("this node's copy of the swarm is older than what this agent has seen: it comes from a backup"),
     DISK_FULL("Docker's disk is full; until there is room, this host can't heal the swarm"),
+    LIVE_RESTORE("Docker has live-restore switched on; after a force or a restart it could not start its node again"),
     STALE_EVIDENCE("the data is too old"),
     AUTOLOCK("the swarm is autolocked; a force would fail and take the node out"),
     PEER_CHANNEL_MISSING("there is no channel between the agents"),
@@ -109,6 +110,7 @@ public enum Reason implements LabelledEnum {
     NOT_REACHED("a service runs, and clients do not reach it"),
     STALE_LOAD_BALANCER("after a force, this engine's load balancers reach no task on another node until it restarts"),
     STOPPED_BY_FORCE("healing stopped a service, and its restart policy does not start it again"),
+    STOPPED_BY_RESTART("the agent restarted the engine, and the engine did not start a container again"),
     CONNECTION_STALLED("a manager is reachable again, but the engine still waits on its old connection"),
     DOWN_BUT_CONNECTED("the leader lists a node as down although it is connected, so it gets no tasks"),
     STALE_VXLAN("the engine left a VXLAN link behind, so no task here can join that overlay network"),

@@ -35,19 +35,23 @@ final class FaultTracker {
     private Map<String, Long> versions = Map.of();
     private Set<String> worked = new HashSet<>();
     private Restart restart;
-    private boolean loadBalancerRestartedInVain;
 
     /** What is on disk: {@link CheckResult#key} of each check that ever passed. */
     private record Worked(Set<String> checks) {}
 
-    /** @param inVain whether the engine's network port has stayed closed since the agent restarted the engine */
-    private record Restart(boolean inVain) {}
+    /**
+     * What the agent's last restart of the engine did not fix.
+     *
+     * @param inVain whether the engine's network port has stayed closed
+     * @param loadBalancerInVain whether a load balancer has stayed stale
+     */
+    private record Restart(boolean inVain, boolean loadBalancerInVain) {}
 
     FaultTracker(StateFolder folder) {
         this.folder = folder;
         Worked read = folder.loadOrNull(FILE, Worked.class);
         worked = new HashSet<>(read == null ? Set.of() : read.checks());
-        restart = Objects.requireNonNullElse(folder.loadOrNull(RESTART_FILE, Restart.class), new Restart(false));
+        restart = Objects.requireNonNullElse(folder.loadOrNull(RESTART_FILE, Restart.class), new Restart(false, false));
     }
 
     /**
@@ -83,16 +87,16 @@ final class FaultTracker {
                 unchangedSince.putIfAbsent(check.text(), now);
                 boolean passed = switch (check.kind()) {
                     case NETWORK -> !restart.inVain();
-                    case LOAD_BALANCER -> !loadBalancerRestartedInVain;
+                    case LOAD_BALANCER -> !restart.loadBalancerInVain();
                     default -> isCurable.test(check.key()) && passedKeys.contains(check.key());
                 };
                 faults.put(check.key(), new ServiceHealth.Fault(check, since, now, passed));
-            } else if (network && restart.inVain()) {
-                saveRestart(new Restart(false));
+            } else if (network) {
+                setEngineRestarted(false);
             }
         }
         if (kinds.contains(CheckResult.Kind.LOAD_BALANCER) && !has(faults.values(), CheckResult.Kind.LOAD_BALANCER)) {
-            loadBalancerRestartedInVain = false;
+            saveRestart(new Restart(restart.inVain(), false));
         }
         unchangedSince
                 .keySet()
@@ -128,12 +132,14 @@ final class FaultTracker {
 
     /** After a restart, no other is allowed until the network port is seen open. */
     void setEngineRestarted(boolean restarted) {
-        saveRestart(new Restart(restarted));
+        saveRestart(new Restart(restarted, restart.loadBalancerInVain()));
     }
 
     private void saveRestart(Restart latest) {
-        restart = latest;
-        folder.trySave(RESTART_FILE, latest);
+        if (!latest.equals(restart)) {
+            restart = latest;
+            folder.trySave(RESTART_FILE, latest);
+        }
     }
 
     private static Set<String> ids(List<SwarmService> services, Predicate<SwarmService> wanted) {
@@ -158,9 +164,10 @@ final class FaultTracker {
                         check.target().equals(target) || check.subject().equals(target))
                 .map(CheckResult::subject)
                 .collect(Collectors.toSet());
-        loadBalancerRestartedInVain |=
-                faults.containsKey(CheckResult.of(CheckResult.Kind.LOAD_BALANCER, target, false, "")
-                        .key());
+        if (faults.containsKey(CheckResult.of(CheckResult.Kind.LOAD_BALANCER, target, false, "")
+                .key())) {
+            saveRestart(new Restart(restart.inVain(), true));
+        }
         faults.values().removeIf(fault -> subjects.contains(fault.check().subject()));
         if (worked.removeIf(key -> subjects.contains(key.split(" ", -1)[1]))) {
             folder.trySave(FILE, new Worked(worked));

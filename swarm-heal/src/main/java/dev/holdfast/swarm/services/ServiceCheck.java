@@ -77,7 +77,7 @@ public final class ServiceCheck {
                             + " lower --task-history-limit, and restart the agent"));
         }
         checks.addAll(InContainerCheck.run(gateway, services, tasks));
-        checks.addAll(gateway.standaloneContainers());
+        checks.addAll(gateway.checkStandalone());
         return checks;
     }
 

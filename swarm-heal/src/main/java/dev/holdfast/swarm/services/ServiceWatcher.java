@@ -4,7 +4,6 @@ import com.fasterxml.jackson.databind.DeserializationFeature;
 import dev.holdfast.swarm.api.ApiReply;
 import dev.holdfast.swarm.api.ServiceGateway;
 import dev.holdfast.swarm.cluster.CheckResult;
-import dev.holdfast.swarm.cluster.ConnectionFault;
 import dev.holdfast.swarm.cluster.Endpoint;
 import dev.holdfast.swarm.cluster.Outage;
 import dev.holdfast.swarm.cluster.Placements;
@@ -501,8 +500,7 @@ public final class ServiceWatcher {
         tracker.setEngineRestarted(true);
         ApiReply<String> reply = command.get();
         // A command that ran and failed may have stopped the containers all the same.
-        if (reply instanceof ApiReply.Failed<String>(ConnectionFault fault, String _)
-                && fault == ConnectionFault.NOT_RUNNING) {
+        if (reply.wasNotSent()) {
             tracker.setEngineRestarted(false);
             undo.run();
         }

@@ -58,6 +58,7 @@ class BrokenNodeDiagnosisTest {
                 0,
                 forced,
                 false,
+                false,
                 "/data");
     }
 
@@ -94,7 +95,7 @@ class BrokenNodeDiagnosisTest {
                 arguments(
                         seen(SwarmState.WORKER, "w1", "a worker"),
                         new BrokenNodeDiagnosis.NodeFacts(
-                                null, Swarms.managers(3, 0), "", "", null, 0, true, false, "/data"),
+                                null, Swarms.managers(3, 0), "", "", null, 0, true, false, false, "/data"),
                         "nothing"),
                 arguments(seen(SwarmState.WORKER, "m1", "a worker"), alone, "nothing"),
                 arguments(seen(SwarmState.WORKER, "m1", "a worker"), forced, "engine-stuck"),
@@ -152,7 +153,16 @@ class BrokenNodeDiagnosisTest {
     @Test
     void aWorkerIsNeitherForcedNorPromoted() {
         BrokenNodeDiagnosis.NodeFacts worker = new BrokenNodeDiagnosis.NodeFacts(
-                null, Swarms.managers(3, 0), "b", "", known(3, "", OLD, false).moved(), 0, false, false, "/data");
+                null,
+                Swarms.managers(3, 0),
+                "b",
+                "",
+                known(3, "", OLD, false).moved(),
+                0,
+                false,
+                false,
+                false,
+                "/data");
         assertThat(steps(seen(SwarmState.WORKER, "w1", "a worker"), worker))
                 .contains("docker swarm join-token worker", "docker node rm w1")
                 .anyMatch(step -> step.contains("--advertise-addr 10.0.0.99 "));
@@ -174,7 +184,7 @@ class BrokenNodeDiagnosisTest {
     void anExpiredCopyIsNotForcedBesideOneThatRuns() {
         List<Manager> all = Swarms.managers(3, 0);
         var known = new BrokenNodeDiagnosis.NodeFacts(
-                all.getFirst(), all.subList(1, 3), "", "b", null, 0, false, false, "/data");
+                all.getFirst(), all.subList(1, 3), "", "b", null, 0, false, false, false, "/data");
         assertThat(steps(seen(SwarmState.BROKEN, "", EXPIRED), known))
                 .containsExactly("ls /data/swarm/raft", "holdfast heal status");
     }

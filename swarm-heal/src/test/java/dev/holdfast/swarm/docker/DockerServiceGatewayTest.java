@@ -3,10 +3,13 @@ package dev.holdfast.swarm.docker;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.holdfast.swarm.cluster.SwarmTask;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Set;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
@@ -57,6 +60,31 @@ class DockerServiceGatewayTest {
                 """.formatted(policy, mode, network);
         assertThat(RestartRisk.riskOfStandalone(DockerApi.JSON.readTree(container)))
                 .containsPattern(returns ? "^$" : "container dns,");
+    }
+
+    @ParameterizedTest
+    @CsvSource({"always, start the stopped container db;", "unless-stopped, ^$", "no, ^$"})
+    void whichStoppedContainerARestartWouldStart(String policy, String risk) throws Exception {
+        String container = """
+                {"Name":"/db","State":{"Status":"exited"},"HostConfig":{"RestartPolicy":{"Name":"%s"}}}
+                """.formatted(policy);
+        assertThat(RestartRisk.riskOfStandalone(DockerApi.JSON.readTree(container)))
+                .containsPattern(risk);
+    }
+
+    @ParameterizedTest
+    @CsvSource(delimiter = '|', textBlock = """
+            ''                       | ^$
+            {"live-restore": false}  | ^$
+            {"live-restore": true}   | live-restore
+            {"debug": true,}         | not valid JSON
+            """)
+    void settingsWithWhichTheEngineWouldNotStartAgain(String settings, String risk, @TempDir Path folder)
+            throws Exception {
+        Path file = folder.resolve("daemon.json");
+        assertThat(RestartRisk.riskOfSettings(file)).as("without a file").isEmpty();
+        assertThat(RestartRisk.riskOfSettings(Files.writeString(file, settings)))
+                .containsPattern(risk);
     }
 
     @ParameterizedTest

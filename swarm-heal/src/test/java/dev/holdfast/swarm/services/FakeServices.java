@@ -52,7 +52,7 @@ public class FakeServices implements ServiceGateway {
     }
 
     @Override
-    public List<CheckResult> standaloneContainers() {
+    public List<CheckResult> checkStandalone() {
         return List.of();
     }
 }

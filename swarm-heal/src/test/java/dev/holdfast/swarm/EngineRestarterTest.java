@@ -5,7 +5,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.holdfast.swarm.api.ApiReply;
 import dev.holdfast.swarm.api.EngineReplies;
 import dev.holdfast.swarm.api.EngineReplies.EngineInfo;
+import dev.holdfast.swarm.cluster.ConnectionFault;
 import dev.holdfast.swarm.cluster.LoadBalancer;
+import dev.holdfast.swarm.cluster.StandaloneContainer;
 import dev.holdfast.swarm.cluster.SwarmService;
 import dev.holdfast.swarm.cluster.SwarmState;
 import dev.holdfast.swarm.cluster.SwarmTask;
@@ -13,6 +15,7 @@ import dev.holdfast.swarm.cluster.TaskContainer;
 import dev.holdfast.swarm.config.HealMode;
 import dev.holdfast.swarm.plan.Reason;
 import dev.holdfast.swarm.services.FakeServices;
+import dev.holdfast.swarm.services.ServiceHealth;
 import java.nio.file.Path;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -24,7 +27,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** A service has an ingress port. As in Docker, a force renames the engine's gossip, and only a restart renews its load balancer. */
-class EngineRestartAfterForceTest {
+class EngineRestarterTest {
 
     @TempDir
     Path stateDir;
@@ -39,6 +42,8 @@ class EngineRestartAfterForceTest {
     private Instant stopsAt = Instant.EPOCH;
     private Set<String> users = Set.of("web");
     private List<TaskContainer> frozen = List.of();
+    private StandaloneContainer proxy = new StandaloneContainer("c9", "proxy", true, Instant.EPOCH);
+    private final List<String> started = new ArrayList<>();
 
     @BeforeEach
     void aServiceHasAnIngressPort() {
@@ -73,12 +78,23 @@ class EngineRestartAfterForceTest {
             }
 
             @Override
+            public ApiReply<List<StandaloneContainer>> standalone() {
+                return new ApiReply.Ok<>(List.of(proxy));
+            }
+
+            @Override
+            public ApiReply<String> start(String containerId) {
+                started.add(containerId);
+                return new ApiReply.Ok<>("done");
+            }
+
+            @Override
             public ApiReply<String> slowStopRisk() {
                 return new ApiReply.Ok<>(rig.clock.now().isBefore(stopsAt) ? "it would kill db" : "");
             }
 
             @Override
-            public ApiReply<String> standaloneRisk() {
+            public ApiReply<String> hostRisk() {
                 return new ApiReply.Ok<>(risk);
             }
 
@@ -125,6 +141,59 @@ class EngineRestartAfterForceTest {
         othersReturnAndTakeTheTask();
         assertThat(rig.commands).hasSize(1);
         assertThat(rig.healer.status().services().faults()).isEmpty();
+    }
+
+    private void stopProxy() {
+        proxy = new StandaloneContainer(proxy.id(), proxy.name(), false, proxy.startedAt());
+    }
+
+    /** The command may return while the old engine still runs. */
+    @Test
+    void aContainerThatTheRestartLeavesStoppedIsStartedOnce() {
+        heal();
+        rig.runSeconds(10);
+        stopProxy();
+        rig.runSeconds(60);
+        assertThat(started).containsExactly("c9");
+    }
+
+    @Test
+    void aContainerThatCameBackAndWasThenStoppedStaysStopped() {
+        heal();
+        proxy = new StandaloneContainer("c9", "proxy", false, rig.clock.now());
+        rig.runSeconds(60);
+        assertThat(started).isEmpty();
+    }
+
+    @Test
+    void aContainerThatWasStoppedBeforeStaysStopped() {
+        stopProxy();
+        heal();
+        rig.runSeconds(60);
+        assertThat(started).isEmpty();
+    }
+
+    @Test
+    void aContainerThatIsStoppedMuchLaterStaysStopped() {
+        heal();
+        rig.runSeconds(200);
+        stopProxy();
+        rig.runSeconds(60);
+        assertThat(started).isEmpty();
+    }
+
+    @Test
+    void aCommandThatCouldNotStartIsNoRestartInVain() {
+        rig.onCommand = () -> {};
+        rig.commandResult = new ApiReply.Failed<>(ConnectionFault.NOT_RUNNING, "no such file");
+        rig.runSeconds(60);
+        gossip = "forced by hand";
+        othersReturnAndTakeTheTask();
+        assertThat(rig.commands).hasSize(1);
+        assertThat(rig.healer.status().cure().reason()).isNotEqualTo(Reason.NO_CURE);
+        assertThat(rig.healer.status().services().faults())
+                .allMatch(ServiceHealth.Fault::worked)
+                .isNotEmpty();
     }
 
     @Test
@@ -242,6 +311,8 @@ class EngineRestartAfterForceTest {
         rig.runSeconds(60);
         gossip = "forced by hand";
         othersReturnAndTakeTheTask();
+        rig.newHealer(HealMode.GUARDED);
+        rig.master();
         rig.runSeconds(4_000);
         assertThat(rig.commands).hasSize(1);
     }
