@@ -83,6 +83,10 @@ final class CureRunner {
                         Reason.SETTLING, act.detail(), dependencies.clock().nanos());
             }
         }
+        if (plan instanceof Plan.Act act && act.action() == Action.RESTART_ENGINE) {
+            String risk = dependencies.services().startRisk().text();
+            plan = risk.isEmpty() ? act : new Plan.Refuse(Reason.RESTART_UNSAFE, act.detail() + "; " + risk);
+        }
         Journal.logChange("services", before, plan);
         if (plan instanceof Plan.Act act && !act.dryRun() && configUnchanged.getAsBoolean()) {
             ApiReply<String> reply = journal.perform(act, () -> switch (act.action()) {

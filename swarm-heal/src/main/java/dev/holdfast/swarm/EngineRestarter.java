@@ -81,11 +81,14 @@ final class EngineRestarter {
     ApiReply<String> run(List<String> command) {
         awaited.clear();
         if (gateway.standalone() instanceof ApiReply.Ok<List<StandaloneContainer>>(List<StandaloneContainer> all)) {
-            all.stream().filter(StandaloneContainer::running).forEach(each -> awaited.put(each.id(), each.startedAt()));
+            all.stream()
+                    .filter(each -> each.running() && each.meantToRun())
+                    .forEach(each -> awaited.put(each.id(), each.startedAt()));
         }
         ApiReply<String> reply = services.restartEngine(() -> runAndPoll(command));
         restartedNanos = clock.nanos();
-        if (reply.wasNotSent()) {
+        if (!(reply instanceof ApiReply.Ok<String>) && engine.state() != SwarmState.DOCKER_DOWN) {
+            // The engine has not stopped, so whoever stops a container now means it.
             awaited.clear();
         }
         return reply;
@@ -202,7 +205,8 @@ final class EngineRestarter {
         if (!clock.await(() -> gateway.containers().equals(gateway.allContainers()), READY_WITHIN)) {
             return "a task is frozen";
         }
-        return gateway.hostRisk().text();
+        String risk = gateway.startRisk().text();
+        return risk.isEmpty() ? gateway.standaloneRisk().text() : risk;
     }
 
     /**

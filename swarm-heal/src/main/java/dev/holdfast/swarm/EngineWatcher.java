@@ -245,20 +245,14 @@ final class EngineWatcher {
 
     /** {@return whether a stopped engine's state may only seem newer, because its agent polled later or this agent has restarted} */
     boolean mayBeAsNewAs(AgentReport stopped) {
-
+        Duration leaderlessBeforeStop =
+                Duration.ofNanos(clock.nanos() - leaderlessSince).minusMillis(stopped.stateMillis());
         // A node's version is the index of the entry before the one that changed it. A leader's log may end with
         // entries that nobody else has.
-        return (leaderSeen && !outlivedLeader(stopped))
+        return (leaderSeen && leaderlessBeforeStop.compareTo(SAME_LOSS_TOLERANCE) <= 0)
                 || (!wasLastLeader
                         && dependencies.gateway().lastIndex()
                                 > stopped.lineage().index());
-    }
-
-    /** {@return whether an engine is known to have stopped well after this node lost its leader} */
-    boolean outlivedLeader(AgentReport stopped) {
-        Duration leaderlessBeforeStop =
-                Duration.ofNanos(clock.nanos() - leaderlessSince).minusMillis(stopped.stateMillis());
-        return leaderSeen && leaderlessBeforeStop.compareTo(SAME_LOSS_TOLERANCE) > 0;
     }
 
     /** {@return where the engine keeps its data, also while it is down} */

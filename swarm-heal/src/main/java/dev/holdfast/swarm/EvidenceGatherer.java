@@ -11,6 +11,7 @@ import dev.holdfast.swarm.cluster.SwarmState;
 import dev.holdfast.swarm.condition.Situation.Evidence;
 import dev.holdfast.swarm.config.Witness;
 import dev.holdfast.swarm.host.LocalAddresses;
+import dev.holdfast.swarm.peer.AgentReport;
 import dev.holdfast.swarm.peer.PeerReply;
 import dev.holdfast.swarm.peer.PeerRequest;
 import dev.holdfast.swarm.peer.Peers;
@@ -31,6 +32,7 @@ import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.function.Supplier;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -62,6 +64,7 @@ final class EvidenceGatherer {
     /** The probes read it on their own threads. */
     private final Set<Route> workingRoutes = ConcurrentHashMap.newKeySet();
 
+    private volatile Map<String, Long> epochsWithLeader = Map.of();
     private @Nullable Long learnedNanos;
     private final HealDependencies dependencies;
     private final Executor executor;
@@ -85,6 +88,11 @@ final class EvidenceGatherer {
     @Nullable
     Evidence latest() {
         return latest;
+    }
+
+    /** {@return the epochs that the managers' agents last reported while this node had a leader, by node id} */
+    Map<String, Long> epochsWithLeader() {
+        return epochsWithLeader;
     }
 
     /** Drops the latest result but keeps the sightings. */
@@ -162,19 +170,21 @@ final class EvidenceGatherer {
     }
 
     /**
-     * While there is a leader, learns the other addresses of the managers' agents, and which managers answer over a non-Swarm interface.
+     * While there is a leader, learns the epochs and the other addresses of the managers' agents, and which managers answer over a non-Swarm interface.
      */
     void learn(@Nullable SwarmSnapshot snapshot) {
-        if (snapshot != null && snapshot.state() == SwarmState.HAS_LEADER) {
-            cutOffNanos = null;
+        if (snapshot == null || snapshot.state() != SwarmState.HAS_LEADER) {
+            learnedNanos = null;
+            return;
         }
-        if (snapshot == null
-                || snapshot.state() != SwarmState.HAS_LEADER
-                || (learnedNanos != null && snapshot.observedNanos() - learnedNanos < LEARN_EVERY.toNanos())) {
+        cutOffNanos = null;
+        if (learnedNanos != null && snapshot.observedNanos() - learnedNanos < LEARN_EVERY.toNanos()) {
             return;
         }
         learnedNanos = snapshot.observedNanos();
-        executor.execute(() -> dependencies.statuses().ask(snapshot.managers()));
+        executor.execute(() -> epochsWithLeader = dependencies.statuses().ask(snapshot.managers()).stream()
+                .collect(Collectors.toMap(
+                        AgentReport::nodeId, report -> report.lineage().epoch(), Math::max)));
         for (Manager manager : snapshot.reachedManagers()) {
             Endpoint endpoint = manager.endpoint();
             Route route =

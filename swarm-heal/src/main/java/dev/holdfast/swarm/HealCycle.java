@@ -219,7 +219,7 @@ final class HealCycle {
                         () -> dependencies.statuses().ask(membership.others()), executor)
                 .exceptionally(_ -> List.of());
         probeNetwork(heal, membership, peers.present());
-        peers.consult(heal, requestHeal, httpReports.join());
+        peers.consult(heal, requestHeal, httpReports.join(), evidence.epochsWithLeader());
     }
 
     /** Probes the witnesses and these managers. */

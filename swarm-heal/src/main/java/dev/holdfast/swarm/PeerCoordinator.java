@@ -21,6 +21,7 @@ import dev.holdfast.swarm.services.ReportedServices;
 import java.time.Duration;
 import java.util.Comparator;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.Predicate;
@@ -134,8 +135,10 @@ final class PeerCoordinator {
      *
      * @param requestHeal false: only finds that agent and does not ask it
      * @param httpReports unauthenticated reports from plain HTTP
+     * @param epochsBefore as {@link EvidenceGatherer#epochsWithLeader}
      */
-    void consult(HealConfig config, boolean requestHeal, List<AgentReport> httpReports) {
+    void consult(
+            HealConfig config, boolean requestHeal, List<AgentReport> httpReports, Map<String, Long> epochsBefore) {
         List<AgentReport> heard = heardWithin(SwarmSnapshot.MAX_AGE);
         // An HTTP report without an address did not come from the manager that it names.
         services = ReportedServices.of(
@@ -153,7 +156,7 @@ final class PeerCoordinator {
         Plan objection = config.mode() == HealMode.EAGER
                 ? null
                 : Optional.ofNullable(objectionOfNewestCopy(config, requestHeal && leaderless))
-                        .or(() -> stoppedWithNewerCopy(reports))
+                        .or(() -> stoppedWithNewerCopy(reports, epochsBefore))
                         .orElse(null);
         latest = new PeerEvidence(
                 dependencies.peers().configured(),
@@ -196,21 +199,26 @@ final class PeerCoordinator {
     }
 
     /** Finds a manager that kept working without this node, and whose engine has stopped since. A force here would lose its changes. */
-    private Optional<Plan> stoppedWithNewerCopy(List<AgentReport> reports) {
+    private Optional<Plan> stoppedWithNewerCopy(List<AgentReport> reports, Map<String, Long> epochsBefore) {
         StateVersion own = versions.stateVersion();
         return reports.stream()
                 .filter(report -> SwarmState.isOutOfOrder(report.state()))
-                .filter(report -> mayHaveForced(report, own) || hasMoreChanges(report, own))
+                .filter(report ->
+                        hasJustForced(report, epochsBefore.get(report.nodeId())) || hasMoreChanges(report, own))
                 .findFirst()
                 .map(report -> leaveTo(report, START_DOCKER));
     }
 
     /**
-     * An engine is restarted right after a force, before its index shows that force. An engine that stopped with the leader has the epoch of an older
-     * force, which a manager without the channel never learns.
+     * An engine is restarted right after a force, before its index shows that force. Without the channel each agent counts only its own forces, so
+     * only a rise shows a new one.
      */
-    private boolean mayHaveForced(AgentReport stopped, StateVersion own) {
-        return stopped.lineage().epoch() > own.epoch() && engine.outlivedLeader(stopped);
+    private boolean hasJustForced(AgentReport stopped, @Nullable Long epochBefore) {
+        long epoch = stopped.lineage().epoch();
+        return epochBefore != null
+                && epoch > epochBefore
+                && (epoch > versions.stateVersion().epoch()
+                        || dependencies.peers().configured() == 0);
     }
 
     private boolean hasMoreChanges(AgentReport stopped, StateVersion own) {

@@ -37,12 +37,13 @@ class EngineRestarterTest {
     private String gossip = "first";
     private String taskNode = "m1";
     private String risk = "";
+    private String riskOfStart = "";
     private int secondsToStop;
     private String riskOfNewTask = "";
     private Instant stopsAt = Instant.EPOCH;
     private Set<String> users = Set.of("web");
     private List<TaskContainer> frozen = List.of();
-    private StandaloneContainer proxy = new StandaloneContainer("c9", "proxy", true, Instant.EPOCH);
+    private StandaloneContainer proxy = new StandaloneContainer("c9", "proxy", true, true, Instant.EPOCH);
     private final List<String> started = new ArrayList<>();
 
     @BeforeEach
@@ -89,12 +90,17 @@ class EngineRestarterTest {
             }
 
             @Override
+            public ApiReply<String> startRisk() {
+                return new ApiReply.Ok<>(riskOfStart);
+            }
+
+            @Override
             public ApiReply<String> slowStopRisk() {
                 return new ApiReply.Ok<>(rig.clock.now().isBefore(stopsAt) ? "it would kill db" : "");
             }
 
             @Override
-            public ApiReply<String> hostRisk() {
+            public ApiReply<String> standaloneRisk() {
                 return new ApiReply.Ok<>(risk);
             }
 
@@ -144,7 +150,7 @@ class EngineRestarterTest {
     }
 
     private void stopProxy() {
-        proxy = new StandaloneContainer(proxy.id(), proxy.name(), false, proxy.startedAt());
+        proxy = new StandaloneContainer(proxy.id(), proxy.name(), false, proxy.meantToRun(), proxy.startedAt());
     }
 
     /** The command may return while the old engine still runs. */
@@ -160,7 +166,7 @@ class EngineRestarterTest {
     @Test
     void aContainerThatCameBackAndWasThenStoppedStaysStopped() {
         heal();
-        proxy = new StandaloneContainer("c9", "proxy", false, rig.clock.now());
+        proxy = new StandaloneContainer("c9", "proxy", false, true, rig.clock.now());
         rig.runSeconds(60);
         assertThat(started).isEmpty();
     }
@@ -180,6 +186,35 @@ class EngineRestarterTest {
         stopProxy();
         rig.runSeconds(60);
         assertThat(started).isEmpty();
+    }
+
+    @Test
+    void aJobIsNotRunAgain() {
+        proxy = new StandaloneContainer("c9", "migration", true, false, Instant.EPOCH);
+        heal();
+        stopProxy();
+        rig.runSeconds(60);
+        assertThat(started).isEmpty();
+    }
+
+    @Test
+    void aCommandThatStoppedNothingUndoesNoStop() {
+        rig.onCommand = () -> {};
+        rig.commandResult = new ApiReply.Failed<>(ConnectionFault.NO_ANSWER, "exit status 5");
+        heal();
+        stopProxy();
+        rig.runSeconds(60);
+        assertThat(started).isEmpty();
+    }
+
+    @Test
+    void anEngineThatWouldNotStartAgainIsNotRestartedEvenWithADeadNetwork() {
+        riskOfStart = "live-restore";
+        heal();
+        rig.networkAlive = false;
+        rig.runSeconds(200);
+        assertThat(rig.commands).isEmpty();
+        assertThat(rig.healer.status().cure().explanation()).contains("port 7946", "live-restore");
     }
 
     @Test

@@ -175,31 +175,23 @@ class PeersHealTest {
 
     /** Without the channel. The other host restarts its engine right after its force, before its index shows that force. */
     @ParameterizedTest
-    @CsvSource({"60, 0", "0, 1"})
-    void aLaterEpochBlocksAForceIfThatEngineStoppedAfterTheLeaderWasLost(int secondsLater, int forces) {
+    @CsvSource({"0, 1, 0", "1, 2, 0", "1, 1, 1", "0, 0, 1"})
+    void aStoppedEngineBlocksAForceIfItsEpochHasRisenSinceTheLastLeader(long before, long now, int forces) {
         Rig rig = new Rig(stateDir);
+        rig.agentOnly.add("m2");
+        rig.told = _ -> report(SwarmState.HAS_LEADER, before);
         rig.engine = () -> hasLeader(3, 3, 50);
         rig.runSeconds(30);
         rig.engine = () -> Swarms.noLeader(3);
-        rig.runSeconds(secondsLater);
-        long stopped = rig.clock.nanos();
-        rig.agentOnly.add("m2");
-        rig.told = _ -> new AgentReport(
-                "agent2",
-                false,
-                SwarmState.DOCKER_DOWN,
-                (rig.clock.nanos() - stopped) / 1_000_000,
-                "m2",
-                "at",
-                "",
-                "",
-                new StateVersion(1, 50),
-                true,
-                null,
-                null);
+        rig.told = _ -> report(SwarmState.DOCKER_DOWN, now);
         rig.master();
         rig.runSeconds(200);
         assertThat(rig.forced).hasSize(forces);
+    }
+
+    private static AgentReport report(SwarmState state, long epoch) {
+        return new AgentReport(
+                "agent2", false, state, 0, "m2", "at", "", "", new StateVersion(epoch, 50), true, null, null);
     }
 
     @Test

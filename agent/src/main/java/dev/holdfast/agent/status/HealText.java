@@ -152,8 +152,13 @@ public final class HealText {
             case "autolock" -> "nothing: a Swarm with autolock can't be forced, so other managers have to come back";
             case "not-in-swarm", "not-a-manager" -> "nothing: this host is not a manager of a Swarm";
             case "node-broken" -> "nothing by itself: see Docker's log (journalctl -u docker)";
-            case "certificate-expired", "clock-wrong", "address-changed", "engine-stuck", "copy-damaged" ->
-                "nothing, until you follow the steps below";
+            case "certificate-expired",
+                    "clock-wrong",
+                    "address-changed",
+                    "engine-stuck",
+                    "copy-damaged",
+                    "disk-full",
+                    "live-restore" -> "nothing, until you follow the steps below";
             case "state-not-saved" -> "the agent checks every 2 s; free some space in the state directory";
             default -> "the agent checks again every 2 s";
         };

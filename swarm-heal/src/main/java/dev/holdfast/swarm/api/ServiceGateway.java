@@ -82,9 +82,14 @@ public interface ServiceGateway extends AutoCloseable {
         return new ApiReply.Ok<>("");
     }
 
-    /** The part of {@link #engineRestartRisk} that does not concern tasks: the engine's settings, and containers outside of services. */
-    default ApiReply<String> hostRisk() {
+    /** The part of {@link #engineRestartRisk} that concerns the containers outside of services. */
+    default ApiReply<String> standaloneRisk() {
         return engineRestartRisk();
+    }
+
+    /** Why the engine would not start again after a restart; empty if its settings show no reason. */
+    default ApiReply<String> startRisk() {
+        return new ApiReply.Ok<>("");
     }
 
     /** The part of {@link #engineRestartRisk} that concerns running tasks that may need long to stop. */

@@ -16,7 +16,6 @@ import dev.holdfast.swarm.cluster.StandaloneContainer;
 import dev.holdfast.swarm.cluster.SwarmService;
 import dev.holdfast.swarm.cluster.SwarmTask;
 import dev.holdfast.swarm.cluster.TaskContainer;
-import dev.holdfast.swarm.config.SwarmConfig;
 import java.net.URI;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -63,8 +62,9 @@ public final class DockerServiceGateway implements ServiceGateway {
     /** @param frozen whether a container, by its id, is frozen; it then does not count as running */
     public DockerServiceGateway(URI dockerHost, Predicate<String> frozen) {
         this.frozen = frozen;
-        this.settingsFile =
-                dockerHost.equals(SwarmConfig.DEFAULT_DOCKER_HOST) ? Path.of("/etc/docker/daemon.json") : null;
+        this.settingsFile = dockerHost.toString().matches("unix://(/var)?/run/docker\\.sock")
+                ? Path.of("/etc/docker/daemon.json")
+                : null;
         this.api = new DockerApi(dockerHost, DockerApi.READ_TIMEOUT);
         this.execApi = new DockerApi(dockerHost, EXEC_TIMEOUT);
     }
@@ -213,8 +213,13 @@ public final class DockerServiceGateway implements ServiceGateway {
     }
 
     @Override
-    public ApiReply<String> hostRisk() {
-        return RestartRisk.ofHost(api, settingsFile);
+    public ApiReply<String> standaloneRisk() {
+        return RestartRisk.ofStandalone(api);
+    }
+
+    @Override
+    public ApiReply<String> startRisk() {
+        return RestartRisk.ofStart(api, settingsFile);
     }
 
     @Override
@@ -235,6 +240,7 @@ public final class DockerServiceGateway implements ServiceGateway {
                         text(container, "Id"),
                         StandaloneContainers.name(container),
                         !text(container.path("State"), "Status").equals("exited"),
+                        RestartRisk.isMeantToRun(container),
                         instant(text(container.path("State"), "StartedAt"))));
     }
 
@@ -260,7 +266,7 @@ public final class DockerServiceGateway implements ServiceGateway {
 
     @Override
     public ApiReply<String> engineRestartRisk() {
-        return hostRisk().then(risk -> risk.isEmpty() ? RestartRisk.ofTasks(api) : new ApiReply.Ok<>(risk));
+        return standaloneRisk().then(risk -> risk.isEmpty() ? RestartRisk.ofTasks(api) : new ApiReply.Ok<>(risk));
     }
 
     @Override

@@ -3,6 +3,7 @@ package dev.holdfast.swarm.docker;
 import static dev.holdfast.swarm.docker.DockerApi.text;
 
 import com.fasterxml.jackson.core.JacksonException;
+import com.fasterxml.jackson.databind.DeserializationFeature;
 import com.fasterxml.jackson.databind.JsonNode;
 import dev.holdfast.swarm.api.ApiReply;
 import dev.holdfast.swarm.cluster.SwarmService;
@@ -54,19 +55,22 @@ final class RestartRisk {
                 : "";
     }
 
-    /** The risk of an engine restart for the engine itself, and for the containers outside of services. */
-    static ApiReply<String> ofHost(DockerApi api, @Nullable Path settingsFile) {
+    static ApiReply<String> ofStandalone(DockerApi api) {
+        return StandaloneContainers.inspect(api, RestartRisk::riskOfStandalone)
+                .then(risks -> firstRisk(risks.stream().map(ApiReply.Ok::new)));
+    }
+
+    static ApiReply<String> ofStart(DockerApi api, @Nullable Path settingsFile) {
         return firstRisk(Stream.of(
                 new ApiReply.Ok<>(settingsFile == null ? "" : riskOfSettings(settingsFile)),
-                api.get("/info", info -> info.path("LiveRestoreEnabled").asBoolean() ? LIVE_RESTORE : ""),
-                StandaloneContainers.inspect(api, RestartRisk::riskOfStandalone)
-                        .then(risks -> firstRisk(risks.stream().map(ApiReply.Ok::new)))));
+                api.get("/info", info -> info.path("LiveRestoreEnabled").asBoolean() ? LIVE_RESTORE : "")));
     }
 
     /** A restart applies every edit since the last start. */
     static String riskOfSettings(Path file) {
         try {
             return DockerApi.JSON
+                            .reader(DeserializationFeature.FAIL_ON_TRAILING_TOKENS)
                             .readTree(Files.readAllBytes(file))
                             .path("live-restore")
                             .asBoolean()
@@ -91,16 +95,16 @@ final class RestartRisk {
     /** The engine tries only once to start a container. That may fail if it needs the Swarm or another container. */
     static String riskOfStandalone(JsonNode container) {
         String name = StandaloneContainers.name(container);
-        String policy = text(container.at("/HostConfig/RestartPolicy"), "Name");
+
         String status = text(container.path("State"), "Status");
         if (status.equals("exited")) {
             // It may take the port or the volume of the service that has replaced it.
-            return policy.equals("always")
-                    ? "it would start the stopped container %1$s; docker update --restart unless-stopped %1$s prevents that"
+            return wakesWithEngine(container)
+                    ? "it would start the stopped container %1$s; docker update --restart no %1$s prevents that"
                             .formatted(name)
                     : "";
         }
-        boolean returns = policy.matches("always|unless-stopped")
+        boolean returns = isMeantToRun(container)
                 && status.equals("running")
                 && Stream.of("NetworkMode", "PidMode", "IpcMode")
                         .noneMatch(
@@ -108,6 +112,23 @@ final class RestartRisk {
                 && container.at("/NetworkSettings/Networks").findValuesAsText("NetworkID").stream()
                         .noneMatch(StandaloneContainers::isSwarmId);
         return returns ? "" : "it would stop the container " + name + ", which may not start again by itself";
+    }
+
+    static boolean isMeantToRun(JsonNode container) {
+        return text(container.at("/HostConfig/RestartPolicy"), "Name").matches("always|unless-stopped");
+    }
+
+    /** Only {@code unless-stopped} remembers a stop by hand (moby, {@code ShouldRestart}). */
+    private static boolean wakesWithEngine(JsonNode stopped) {
+        JsonNode policy = stopped.at("/HostConfig/RestartPolicy");
+        long tries = policy.path("MaximumRetryCount").asLong();
+        return switch (text(policy, "Name")) {
+            case "always" -> true;
+            case "on-failure" ->
+                stopped.at("/State/ExitCode").asInt() != 0
+                        && (tries == 0 || stopped.path("RestartCount").asLong() < tries);
+            default -> false;
+        };
     }
 
     private static String riskOfStop(JsonNode spec) {

@@ -55,7 +55,8 @@ public enum Reason implements LabelledEnum {
     /** A manager that was restored from a backup, while the others are away. */
     COPY_OLD("this node's copy of the swarm is older than what this agent has seen: it comes from a backup"),
     DISK_FULL("Docker's disk is full; until there is room, this host can't heal the swarm"),
-    LIVE_RESTORE("Docker has live-restore switched on; after a force or a restart it could not start its node again"),
+    LIVE_RESTORE(
+            "Docker has live-restore switched on; it could not start its node again after a force, a restart or a leave"),
     STALE_EVIDENCE("the data is too old"),
     AUTOLOCK("the swarm is autolocked; a force would fail and take the node out"),
     PEER_CHANNEL_MISSING("there is no channel between the agents"),

@@ -1,5 +1,6 @@
 package dev.holdfast.swarm.services;
 
+import com.fasterxml.jackson.databind.DeserializationFeature;
 import dev.holdfast.swarm.cluster.CheckResult;
 import dev.holdfast.swarm.cluster.SwarmService;
 import dev.holdfast.swarm.host.StateFolder;
@@ -51,7 +52,14 @@ final class FaultTracker {
         this.folder = folder;
         Worked read = folder.loadOrNull(FILE, Worked.class);
         worked = new HashSet<>(read == null ? Set.of() : read.checks());
-        restart = Objects.requireNonNullElse(folder.loadOrNull(RESTART_FILE, Restart.class), new Restart(false, false));
+        restart = Objects.requireNonNullElse(
+                folder.loadOrNull(
+                        RESTART_FILE,
+                        Restart.class,
+                        // An older agent did not write all of it.
+                        DeserializationFeature.FAIL_ON_MISSING_CREATOR_PROPERTIES,
+                        DeserializationFeature.FAIL_ON_NULL_CREATOR_PROPERTIES),
+                new Restart(false, false));
     }
 
     /**

@@ -63,13 +63,23 @@ class DockerServiceGatewayTest {
     }
 
     @ParameterizedTest
-    @CsvSource({"always, start the stopped container db;", "unless-stopped, ^$", "no, ^$"})
-    void whichStoppedContainerARestartWouldStart(String policy, String risk) throws Exception {
+    @CsvSource(textBlock = """
+            # policy,       exit code, most tries, starts
+            always,         0,         0,          true
+            unless-stopped, 137,       0,          false
+            no,             137,       0,          false
+            on-failure,     137,       0,          true
+            on-failure,     137,       4,          true
+            on-failure,     137,       3,          false
+            on-failure,     0,         0,          false
+            """)
+    void whichStoppedContainerARestartWouldStart(String policy, int code, int tries, boolean starts) throws Exception {
         String container = """
-                {"Name":"/db","State":{"Status":"exited"},"HostConfig":{"RestartPolicy":{"Name":"%s"}}}
-                """.formatted(policy);
+                {"Name":"/db","RestartCount":3,"State":{"Status":"exited","ExitCode":%d},
+                 "HostConfig":{"RestartPolicy":{"Name":"%s","MaximumRetryCount":%d}}}
+                """.formatted(code, policy, tries);
         assertThat(RestartRisk.riskOfStandalone(DockerApi.JSON.readTree(container)))
-                .containsPattern(risk);
+                .containsPattern(starts ? "start the stopped container db;" : "^$");
     }
 
     @ParameterizedTest
@@ -78,6 +88,7 @@ class DockerServiceGatewayTest {
             {"live-restore": false}  | ^$
             {"live-restore": true}   | live-restore
             {"debug": true,}         | not valid JSON
+            {} {"debug": true}       | not valid JSON
             """)
     void settingsWithWhichTheEngineWouldNotStartAgain(String settings, String risk, @TempDir Path folder)
             throws Exception {
