@@ -11,6 +11,11 @@
   <artifactId>agent</artifactId>
   <name>Holdfast: the agent</name>
 
+  <properties>
+    <!-- Nothing else runs beside this module, and half of its tests wait. -->
+    <holdfast.tests.jvms>3</holdfast.tests.jvms>
+  </properties>
+
   <dependencies>
     <dependency>
       <groupId>dev.holdfast</groupId>

@@ -14,6 +14,8 @@
   <properties>
     <!-- The simulations run long enough for the optimizing compiler. -->
     <holdfast.tests.compiler>-XX:+TieredCompilation</holdfast.tests.compiler>
+    <!-- One JVM compiles the healer once, and leaves a core to the modules that others wait for. -->
+    <holdfast.tests.jvms>1</holdfast.tests.jvms>
   </properties>
 
   <dependencies>

@@ -10,8 +10,8 @@ import org.jspecify.annotations.Nullable;
 /** Waiting for a condition with a deadline: nothing in the lab waits for a fixed time and hopes. */
 public final class Await {
     private static final long FIRST_SECOND_NANOS = Duration.ofSeconds(1).toNanos();
-    private static final long QUICK_POLL_NANOS = Duration.ofMillis(5).toNanos();
-    private static final long LONGEST_POLL_NANOS = Duration.ofMillis(250).toNanos();
+    private static final long QUICK_POLL_NANOS = Duration.ofMillis(10).toNanos();
+    private static final long LONGEST_POLL_NANOS = Duration.ofMillis(750).toNanos();
     private static final long PATIENT_POLL_NANOS = Duration.ofMillis(50).toNanos();
 
     /** How many times longer everything may take than on an ordinary machine: more than once on an emulated one. */
@@ -20,7 +20,7 @@ public final class Await {
     private Await() {}
 
     /**
-     * Polls until the condition holds: each 5 ms for a second, then each 50 ms, since a look often costs a process or a
+     * Polls until the condition holds: each 10 ms for a second, then each 50 ms, since a look often costs a process or a
      * call, and the hosts under test share this machine's processors.
      *
      * @param what completes the sentence "waited in vain for ..."
@@ -90,6 +90,6 @@ public final class Await {
 
     /** A look that starts processes gets a longer pause, so that polling does not take the processors from the hosts. */
     private static void pause(long leastNanos, long askedNanos) {
-        LockSupport.parkNanos(Math.clamp(3 * (System.nanoTime() - askedNanos), leastNanos, LONGEST_POLL_NANOS));
+        LockSupport.parkNanos(Math.clamp(5 * (System.nanoTime() - askedNanos), leastNanos, LONGEST_POLL_NANOS));
     }
 }

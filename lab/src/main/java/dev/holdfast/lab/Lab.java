@@ -225,10 +225,7 @@ public final class Lab implements AutoCloseable {
      * @throws LabException if that does not come about in time
      */
     public void awaitSoleHolder(Host host, String ip, Duration limit) {
-        Await.until(
-                host + " alone to hold " + ip + ", last seen at " + holders(ip),
-                limit,
-                () -> holders(ip).equals(List.of(host)));
+        Await.untilEqual("the holders of " + ip, limit, () -> holders(ip), List.of(host));
     }
 
     /** Starts recording the adverts and ARP packets that pass the switch. */

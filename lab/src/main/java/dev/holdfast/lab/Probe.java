@@ -130,6 +130,8 @@ public final class Probe implements AutoCloseable {
 
     /** The longest gap that ended at or after that moment, the one that still lasts included. */
     public Gap longestGapSince(Instant since) {
+        // Before the answers are read: on a busy machine this thread may stall afterwards.
+        Instant now = Instant.now();
         Gap longest = new Gap(since, since, Optional.empty(), Optional.empty());
         Instant previous = null;
         String before = null;
@@ -147,7 +149,7 @@ public final class Probe implements AutoCloseable {
             before = answer.getValue();
         }
         Instant lastAnswer = previous == null ? since : previous;
-        return longer(longest, new Gap(lastAnswer, Instant.now(), Optional.ofNullable(before), Optional.empty()));
+        return longer(longest, new Gap(lastAnswer, now, Optional.ofNullable(before), Optional.empty()));
     }
 
     private static Gap longer(Gap a, Gap b) {

@@ -15,7 +15,7 @@ import org.junit.jupiter.api.parallel.ResourceLock;
 
 /** Fresh hosts with the same secret become one Swarm, and stay one. */
 @EndToEnd
-@Order(2)
+@Order(1)
 @ResourceLock("engines")
 class BootstrapTest {
     private static final Duration SOON = Duration.ofSeconds(20);

@@ -12,12 +12,14 @@ import java.util.function.BooleanSupplier;
 import java.util.regex.MatchResult;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Order;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Each cure on real engines: a client misses an answer, the agent makes one call, and the client has its answer again. The quickest one is part of every test run. */
 @EndToEnd
 @Tag("swarm-matrix")
+@Order(3)
 class CuresTest {
     private static final Duration CURE = Duration.ofMinutes(4);
 

@@ -11,10 +11,15 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Order;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.parallel.Execution;
+import org.junit.jupiter.api.parallel.ExecutionMode;
 
 /** What {@code holdfast doctor} finds on real hosts, and that the commands it prints mend it. */
 @EndToEnd
+@Execution(ExecutionMode.CONCURRENT)
+@Order(3)
 class DoctorTest {
     private static final Duration SOON = Duration.ofSeconds(20);
 

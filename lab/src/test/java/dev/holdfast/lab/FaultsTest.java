@@ -16,7 +16,7 @@ import org.junit.jupiter.params.provider.MethodSource;
 
 /** Each fault once: meanwhile and afterwards the right one owns the addresses, of both families, and says what was wrong. */
 @EndToEnd
-@Order(3)
+@Order(4)
 @Execution(ExecutionMode.CONCURRENT)
 class FaultsTest {
     static Stream<Arguments> faults() {

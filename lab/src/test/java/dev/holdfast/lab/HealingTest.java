@@ -11,7 +11,7 @@ import org.junit.jupiter.api.parallel.ResourceLock;
 
 /** Real Swarms that lose hosts: what must be healed is healed, and what must not be touched is not. */
 @EndToEnd
-@Order(2)
+@Order(1)
 @ResourceLock("engines")
 class HealingTest {
     private static final Duration SOON = Duration.ofSeconds(15);

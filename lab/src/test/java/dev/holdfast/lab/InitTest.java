@@ -7,11 +7,16 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import org.junit.jupiter.api.Order;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.parallel.Execution;
+import org.junit.jupiter.api.parallel.ExecutionMode;
 import org.junit.jupiter.api.parallel.ResourceLock;
 
 /** The first configuration on real hosts: what {@code holdfast init} finds there, and that no two hosts ever hold the address. */
 @EndToEnd
+@Execution(ExecutionMode.CONCURRENT)
+@Order(3)
 class InitTest {
     private static final Duration SOON = Duration.ofSeconds(30);
     private static final String FILE = "first.conf";

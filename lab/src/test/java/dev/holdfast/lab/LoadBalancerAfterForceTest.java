@@ -12,7 +12,7 @@ import org.junit.jupiter.api.Test;
 
 /** A force cuts the load balancers of its engine off from the tasks on other nodes, until that engine restarts. */
 @EndToEnd
-@Order(1)
+@Order(2)
 @Tag("swarm-matrix")
 class LoadBalancerAfterForceTest {
 

@@ -21,7 +21,7 @@ import org.junit.jupiter.api.parallel.ResourceLock;
 
 /** Tasks that must not run twice, in real Swarms: each appends a line to one file twenty times a second, with its id and the time. */
 @EndToEnd
-@Order(2)
+@Order(1)
 @ResourceLock("engines")
 class OnceTest {
     private static final Duration SOON = Duration.ofSeconds(30);

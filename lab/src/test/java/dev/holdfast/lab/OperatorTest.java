@@ -11,7 +11,7 @@ import org.junit.jupiter.api.parallel.ResourceLock;
 
 /** What people do beside the agents, on real Swarms: ask, order, drain a node, stop Docker. */
 @EndToEnd
-@Order(4)
+@Order(1)
 @ResourceLock("engines")
 class OperatorTest {
     private static final Duration SOON = Duration.ofSeconds(15);

@@ -9,9 +9,12 @@ import java.time.Duration;
 import java.util.List;
 import java.util.stream.Collectors;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.parallel.Execution;
+import org.junit.jupiter.api.parallel.ExecutionMode;
 
 /** The channel between agents, on three hosts without Docker. */
 @EndToEnd
+@Execution(ExecutionMode.CONCURRENT)
 class PeersTest {
     private static final Duration SOON = Duration.ofSeconds(20);
     private static final String ONE = "hex:" + "5a".repeat(32);

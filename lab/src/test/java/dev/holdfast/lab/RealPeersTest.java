@@ -25,7 +25,7 @@ import org.junit.jupiter.params.provider.MethodSource;
  * others' adverts. How fast they are is not asked here.
  */
 @EndToEnd
-@Order(1)
+@Order(4)
 @Execution(ExecutionMode.CONCURRENT)
 class RealPeersTest {
     private static final Duration SOON = Duration.ofSeconds(20);

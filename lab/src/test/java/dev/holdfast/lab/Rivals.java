@@ -172,10 +172,7 @@ final class Rivals {
     /** Waits until exactly these hosts hold the address. */
     void awaitHolders(String vip, Set<Rival> expected) {
         Set<Host> hosts = hosts(expected);
-        Await.until(
-                "%s to be held by %s, last seen at %s".formatted(vip, hosts, lab.holders(vip)),
-                SOON,
-                () -> Set.copyOf(lab.holders(vip)).equals(hosts));
+        Await.untilEqual("the holders of " + vip, SOON, () -> Set.copyOf(lab.holders(vip)), hosts);
     }
 
     /** The same for both addresses. */

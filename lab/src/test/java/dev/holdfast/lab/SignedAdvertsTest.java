@@ -8,12 +8,14 @@ import java.time.Duration;
 import java.util.List;
 import java.util.regex.MatchResult;
 import java.util.regex.Pattern;
+import org.junit.jupiter.api.Order;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
 /** Adverts with an HMAC: who has the key is heard, who has not is refused and harms nobody. */
 @EndToEnd
+@Order(4)
 class SignedAdvertsTest {
     private static final Duration SOON = Duration.ofSeconds(15);
     private static final String ONE = "hex:" + "01".repeat(32);

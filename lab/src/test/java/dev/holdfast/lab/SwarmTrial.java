@@ -147,6 +147,9 @@ final class SwarmTrial {
     }
 
     private void note(String name, String result) {
+        if (System.getProperty(MatrixReport.PATH) == null) {
+            return;
+        }
         String without = client == null ? "-" : client.without();
         List<Dockerd> leaders = lastLeaders();
         MatrixReport.add(

@@ -13,7 +13,7 @@ import org.junit.jupiter.api.Test;
  * than a test run has, and are in {@link SwarmMatrixSoakTest}.
  */
 @EndToEnd
-@Order(1)
+@Order(2)
 class SwarmTrialsTest {
     @Test
     void aQuorumThatLivesIsLeftAlone(Lab lab) throws Exception {

@@ -13,6 +13,7 @@ import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.ServerSocket;
 import java.net.Socket;
+import java.net.SocketTimeoutException;
 import java.nio.charset.StandardCharsets;
 import java.security.cert.X509Certificate;
 import java.util.ArrayList;
@@ -266,13 +267,7 @@ class HostilePeersTest {
         List<Socket> open = new ArrayList<>();
         int most = 0;
         for (int i = 0; i < 2000; i++) {
-            Socket socket = new Socket();
-            open.add(socket);
-            try {
-                socket.connect(b.address(), 5000);
-            } catch (IOException e) {
-                // Turned away while it was still coming.
-            }
+            Rig.await("a place in the backlog", () -> connects(open));
             most = Math.max(most, b.channel().connections());
             if (i % 500 == 0) {
                 Rig.await("b's answer", () -> a.ask("b", "x") instanceof ChannelResponse.Answer);
@@ -283,6 +278,20 @@ class HostilePeersTest {
         }
         assertThat(most).isLessThanOrEqualTo(1 + Rig.LIMITS.handshakes());
         assertThat(b.refused(PeerRefusal.TOO_MANY)).isPositive();
+    }
+
+    /** A full backlog drops the SYN, and the kernel would repeat it only after a second. */
+    private boolean connects(List<Socket> open) {
+        Socket socket = new Socket();
+        open.add(socket);
+        try {
+            socket.connect(b.address(), 50);
+        } catch (SocketTimeoutException e) {
+            return false;
+        } catch (IOException e) {
+            // Turned away while it was still coming.
+        }
+        return true;
     }
 
     /** Any user of a's host can do that, while its agent is not there. */

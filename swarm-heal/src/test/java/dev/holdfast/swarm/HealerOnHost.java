@@ -38,8 +38,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Random;
 import java.util.Set;
-import java.util.concurrent.AbstractExecutorService;
-import java.util.concurrent.TimeUnit;
 
 /** A real healer on a host of a simulated world: the one place where the two meet. */
 final class HealerOnHost implements Agent, SwarmGateway, Peers, HealListener, HealClock {
@@ -76,7 +74,7 @@ final class HealerOnHost implements Agent, SwarmGateway, Peers, HealListener, He
                 new Journal(disk, this),
                 this,
                 _ -> {},
-                new Aside());
+                new DirectExecutor(host::aside));
     }
 
     private boolean answers(Endpoint asked) {
@@ -179,37 +177,6 @@ final class HealerOnHost implements Agent, SwarmGateway, Peers, HealListener, He
     @Override
     public void sleep(long nanos) {
         host.sleep(nanos);
-    }
-
-    /** Several questions at once take as long as the slowest of them. */
-    private final class Aside extends AbstractExecutorService {
-        @Override
-        public void execute(Runnable task) {
-            host.aside(task);
-        }
-
-        @Override
-        public void shutdown() {}
-
-        @Override
-        public List<Runnable> shutdownNow() {
-            return List.of();
-        }
-
-        @Override
-        public boolean isShutdown() {
-            return false;
-        }
-
-        @Override
-        public boolean isTerminated() {
-            return false;
-        }
-
-        @Override
-        public boolean awaitTermination(long timeout, TimeUnit unit) {
-            return true;
-        }
     }
 
     // ---- the engine

@@ -36,7 +36,6 @@ import java.util.Objects;
 import java.util.Random;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.Executors;
 import java.util.function.Function;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -247,7 +246,7 @@ final class Rig implements HealListener {
                 new Journal(store, clock),
                 this,
                 _ -> {},
-                Executors.newVirtualThreadPerTaskExecutor());
+                new DirectExecutor(Runnable::run));
         return healer;
     }
 

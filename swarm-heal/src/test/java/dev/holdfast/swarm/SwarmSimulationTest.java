@@ -13,7 +13,6 @@ import java.time.Duration;
 import java.util.EnumSet;
 import java.util.Set;
 import java.util.concurrent.atomic.AtomicInteger;
-import java.util.stream.Collectors;
 import java.util.stream.LongStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
@@ -139,7 +138,7 @@ class SwarmSimulationTest {
 
     @Test
     void aHealerThatAsksNoWitnessIsFound() {
-        assertThat(harm(HealMode.EAGER)).contains(Kind.LIVING_QUORUM);
+        assertThat(harm(HealMode.EAGER).anyMatch(Kind.LIVING_QUORUM::equals)).isTrue();
     }
 
     /** The same worlds, all with the channel, under both policies. This is why the promises exist. */
@@ -165,15 +164,14 @@ class SwarmSimulationTest {
     }
 
     /** {@return what this policy does wrong, with one network and one MASTER} */
-    private static Set<Kind> harm(HealMode mode) {
+    private static Stream<Kind> harm(HealMode mode) {
         return LongStream.rangeClosed(1, 2_000)
                 .parallel()
                 .mapToObj(seed -> Scenarios.of(seed, false))
                 .filter(s -> s.networks() == 1 && s.addresses().size() == 1)
                 .map(s -> play(s, mode))
                 .flatMap(Stream::ofNullable)
-                .map(Harm::kind)
-                .collect(Collectors.toSet());
+                .map(Harm::kind);
     }
 
     /** Plays as many worlds, and fails with the first that comes to harm. */

@@ -55,7 +55,11 @@ class RedundancySimulationTest {
         }
 
         private long alive() {
-            return members.stream().filter(up::contains).count();
+            long alive = 0;
+            for (var member : members) {
+                alive += up.contains(member) ? 1 : 0;
+            }
+            return alive;
         }
 
         private boolean hasQuorum() {
@@ -112,7 +116,9 @@ class RedundancySimulationTest {
                         members.add(node);
                     }
                 }
-                assertThat(hasQuorum()).as("seed's story: %s", story).isTrue();
+                if (!hasQuorum()) {
+                    throw new AssertionError("no quorum after: " + story);
+                }
             }
         }
 

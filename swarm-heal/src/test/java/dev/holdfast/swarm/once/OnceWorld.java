@@ -137,11 +137,11 @@ final class OnceWorld {
     }
 
     private long working(Predicate<Task> which) {
-        return tasks.stream()
-                .filter(which)
-                .filter(task ->
-                        !task.ended && !task.frozen && !hosts.get(task.host).sleeps())
-                .count();
+        long working = 0;
+        for (Task task : tasks) {
+            working += !task.ended && !task.frozen && !hosts.get(task.host).sleeps() && which.test(task) ? 1 : 0;
+        }
+        return working;
     }
 
     private void tick() {
@@ -252,9 +252,9 @@ final class OnceWorld {
                 return;
             }
             guards.forEach(FakeFreezer::act);
-            tasks.stream()
-                    .filter(task -> task.host == number && now >= task.endsAt)
-                    .forEach(task -> task.ended = true);
+            for (Task task : tasks) {
+                task.ended |= task.host == number && now >= task.endsAt;
+            }
             if (!reachesLeader()) {
                 registersAt = 0;
                 // A heartbeat that nobody answers for this long ends the session.
@@ -277,9 +277,11 @@ final class OnceWorld {
                 beatsAt = now + period;
                 lostAt = now + 3 * period;
             }
-            tasks.stream()
-                    .filter(task -> task.host == number && !task.wanted && task.endsAt == Long.MAX_VALUE)
-                    .forEach(task -> task.endsAt = now + 10_000);
+            for (Task task : tasks) {
+                if (task.host == number && !task.wanted && task.endsAt == Long.MAX_VALUE) {
+                    task.endsAt = now + 10_000;
+                }
+            }
         }
 
         void poll() {
@@ -391,7 +393,7 @@ final class OnceWorld {
             private Set<String> containers = Set.of();
 
             void act() {
-                if (clock >= at) {
+                if (clock >= at && !containers.isEmpty()) {
                     set(containers, true);
                     containers = Set.of();
                 }

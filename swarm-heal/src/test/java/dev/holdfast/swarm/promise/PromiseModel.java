@@ -14,6 +14,7 @@ import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.function.UnaryOperator;
@@ -68,6 +69,8 @@ final class PromiseModel {
     private static final int OLD_LEADER = -2;
     private static final int NO_LEADER = -1;
 
+    private static final int MIX = 0x9E3779B1;
+
     /** What an agent has asked for, and who promised: bits by agent. */
     private record Vote(PeerRequest.Promise request, int promised, int sawNoLeader) {}
 
@@ -94,6 +97,14 @@ final class PromiseModel {
 
         Agent calling(boolean now) {
             return new Agent(book, disk, vote, label, engine, now);
+        }
+
+        /** Equal books are the same object here. The record's own hash reads both books, and collides often. */
+        @Override
+        public int hashCode() {
+            int hash = System.identityHashCode(book) * MIX + System.identityHashCode(disk);
+            hash = (hash * MIX + Objects.hashCode(vote)) * MIX + (int) label * 64 + engine * 2 + (calling ? 1 : 0);
+            return hash * MIX ^ hash >>> 15;
         }
 
         boolean seesLeader() {
@@ -128,7 +139,7 @@ final class PromiseModel {
     Violation search() {
         List<Agent> agents = new ArrayList<>();
         for (int i = 0; i < bounds.agents(); i++) {
-            PromiseState book = PromiseState.fresh("book" + i);
+            PromiseState book = book(PromiseState.fresh("book" + i));
             agents.add(new Agent(book, book, null, 0, OLD_LEADER, false));
         }
         // The first ones have lost the leader that the last one may still see.
@@ -151,7 +162,7 @@ final class PromiseModel {
     }
 
     private void reach(World next, @Nullable World before, String what) {
-        if (reached.putIfAbsent(next, new Step(next, before, what)) == null) {
+        if (!next.equals(before) && reached.putIfAbsent(next, new Step(next, before, what)) == null) {
             open.add(next);
         }
     }

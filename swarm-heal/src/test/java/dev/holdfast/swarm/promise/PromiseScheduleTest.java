@@ -33,7 +33,7 @@ class PromiseScheduleTest {
     @Test
     void aDiskThatForgetsIsFoundOut() {
         long wrong = 0;
-        for (long seed = 0; seed < 500; seed++) {
+        for (long seed = 0; seed < 500 && wrong == 0; seed++) {
             PromiseSchedule schedule = new PromiseSchedule(seed, true);
             schedule.play();
             wrong += schedule.wrong().isEmpty() ? 0 : 1;

@@ -8,6 +8,7 @@ import java.util.Deque;
 import java.util.List;
 import java.util.PriorityQueue;
 import java.util.concurrent.locks.LockSupport;
+import java.util.function.BooleanSupplier;
 
 /**
  * Virtual time for code that waits. Only one thread runs at a time; when it waits, time jumps to what is due next. So several hosts act
@@ -106,9 +107,30 @@ final class Timeline implements AutoCloseable {
         at(time, world, work);
     }
 
-    /** Lets that much time pass. Called by the thread that made the world; what fails meanwhile is thrown here. */
-    void run(long millis) {
-        pass(millis, world);
+    /**
+     * Lets time pass while the condition holds. Called by the thread that made the world; what fails meanwhile is thrown here.
+     *
+     * @param everyMillis how often the condition is asked
+     */
+    void runWhile(long everyMillis, BooleanSupplier goesOn) {
+        director = new Waiting();
+        ask(everyMillis, goesOn);
+        Thread.ofVirtual().start(this::work);
+        if (!director.awaitWithin(STUCK)) {
+            throw new AssertionError(
+                    "no host goes on at %d ms: does one wait with a lock that another one needs?".formatted(now));
+        }
+        if (failure != null) {
+            throw new AssertionError(failure.toString(), failure);
+        }
+    }
+
+    private void ask(long everyMillis, BooleanSupplier goesOn) {
+        if (goesOn.getAsBoolean()) {
+            at(now + everyMillis, () -> ask(everyMillis, goesOn));
+        } else {
+            due.add(new Due(now, -1, world, director, null));
+        }
     }
 
     /** The calling code waits for so long. */
@@ -122,9 +144,7 @@ final class Timeline implements AutoCloseable {
             return;
         }
         Waiting me = new Waiting();
-        if (owner.equals(world)) {
-            director = me;
-        }
+
         all.add(me);
         due.add(new Due(until, number++, owner, me, null));
         Waiting next = idle.poll();
@@ -133,27 +153,14 @@ final class Timeline implements AutoCloseable {
         } else {
             next.go();
         }
-        if (owner.equals(world)) {
-            awaitEnd(me);
-        } else {
-            me.await();
-        }
+        me.await();
         if (closed) {
             throw new Killed();
         }
         all.remove(me);
-        if (owner.equals(world) && failure != null) {
-            throw new AssertionError(failure.toString(), failure);
-        }
+
         if (owner.ended) {
             throw new Killed();
-        }
-    }
-
-    private void awaitEnd(Waiting me) {
-        if (!me.awaitWithin(STUCK)) {
-            throw new AssertionError(
-                    "no host goes on at %d ms: does one wait with a lock that another one needs?".formatted(now));
         }
     }
 

@@ -78,11 +78,12 @@ public final class World implements AutoCloseable {
                 end = Math.max(end, from + fault.lasts() * 1000L);
             }
         }
-        while (!judge.isOver()
-                && time.now() < end + HEALED_WITHIN
-                && (time.now() < end || judge.isUnrest(time.now() - end < QUIET))) {
-            time.run(5000);
-        }
+        long last = end;
+        time.runWhile(
+                5000,
+                () -> !judge.isOver()
+                        && time.now() < last + HEALED_WITHIN
+                        && (time.now() < last || judge.isUnrest(time.now() - last < QUIET)));
         if (!judge.isOver() && judge.isUnrest(false)) {
             judge.unhealed();
         }

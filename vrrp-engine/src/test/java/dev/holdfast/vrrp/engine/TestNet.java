@@ -214,7 +214,7 @@ final class TestNet implements AutoCloseable {
         }
     }
 
-    private static void removeLeftovers() {
+    private static synchronized void removeLeftovers() {
         for (String line : run("ip netns list").lines().toList()) {
             String namespace = line.replaceFirst(" .*", "");
             if (namespace.matches(PREFIX + "\\d+x\\d+(sw|h\\d+)")) {

@@ -16,11 +16,14 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.parallel.Execution;
+import org.junit.jupiter.api.parallel.ExecutionMode;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
 /** Two hosts that hold one address, because something keeps their advertisements from each other. */
 @Timeout(180)
+@Execution(ExecutionMode.CONCURRENT)
 class VipConflictTest {
     private static final Duration TENTH = Duration.ofMillis(100);
     private static final AnnounceSpec ONCE = new AnnounceSpec(

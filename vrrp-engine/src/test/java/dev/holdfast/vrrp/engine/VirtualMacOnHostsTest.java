@@ -19,11 +19,14 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.api.parallel.Execution;
+import org.junit.jupiter.api.parallel.ExecutionMode;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /** The virtual MAC as the other hosts see it; host 13 is a neighbour that speaks no VRRP. */
 @Timeout(180)
+@Execution(ExecutionMode.CONCURRENT)
 class VirtualMacOnHostsTest extends TwoEngines {
     private static final String VIP = "10.77.0.100";
 
@@ -79,7 +82,13 @@ class VirtualMacOnHostsTest extends TwoEngines {
 
     private Process monitorNeighbours() throws IOException {
         Path output = folder.resolve("neighbours");
-        return net.start(13, output, "ip", "monitor", "neigh");
+        Process monitor = net.start(13, output, "ip", "monitor", "neigh");
+        await("the monitor to listen").until(() -> {
+            net.on(13, "ip neigh replace 10.77.0.250 lladdr 02:00:00:00:00:01 dev eth0");
+            net.on(13, "ip neigh del 10.77.0.250 dev eth0");
+            return Files.readString(output).contains("10.77.0.250");
+        });
+        return monitor;
     }
 
     @ParameterizedTest
