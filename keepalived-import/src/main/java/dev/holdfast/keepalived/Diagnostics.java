@@ -11,9 +11,12 @@ import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.regex.Pattern;
 
 /** Collects the errors and warnings of one conversion. */
 final class Diagnostics {
+    private static final Pattern CONTROL = Pattern.compile("\\p{Cc}");
+
     private final String file;
     private final List<ConfigFault> faults = new ArrayList<>();
     private final List<ConfigWarning> warnings = new ArrayList<>();
@@ -101,7 +104,7 @@ final class Diagnostics {
 
     /** Replaces control characters and limits the length. */
     private static String sanitize(String text) {
-        String line = text.replaceAll("\\p{Cc}", "?");
+        String line = CONTROL.matcher(text).replaceAll("?");
         return line.length() <= 200 ? line : line.substring(0, 200) + "...";
     }
 }

@@ -14,11 +14,13 @@ import static dev.holdfast.keepalived.Keywords.Block.VRRP_TRACK_PROCESS;
 
 import dev.holdfast.config.report.Suggestions;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Locale;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
-import java.util.TreeSet;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /** Every VRRP keyword of keepalived 2.4, and how it is converted. The table in the documentation is generated from this. */
@@ -120,6 +122,11 @@ public final class Keywords {
             "notification_email");
 
     private static final List<Keyword> TABLE = table();
+    private static final Map<String, List<Keyword>> BY_NAME =
+            TABLE.stream().collect(Collectors.groupingBy(Keyword::name));
+    private static final Map<Block, List<String>> NAMES = TABLE.stream()
+            .sorted(Comparator.comparing(Keyword::name))
+            .collect(Collectors.groupingBy(Keyword::block, Collectors.mapping(Keyword::name, Collectors.toList())));
 
     private Keywords() {}
 
@@ -525,9 +532,11 @@ public final class Keywords {
 
     /** A keyword as it is understood in a block. */
     public static Optional<Keyword> find(Block block, String name) {
-        return TABLE.stream()
-                .filter(keyword -> keyword.block() == block && keyword.name().equals(name))
-                .findFirst();
+        return named(name).filter(keyword -> keyword.block() == block).findFirst();
+    }
+
+    private static Stream<Keyword> named(String name) {
+        return BY_NAME.getOrDefault(name, List.of()).stream();
     }
 
     /** The block that a keyword opens, if its inner keywords are in the table. */
@@ -553,7 +562,7 @@ public final class Keywords {
     }
 
     static boolean isKnown(String name) {
-        return TABLE.stream().anyMatch(keyword -> keyword.name().equals(name));
+        return BY_NAME.containsKey(name);
     }
 
     /** Why a keyword in a block was not carried over. */
@@ -562,20 +571,16 @@ public final class Keywords {
         if (known.isPresent() && known.get().outcome() == Outcome.LEFT_OUT) {
             return "is left out: " + known.get().note();
         }
-        Set<Block> blocks = new TreeSet<>();
-        Set<String> names = new TreeSet<>();
-        for (Keyword keyword : TABLE) {
-            if (keyword.name().equals(name)) {
-                blocks.add(keyword.block());
-            }
-            if (keyword.block() == block) {
-                names.add(keyword.name());
-            }
-        }
-        if (!blocks.isEmpty()) {
+        if (isKnown(name)) {
             return "does not belong here and is left out; its place is "
-                    + String.join(" or ", blocks.stream().map(Block::title).toList());
+                    + named(name)
+                            .map(Keyword::block)
+                            .sorted()
+                            .distinct()
+                            .map(Block::title)
+                            .collect(Collectors.joining(" or "));
         }
-        return "is not a known keyword and is left out" + Suggestions.didYouMean(name, names);
+        return "is not a known keyword and is left out"
+                + Suggestions.didYouMean(name, NAMES.getOrDefault(block, List.of()));
     }
 }

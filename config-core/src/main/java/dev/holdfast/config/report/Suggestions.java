@@ -16,8 +16,7 @@ public final class Suggestions {
             return Optional.empty();
         }
         return known.stream()
-                .filter(candidate ->
-                        distance(normalized, normalize(candidate)) <= maxDistance(normalized, normalize(candidate)))
+                .filter(candidate -> isClose(normalized, normalize(candidate)))
                 .min(Comparator.comparingInt(candidate -> distance(normalized, normalize(candidate))));
     }
 
@@ -28,8 +27,10 @@ public final class Suggestions {
                 .orElse("");
     }
 
-    private static int maxDistance(String word, String candidate) {
-        return Math.max(1, Math.max(word.length(), candidate.length()) / 3);
+    private static boolean isClose(String word, String candidate) {
+        int most = Math.max(1, Math.max(word.length(), candidate.length()) / 3);
+        // The lengths rule out most words, and cost nothing to compare.
+        return Math.abs(word.length() - candidate.length()) <= most && distance(word, candidate) <= most;
     }
 
     private static String normalize(String word) {
