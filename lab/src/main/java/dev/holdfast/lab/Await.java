@@ -12,6 +12,7 @@ public final class Await {
     private static final long FIRST_SECOND_NANOS = Duration.ofSeconds(1).toNanos();
     private static final long QUICK_POLL_NANOS = Duration.ofMillis(10).toNanos();
     private static final long LONGEST_POLL_NANOS = Duration.ofMillis(750).toNanos();
+    private static final long LONGEST_WATCH_NANOS = Duration.ofMillis(250).toNanos();
     private static final long PATIENT_POLL_NANOS = Duration.ofMillis(50).toNanos();
 
     /** How many times longer everything may take than on an ordinary machine: more than once on an emulated one. */
@@ -84,7 +85,8 @@ public final class Await {
             if (!condition.getAsBoolean()) {
                 throw new LabException("no longer true: " + what);
             }
-            pause(PATIENT_POLL_NANOS, asked);
+            // More often than a wait: what is not seen here is missed.
+            LockSupport.parkNanos(Math.clamp(3 * (System.nanoTime() - asked), PATIENT_POLL_NANOS, LONGEST_WATCH_NANOS));
         }
     }
 

@@ -9,11 +9,14 @@ import java.util.List;
 import org.junit.jupiter.api.Order;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.parallel.Execution;
+import org.junit.jupiter.api.parallel.ExecutionMode;
 
 /** A force cuts the load balancers of its engine off from the tasks on other nodes, until that engine restarts. */
 @EndToEnd
 @Order(2)
 @Tag("swarm-matrix")
+@Execution(ExecutionMode.CONCURRENT)
 class LoadBalancerAfterForceTest {
 
     @Test
@@ -28,7 +31,7 @@ class LoadBalancerAfterForceTest {
                             .at("/State/Status")
                             .asText())
                     .isEqualTo("running");
-            awaitWorkerReached(trial);
+            awaitWorkerReached(trial, survivor);
             assertThat(trial.agent(survivor).log()).containsOnlyOnce("[stale-load-balancer]");
             trial.assertForces(1);
             trial.assertKept(survivor);
@@ -47,13 +50,78 @@ class LoadBalancerAfterForceTest {
                     AgentProcess agent = trial.agent(survivor);
                     loseTheOtherManager(trial);
                     agent.process().awaitLine("not reached: since a force", SwarmTrial.REUNION);
-                    replaceTask(trial);
-                    assertThat(reachesWorker(trial)).isFalse();
+                    replaceTask(survivor);
+                    assertThat(reachesWorker(survivor)).isFalse();
                     trial.configure(survivor, survivor.restartSetting());
                     agent.process().awaitLine("succeeded", SwarmTrial.REUNION);
 
-                    awaitWorkerReached(trial);
+                    awaitWorkerReached(trial, survivor);
                 });
+    }
+
+    @Test
+    @Tag("soak")
+    void managersThatReturnDuringTheRestartJoinAgain(Lab lab) throws Exception {
+        SwarmTrial.run(
+                "managers return while the healed engine restarts",
+                lab,
+                Setup.of(3).withWorkers(1),
+                trial -> {
+                    Dockerd survivor = trial.manager(3);
+                    List<Dockerd> lost = trial.managersBut(List.of(survivor));
+                    trial.configure(survivor, survivor.restartSetting());
+                    publishPage(trial);
+                    lost.forEach(engine -> engine.host().link().cut());
+                    trial.agent(survivor).process().awaitLine("[stale-load-balancer]", SwarmTrial.REUNION);
+                    Instant back = Instant.now();
+                    lost.forEach(engine -> engine.host().link().mend());
+                    trial.assertWholeAgain(back);
+                    trial.giveForcesTheirTime();
+                    trial.assertForces(1);
+                    awaitWorkerReached(trial, survivor);
+                });
+    }
+
+    @Test
+    @Tag("soak")
+    void anAgentThatIsKilledDuringTheRestartNeitherForcesNorRestartsAgain(Lab lab) throws Exception {
+        SwarmTrial.run(
+                "agent killed while the healed engine restarts",
+                lab,
+                Setup.of(2).withWorkers(1),
+                trial -> {
+                    Dockerd survivor = trial.manager(1);
+                    AgentProcess agent = trial.agent(survivor);
+                    trial.configure(survivor, survivor.restartSetting());
+                    loseTheOtherManager(trial);
+                    agent.process().awaitLine("[stale-load-balancer]", SwarmTrial.REUNION);
+                    Await.until("the engine to stop", SwarmTrial.SOON, () -> !survivor.dockerSucceeds("version"));
+                    agent.close();
+                    agent.restart();
+                    awaitWorkerReached(trial, survivor);
+                    agent.awaitSwarmState("HAS_LEADER", SwarmTrial.SOON);
+                    trial.giveForcesTheirTime();
+                    trial.assertForces(1);
+                    trial.assertKept(survivor);
+                    assertThat(survivor.host().read("state/heal-journal.jsonl").lines())
+                            .filteredOn(
+                                    line -> line.contains("\"event\":\"before\"") && line.contains("restart-engine"))
+                            .hasSize(1);
+                });
+    }
+
+    @Test
+    @Tag("soak")
+    void aCommandThatFailsLeavesTheSwarmHealedAndTheFaultIsTold(Lab lab) throws Exception {
+        SwarmTrial.run("the restart after a force fails", lab, Setup.of(2).withWorkers(1), trial -> {
+            Dockerd survivor = trial.manager(1);
+            trial.configure(survivor, "heal.restart-engine = [\"/bin/false\"]");
+            loseTheOtherManager(trial);
+            trial.agent(survivor).process().awaitLine("not reached: since a force", SwarmTrial.REUNION);
+            assertThat(trial.agent(survivor).log()).contains("restart-engine failed");
+            trial.assertForces(1);
+            trial.assertKept(survivor);
+        });
     }
 
     /** After any signal the engine takes it for a container that was stopped by hand. */
@@ -76,30 +144,33 @@ class LoadBalancerAfterForceTest {
         engine.docker("kill", "--signal", "HUP", "proxy");
     }
 
-    private static void loseTheOtherManager(SwarmTrial trial) {
+    private static void publishPage(SwarmTrial trial) {
         Swarm.createWebService(
                 trial.manager(1), "page", List.of("--constraint", "node.role==worker", "--publish", "80:80"));
-        Await.until("the load balancer to reach the task", SwarmTrial.RAFT, () -> reachesWorker(trial));
+        Await.until("the load balancer to reach the task", SwarmTrial.RAFT, () -> reachesWorker(trial.manager(1)));
+    }
+
+    private static void loseTheOtherManager(SwarmTrial trial) {
+        publishPage(trial);
         trial.agent(trial.manager(2)).close();
         trial.manager(2).kill();
     }
 
-    private static void awaitWorkerReached(SwarmTrial trial) {
-        replaceTask(trial);
+    private static void awaitWorkerReached(SwarmTrial trial, Dockerd survivor) {
+        replaceTask(survivor);
         Instant start = Instant.now();
-        Await.until("the load balancer to reach the task again", SwarmTrial.RAFT, () -> reachesWorker(trial));
+        Await.until("the load balancer to reach the task again", SwarmTrial.RAFT, () -> reachesWorker(survivor));
         trial.took("reached", start);
     }
 
     /** An old task may still have the load balancer in its ARP cache. */
-    private static void replaceTask(SwarmTrial trial) {
-        Dockerd leader = SwarmCluster.awaitLeader(List.of(trial.manager(1)), SwarmTrial.RAFT);
-        leader.docker("service", "update", "--quiet", "--no-resolve-image", "--force", "page");
+    private static void replaceTask(Dockerd manager) {
+        Await.until("a leader", SwarmTrial.RAFT, () -> manager.dockerSucceeds("node", "ls"));
+        manager.docker("service", "update", "--quiet", "--no-resolve-image", "--force", "page");
     }
 
     /** A ping takes the way of a forwarded connection, and needs no ip_vs. */
-    private static boolean reachesWorker(SwarmTrial trial) {
-        Dockerd engine = trial.manager(1);
+    private static boolean reachesWorker(Dockerd engine) {
         for (JsonNode task : engine.get("/tasks")) {
             String address =
                     task.at("/NetworksAttachments/0/Addresses/0").asText().replaceFirst("/.*", "");

@@ -163,12 +163,7 @@ final class EngineRestarter {
             obstacle = "this node is no longer the only manager";
         }
         if (!obstacle.isEmpty()) {
-            LOG.warn(
-                    "Swarm: {} ({}); the agent does not restart it now: {} [{}]",
-                    Reason.STALE_LOAD_BALANCER.text(),
-                    networks,
-                    obstacle,
-                    Reason.STALE_LOAD_BALANCER.label());
+            logSkipped(Reason.STALE_LOAD_BALANCER, networks, obstacle);
             return false;
         }
         // The command may return before the engine has stopped. Only the old engine has the stale load balancers.
@@ -176,6 +171,15 @@ final class EngineRestarter {
                 && stale(Instant.MIN) instanceof ApiReply.Ok<List<LoadBalancer>>(List<LoadBalancer> left)
                 && left.isEmpty();
         return restart(authority, Reason.STALE_LOAD_BALANCER, networks, engine::leadsAloneNow, renewed);
+    }
+
+    private static void logSkipped(Reason reason, String detail, String obstacle) {
+        LOG.warn(
+                "Swarm: {} ({}); the agent does not restart it now: {} [{}]",
+                reason.text(),
+                detail,
+                obstacle,
+                reason.label());
     }
 
     /** Swarm starts other tasks again while a slow one stops, so every risk counts from now on. {@return the risk that stays} */
@@ -214,11 +218,15 @@ final class EngineRestarter {
      */
     boolean startStuckNode(HealCycle.Authority authority) {
         BooleanSupplier stuck = () -> BrokenNodeDiagnosis.isStuck(engine.poll());
-        return engine.state() == SwarmState.BROKEN
-                && stuck.getAsBoolean()
-                && obstacle(authority.config().heal()).isEmpty()
-                && restart(authority, Reason.ENGINE_STUCK, "", stuck, () -> poll().selfIsLeader())
-                && engine.isLeaderNow();
+        if (engine.state() != SwarmState.BROKEN || !stuck.getAsBoolean()) {
+            return false;
+        }
+        String obstacle = obstacle(authority.config().heal());
+        if (!obstacle.isEmpty()) {
+            logSkipped(Reason.ENGINE_STUCK, "after the force", obstacle);
+            return false;
+        }
+        return restart(authority, Reason.ENGINE_STUCK, "", stuck, () -> poll().selfIsLeader()) && engine.isLeaderNow();
     }
 
     /**

@@ -11,7 +11,6 @@ import dev.holdfast.swarm.cluster.SwarmState;
 import dev.holdfast.swarm.condition.Situation.Evidence;
 import dev.holdfast.swarm.config.Witness;
 import dev.holdfast.swarm.host.LocalAddresses;
-import dev.holdfast.swarm.peer.AgentReport;
 import dev.holdfast.swarm.peer.PeerReply;
 import dev.holdfast.swarm.peer.PeerRequest;
 import dev.holdfast.swarm.peer.Peers;
@@ -32,7 +31,6 @@ import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.function.Supplier;
-import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -64,7 +62,7 @@ final class EvidenceGatherer {
     /** The probes read it on their own threads. */
     private final Set<Route> workingRoutes = ConcurrentHashMap.newKeySet();
 
-    private volatile Map<String, Long> epochsWithLeader = Map.of();
+    private final Map<String, Long> epochsWithLeader = new ConcurrentHashMap<>();
     private @Nullable Long learnedNanos;
     private final HealDependencies dependencies;
     private final Executor executor;
@@ -182,9 +180,14 @@ final class EvidenceGatherer {
             return;
         }
         learnedNanos = snapshot.observedNanos();
-        executor.execute(() -> epochsWithLeader = dependencies.statuses().ask(snapshot.managers()).stream()
-                .collect(Collectors.toMap(
-                        AgentReport::nodeId, report -> report.lineage().epoch(), Math::max)));
+        epochsWithLeader
+                .keySet()
+                .retainAll(snapshot.managers().stream().map(Manager::id).toList());
+        executor.execute(() -> dependencies
+                .statuses()
+                .ask(snapshot.managers())
+                .forEach(report ->
+                        epochsWithLeader.put(report.nodeId(), report.lineage().epoch())));
         for (Manager manager : snapshot.reachedManagers()) {
             Endpoint endpoint = manager.endpoint();
             Route route =

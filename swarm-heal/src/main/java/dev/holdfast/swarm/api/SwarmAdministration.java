@@ -13,6 +13,9 @@ import java.util.List;
  */
 public interface SwarmAdministration extends AutoCloseable {
 
+    /** {@return whether the engine last reported {@code live-restore}, with which it leaves a Swarm but joins none} */
+    boolean hasLiveRestore();
+
     /** Leaves the Swarm with {@code --force}: the engine deletes its Swarm state, and its tasks stop. */
     ApiReply<String> leave();
 

@@ -249,8 +249,9 @@ final class DockerApi implements AutoCloseable {
         if (body != null) {
             request.putHeader("Content-Type", "application/json");
         }
-        if (!method.equals("GET")) {
-            // Always send a stream, even an empty one. Otherwise the client repeats the request after a 503.
+        // Send a stream, even an empty one. Otherwise the client repeats the request after a 503.
+        // Only the start of a container refuses a stream. It does no harm twice.
+        if (!method.equals("GET") && !path.endsWith("/start")) {
             String text = body == null ? "" : body.toString();
             request.body(new ByteArrayInputStream(text.getBytes(StandardCharsets.UTF_8)));
         }

@@ -12,7 +12,6 @@ import dev.holdfast.swarm.cluster.Placements;
 import dev.holdfast.swarm.cluster.Secret;
 import dev.holdfast.swarm.cluster.SwarmObjects;
 import dev.holdfast.swarm.host.StateFolder;
-import dev.holdfast.swarm.plan.Reason;
 import java.net.InetAddress;
 import java.net.URI;
 import java.time.Duration;
@@ -41,11 +40,12 @@ public final class DockerSwarmAdministration implements SwarmAdministration {
     }
 
     @Override
+    public boolean hasLiveRestore() {
+        return engine.hasLiveRestore();
+    }
+
+    @Override
     public ApiReply<String> leave() {
-        if (engine.hasLiveRestore()) {
-            // The engine would leave, and then refuse every join.
-            return new ApiReply.Failed<>(ConnectionFault.NOT_UNDERSTOOD, Reason.LIVE_RESTORE.text());
-        }
         engine.nodeAddresses().ifPresent(addresses -> folder.trySave(ADDRESSES_FILE, addresses));
         return api.command("POST", "/swarm/leave?force=true", null);
     }

@@ -5,6 +5,7 @@ import static dev.holdfast.swarm.docker.DockerApi.text;
 import com.fasterxml.jackson.core.JacksonException;
 import com.fasterxml.jackson.databind.DeserializationFeature;
 import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.ObjectReader;
 import dev.holdfast.swarm.api.ApiReply;
 import dev.holdfast.swarm.cluster.SwarmService;
 import dev.holdfast.swarm.cluster.TaskContainer;
@@ -61,23 +62,28 @@ final class RestartRisk {
     }
 
     static ApiReply<String> ofStart(DockerApi api, @Nullable Path settingsFile) {
-        return firstRisk(Stream.of(
-                new ApiReply.Ok<>(settingsFile == null ? "" : riskOfSettings(settingsFile)),
-                api.get("/info", info -> info.path("LiveRestoreEnabled").asBoolean() ? LIVE_RESTORE : "")));
+        return api.get(
+                "/info",
+                info -> info.path("LiveRestoreEnabled").asBoolean()
+                        ? LIVE_RESTORE
+                        : settingsFile == null ? "" : riskOfSettings(settingsFile, text(info, "ServerVersion")));
     }
 
-    /** A restart applies every edit since the last start. */
-    static String riskOfSettings(Path file) {
+    /** A restart applies every edit since the last start. Before version 23, Docker refuses an empty file and ignores text after the settings. */
+    static String riskOfSettings(Path file, String version) {
+        boolean old = version.matches("(1\\d|20)\\..*");
+        String invalid = "the engine would not start again, because " + file + " is not valid JSON";
         try {
-            return DockerApi.JSON
-                            .reader(DeserializationFeature.FAIL_ON_TRAILING_TOKENS)
-                            .readTree(Files.readAllBytes(file))
-                            .path("live-restore")
-                            .asBoolean()
-                    ? LIVE_RESTORE
-                    : "";
+            ObjectReader reader = old
+                    ? DockerApi.JSON.reader()
+                    : DockerApi.JSON.reader(DeserializationFeature.FAIL_ON_TRAILING_TOKENS);
+            JsonNode settings = reader.readTree(Files.readAllBytes(file));
+            if (old && settings.isMissingNode()) {
+                return invalid;
+            }
+            return settings.path("live-restore").asBoolean() ? LIVE_RESTORE : "";
         } catch (JacksonException e) {
-            return "the engine would not start again, because " + file + " is not valid JSON";
+            return invalid;
         } catch (IOException e) {
             // Most hosts have no such file.
             return "";

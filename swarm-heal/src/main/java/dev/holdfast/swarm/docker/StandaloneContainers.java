@@ -6,6 +6,7 @@ import com.fasterxml.jackson.databind.JsonNode;
 import dev.holdfast.swarm.api.ApiReply;
 import dev.holdfast.swarm.cluster.CheckResult;
 import java.util.ArrayList;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Set;
 import java.util.function.Function;
@@ -19,17 +20,25 @@ final class StandaloneContainers {
     /** The Swarm's ids have this length. Those of local networks have 64 characters. */
     private static final int SWARM_ID_LENGTH = 25;
 
+    private static final String NEWEST_STOPPED =
+            "/containers/json" + DockerApi.filter("status", "exited") + "&limit=1000";
+
     private StandaloneContainers() {}
 
-    /** Inspects each of them, also those that have stopped. */
+    /** Inspects those that run, and those that have stopped as far as the engine can tell: old hosts have thousands, and damaged ones. */
     static <T> ApiReply<List<T>> inspect(DockerApi api, Function<JsonNode, T> read) {
-        return api.get("/containers/json?all=true", StandaloneContainers::ids).then(ids -> {
+        return api.get("/containers/json", StandaloneContainers::ids).then(running -> {
             List<T> all = new ArrayList<>();
+            Set<String> ids = new LinkedHashSet<>(running);
+            if (api.get(NEWEST_STOPPED, StandaloneContainers::ids)
+                    instanceof ApiReply.Ok<List<String>>(List<String> stopped)) {
+                ids.addAll(stopped);
+            }
             for (String id : ids) {
                 ApiReply<T> reply = api.get("/containers/" + id + "/json", read);
                 if (reply instanceof ApiReply.Ok<T>(T container)) {
                     all.add(container);
-                } else if (!(reply instanceof ApiReply.Refused<T>(int status, String _) && status == 404)) {
+                } else if (running.contains(id) || reply instanceof ApiReply.Failed<T>) {
                     return reply.then(_ -> new ApiReply.NotAsked<>());
                 }
             }
@@ -40,7 +49,6 @@ final class StandaloneContainers {
     private static List<String> ids(JsonNode list) {
         return DockerApi.items(list, container -> container).stream()
                 .filter(StandaloneContainers::isStandalone)
-                .filter(container -> !text(container, "State").matches("created|removing|dead"))
                 .map(container -> text(container, "Id"))
                 .toList();
     }

@@ -300,6 +300,9 @@ final class RejoinKeeper implements Keeper {
     }
 
     private @Nullable Obstacle leave(Plan.Act act) throws IOException {
+        if (ports.administration().hasLiveRestore()) {
+            return repairs.pauseWith(new Plan.Refuse(Reason.LIVE_RESTORE, ""), RepairRunner.PAUSE);
+        }
         if (own.authority() == null) {
             return repairs.pauseWith(new Plan.Refuse(Reason.AUTHORITY_UNKNOWN, ""), RepairRunner.PAUSE);
         }

@@ -84,17 +84,21 @@ class DockerServiceGatewayTest {
 
     @ParameterizedTest
     @CsvSource(delimiter = '|', textBlock = """
-            ''                       | ^$
-            {"live-restore": false}  | ^$
-            {"live-restore": true}   | live-restore
-            {"debug": true,}         | not valid JSON
-            {} {"debug": true}       | not valid JSON
+            26.1.5   | ''                      | ^$
+            20.10.24 | ''                      | not valid JSON
+            26.1.5   | {"live-restore": false} | ^$
+            26.1.5   | {"live-restore": true}  | live-restore
+            26.1.5   | {"debug": true,}        | not valid JSON
+            26.1.5   | {} {"debug": true}      | not valid JSON
+            20.10.24 | {} {"debug": true}      | ^$
             """)
-    void settingsWithWhichTheEngineWouldNotStartAgain(String settings, String risk, @TempDir Path folder)
-            throws Exception {
+    void settingsWithWhichTheEngineWouldNotStartAgain(
+            String version, String settings, String risk, @TempDir Path folder) throws Exception {
         Path file = folder.resolve("daemon.json");
-        assertThat(RestartRisk.riskOfSettings(file)).as("without a file").isEmpty();
-        assertThat(RestartRisk.riskOfSettings(Files.writeString(file, settings)))
+        assertThat(RestartRisk.riskOfSettings(file, version))
+                .as("without a file")
+                .isEmpty();
+        assertThat(RestartRisk.riskOfSettings(Files.writeString(file, settings), version))
                 .containsPattern(risk);
     }
 

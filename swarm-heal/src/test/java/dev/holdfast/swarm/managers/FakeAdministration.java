@@ -24,6 +24,13 @@ final class FakeAdministration implements SwarmAdministration {
         return answer.apply(call);
     }
 
+    boolean liveRestore;
+
+    @Override
+    public boolean hasLiveRestore() {
+        return liveRestore;
+    }
+
     @Override
     public ApiReply<String> leave() {
         return called("leave");

@@ -247,6 +247,23 @@ class LyingAgentTest {
         assertThat(engine.calls).isEmpty();
     }
 
+    /** The engine would leave, and then refuse every join. */
+    @Test
+    void withLiveRestoreNobodyLeaves() throws Exception {
+        hear("liar", "nliar", 9);
+        provenCa = Looks.TRUST_ROOT;
+        handedOut = Looks.tokens(Looks.TRUST_ROOT);
+        engine.liveRestore = true;
+        Files.writeString(directory.resolve(OwnNode.FILE), """
+                {"everInSwarm":true,"clusterId":"c1","nodeId":"n1","address":"10.0.0.1","port":2377,"manager":true,"epoch":0}""");
+        Keepers keepers = keepers();
+        for (int round = 0; round < 100; round++) {
+            round(keepers, Looks.poll(SwarmState.WORKER, clock.nanos()));
+        }
+        assertThat(reason(keepers)).isEqualTo("live-restore");
+        assertThat(engine.calls).isEmpty();
+    }
+
     static Stream<PeerReply> laterLies() {
         Secret right = Looks.tokens(Looks.TRUST_ROOT).manager();
         return Stream.of(
