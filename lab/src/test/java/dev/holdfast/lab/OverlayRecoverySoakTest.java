@@ -58,7 +58,7 @@ class OverlayRecoverySoakTest {
         String folder = engine.data() + "/swarm";
         Command.run("cp", "-a", folder, folder + ".without-quorum").orThrow();
         keepToOneProcessor(engine.process().pid());
-        ForceRequest request = new ForceRequest(InetAddress.ofLiteral(host.address()), 2377, 0);
+        ForceRequest request = new ForceRequest(InetAddress.ofLiteral(host.address()), 2377, null);
         int dead = 0;
         Duration slowest = Duration.ZERO;
         try (DockerSwarmGateway gateway = new DockerSwarmGateway(URI.create(engine.url()))) {

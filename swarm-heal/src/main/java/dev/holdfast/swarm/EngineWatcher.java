@@ -283,15 +283,10 @@ final class EngineWatcher {
         return snapshot != null && known.nodeId().equals(snapshot.nodeId()) ? known.cluster() : null;
     }
 
-    /** {@return the UDP port of the overlay traffic, 0 if unknown} */
-    int dataPathPort() {
-        ClusterFacts cluster = cluster();
-        return cluster == null ? 0 : cluster.dataPathPort();
-    }
-
-    /** {@return the data port that the last leader reported} */
-    int dataPathPortBefore() {
-        return known.cluster() == null ? 0 : known.cluster().dataPathPort();
+    /** {@return the settings that the last leader reported, also while the engine names no node} */
+    @Nullable
+    ClusterFacts lastCluster() {
+        return known.cluster();
     }
 
     /** {@return whether an agent's node belongs to this node's cluster} */

@@ -275,7 +275,7 @@ final class HealCycle {
                 && engine.state() == SwarmState.NO_LEADER
                 && dependencies.gateway().isKeyEncrypted()) {
             // The agent has never seen a leader here, and only a leader tells the settings.
-            cluster = new ClusterFacts("", true, 0, null);
+            cluster = new ClusterFacts("", true, 0, null, 0);
         }
         return new Situation(
                 config.enabled(),
@@ -358,7 +358,7 @@ final class HealCycle {
                 authority,
                 decided,
                 id,
-                new SwarmGateway.ForceRequest(address, engine.raftPort(snapshot.nodeId()), engine.dataPathPort()));
+                new SwarmGateway.ForceRequest(address, engine.raftPort(snapshot.nodeId()), engine.cluster()));
     }
 
     /** Polls until a result is fresh enough; {@return null if the engine may be called now} */

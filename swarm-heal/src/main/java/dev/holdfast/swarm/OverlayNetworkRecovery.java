@@ -157,7 +157,7 @@ final class OverlayNetworkRecovery {
         if (before.age().compareTo(RECOVERY_TIMEOUT) < 0) {
             stoppedNode = new StoppedNode(
                     before.id(),
-                    new SwarmGateway.ForceRequest(address, node.port(), engine.dataPathPortBefore()),
+                    new SwarmGateway.ForceRequest(address, node.port(), engine.lastCluster()),
                     "the agent stopped meanwhile",
                     index,
                     clock.nanos() + recoveryTimeout(index).toNanos());

@@ -413,7 +413,7 @@ class ConditionsTest {
                         Reason.STALE_EVIDENCE,
                         s -> s.gatheredAt = s.now - 16 * SECOND),
                 refuse("the world was not asked", Reason.STALE_EVIDENCE, s -> s.noEvidence = true),
-                refuse("autolock", Reason.AUTOLOCK, s -> s.cluster = new ClusterFacts("c", true, 0, null)),
+                refuse("autolock", Reason.AUTOLOCK, s -> s.cluster = new ClusterFacts("c", true, 0, null, 0)),
                 refuse("policy quorum", Reason.PEER_CHANNEL_MISSING, s -> s.mode = HealMode.QUORUM),
                 refuse("policy quorum and no other agent", Reason.PEERS_TOO_FEW, s -> {
                     s.mode = HealMode.QUORUM;

@@ -19,7 +19,7 @@ class DamagedStateTest {
 
     private static final KnownManagers WRITTEN = new KnownManagers(
             "m1",
-            new ClusterFacts("c", true, 4790, null),
+            new ClusterFacts("c", true, 4790, null, 0),
             List.of(
                     new Manager("m1", "host1", Swarms.endpoint(1), "", false),
                     new Manager("m2", "host2", Swarms.endpoint(2), "", false)));

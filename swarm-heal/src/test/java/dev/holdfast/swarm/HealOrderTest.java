@@ -76,7 +76,8 @@ class HealOrderTest {
         SwarmHealer.HealOutcome outcome = order(rig);
         assertThat(outcome.result()).isEqualTo(ForceResult.SUCCESS);
         assertThat(outcome.plan()).isInstanceOf(Plan.Act.class);
-        assertThat(rig.forced).containsExactly(new SwarmGateway.ForceRequest(Swarms.ip("10.0.0.1"), 2377, 4789));
+        assertThat(rig.forced)
+                .containsExactly(new SwarmGateway.ForceRequest(Swarms.ip("10.0.0.1"), 2377, Swarms.CLUSTER));
         HealStatus status = rig.healer.status();
         assertThat(status.lastForce()).isNotNull();
         assertThat(status.lastForce().result()).isEqualTo(ForceResult.SUCCESS);

@@ -28,7 +28,7 @@ class StateFilesTest {
         assertThat(KnownManagers.read(store, KnownManagers.FILE)).isEqualTo(KnownManagers.NONE);
         KnownManagers written = new KnownManagers(
                 "m1",
-                new ClusterFacts("c", true, 4790, null),
+                new ClusterFacts("c", true, 4790, null, 0),
                 List.of(
                         new Manager("m1", "host1", Swarms.endpoint(1), "", false),
                         new Manager("m2", "", null, "", false)));

@@ -87,7 +87,8 @@ class SwarmHealerTest {
         assertThat(rig.healer.status().plan().reasonLabel()).isEqualTo("hold");
         rig.runSeconds(600);
 
-        assertThat(rig.forced).containsExactly(new SwarmGateway.ForceRequest(Swarms.ip("10.0.0.1"), 2377, 4789));
+        assertThat(rig.forced)
+                .containsExactly(new SwarmGateway.ForceRequest(Swarms.ip("10.0.0.1"), 2377, Swarms.CLUSTER));
         assertThat(rig.heard)
                 .containsExactly(
                         "state HAS_LEADER",
@@ -964,7 +965,7 @@ class SwarmHealerTest {
                     "10.0.0.1",
                     "",
                     Swarms.managers(2, 0),
-                    new ClusterFacts("c", true, 4789, null));
+                    new ClusterFacts("c", true, 4789, null, 0));
             return new EngineReplies(new ApiReply.Ok<>(info), new ApiReply.Ok<>(Swarms.nodes(Swarms.managers(2, 2))));
         };
         rig.runSeconds(20);

@@ -20,7 +20,7 @@ public final class Swarms {
     public static final String NO_LEADER_MESSAGE =
             "rpc error: code = Unknown desc = The swarm does not have a leader. It's possible"
                     + " that too few managers are online. Make sure more than half of the managers are online.";
-    public static final ClusterFacts CLUSTER = new ClusterFacts("cluster1", false, 4789, null);
+    public static final ClusterFacts CLUSTER = new ClusterFacts("cluster1", false, 4789, null, 0);
 
     private Swarms() {}
 

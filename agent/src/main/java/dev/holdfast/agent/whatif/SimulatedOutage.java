@@ -84,7 +84,7 @@ record SimulatedOutage(
                 0,
                 null,
                 RaftMembership.of(id, managers, managers),
-                new ClusterFacts("", healingFacts.path("autolock").asBoolean(), 0, null),
+                new ClusterFacts("", healingFacts.path("autolock").asBoolean(), 0, null, 0),
                 new Evidence(nanos, sightings(status, nanos), Set.of(), witnesses),
                 peers(status),
                 services(status),

@@ -2,6 +2,7 @@ package dev.holdfast.swarm.api;
 
 import dev.holdfast.swarm.cluster.ClusterFacts;
 import java.net.InetAddress;
+import org.jspecify.annotations.Nullable;
 
 /** The engine's Swarm API: all that healing needs. Implementations may block, but never for ever. */
 public interface SwarmGateway extends AutoCloseable {
@@ -59,7 +60,10 @@ public interface SwarmGateway extends AutoCloseable {
      *
      * @param advertiseAddress a local address of this host that is not a VIP
      * @param port the raft port, 1 to 65535
-     * @param dataPathPort as in {@link ClusterFacts}; 0 leaves it to the engine
+     * @param cluster null if unknown: the engine then takes its defaults
      */
-    record ForceRequest(InetAddress advertiseAddress, int port, int dataPathPort) {}
+    record ForceRequest(
+            InetAddress advertiseAddress,
+            int port,
+            @Nullable ClusterFacts cluster) {}
 }

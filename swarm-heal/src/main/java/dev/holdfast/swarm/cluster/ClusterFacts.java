@@ -10,9 +10,11 @@ import org.jspecify.annotations.Nullable;
  * @param dataPathPort UDP port of the overlay traffic, 0 if the engine does not say; an init that does not repeat it
  *     resets it to the default
  * @param trustRoot the certificate of the swarm's CA, PEM; null if the engine does not say
+ * @param forceRotate the counter that {@code docker swarm ca --rotate} raises; an init that does not repeat it rotates the CA again
  */
 public record ClusterFacts(
         String id,
         boolean autolock,
         int dataPathPort,
-        @Nullable String trustRoot) {}
+        @Nullable String trustRoot,
+        long forceRotate) {}

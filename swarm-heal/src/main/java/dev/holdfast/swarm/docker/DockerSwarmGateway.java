@@ -184,10 +184,14 @@ public final class DockerSwarmGateway implements SwarmGateway {
         forcedWith = nodeAddresses().orElse(forcedWith);
         ObjectNode body =
                 forcedWith.request(request.advertiseAddress(), request.port()).put("ForceNewCluster", true);
-        if (request.dataPathPort() > 0) {
-            body.put("DataPathPort", request.dataPathPort());
+        ClusterFacts cluster = request.cluster();
+        if (cluster != null && cluster.dataPathPort() > 0) {
+            body.put("DataPathPort", cluster.dataPathPort());
         }
-        body.putObject("Spec");
+        ObjectNode spec = body.putObject("Spec");
+        if (cluster != null) {
+            spec.putObject("CAConfig").put("ForceRotate", cluster.forceRotate());
+        }
         return body;
     }
 
@@ -226,7 +230,10 @@ public final class DockerSwarmGateway implements SwarmGateway {
         boolean autolock = cluster.at("/Spec/EncryptionConfig/AutoLockManagers").asBoolean(false);
         int port = cluster.path("DataPathPort").asInt(0);
         String trustRoot = text(cluster.path("TLSInfo"), "TrustRoot");
-        return id.isEmpty() ? null : new ClusterFacts(id, autolock, port, trustRoot.isEmpty() ? null : trustRoot);
+        long forceRotate = cluster.at("/Spec/CAConfig/ForceRotate").asLong();
+        return id.isEmpty()
+                ? null
+                : new ClusterFacts(id, autolock, port, trustRoot.isEmpty() ? null : trustRoot, forceRotate);
     }
 
     static List<SwarmNode> nodes(JsonNode answer) {

@@ -212,7 +212,8 @@ final class RejoinPolicy {
             return leave(cause);
         }
         if (in.lost() == null) {
-            return new Plan.Refuse(Reason.INVENTORY_UNKNOWN, "");
+            return new Plan.Refuse(
+                    Reason.INVENTORY_UNKNOWN, "a copy has no leader, does not answer, or holds too much to compare");
         }
         return in.lost().isEmpty()
                 ? leave(cause)

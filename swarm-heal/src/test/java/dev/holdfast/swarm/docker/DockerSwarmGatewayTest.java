@@ -6,6 +6,7 @@ import com.sun.net.httpserver.HttpServer;
 import dev.holdfast.swarm.api.ApiReply;
 import dev.holdfast.swarm.api.SwarmClassifier;
 import dev.holdfast.swarm.api.SwarmGateway.ForceRequest;
+import dev.holdfast.swarm.cluster.ClusterFacts;
 import dev.holdfast.swarm.cluster.ConnectionFault;
 import dev.holdfast.swarm.cluster.Manager;
 import dev.holdfast.swarm.cluster.SwarmSnapshot;
@@ -82,7 +83,7 @@ class DockerSwarmGatewayTest {
     @Test
     void aForceIsSentOnceWhateverTheAnswer() {
         answer("/swarm/init", 503, "{\"message\":\"later\"}");
-        assertThat(gateway.forceNewCluster(new ForceRequest(InetAddress.ofLiteral("10.0.0.1"), 2377, 0)))
+        assertThat(gateway.forceNewCluster(new ForceRequest(InetAddress.ofLiteral("10.0.0.1"), 2377, null)))
                 .isEqualTo(new ApiReply.Refused<>(503, "later"));
         assertThat(requests).hasSize(1);
     }
@@ -90,7 +91,7 @@ class DockerSwarmGatewayTest {
     /** A call that changes something is never repeated, so it must not meet a connection to the engine's last run. */
     @Test
     void aForceReachesAnEngineThatHasRestartedSinceTheLastOne() throws IOException {
-        ForceRequest request = new ForceRequest(InetAddress.ofLiteral("10.0.0.1"), 2377, 0);
+        ForceRequest request = new ForceRequest(InetAddress.ofLiteral("10.0.0.1"), 2377, null);
         for (int run = 0; run < 2; run++) {
             answer("/swarm/init", 200, "\"m1\"");
             assertThat(gateway.forceNewCluster(request)).isInstanceOf(ApiReply.Ok.class);
@@ -106,7 +107,7 @@ class DockerSwarmGatewayTest {
     @CsvSource({"127.0.0.1, 0.0.0.0:", "::1, [0:0:0:0:0:0:0:0]:"})
     void aRevivalStopsTheNodeWithATakenPortOnItsUsualAddress(String advertised, String listen) {
         answer("/swarm/init", 400, "{\"message\":\"no\"}");
-        gateway.reviveNetwork(new ForceRequest(InetAddress.ofLiteral(advertised), 2377, 0));
+        gateway.reviveNetwork(new ForceRequest(InetAddress.ofLiteral(advertised), 2377, null));
         assertThat(requests)
                 .singleElement()
                 .asString()
@@ -235,19 +236,19 @@ class DockerSwarmGatewayTest {
     @Test
     void aForceCarriesAllThatMustStayAsItIs() {
         answer("/swarm/init", 200, "\"m1\"");
-        ApiReply<String> reply =
-                gateway.forceNewCluster(new ForceRequest(InetAddress.ofLiteral("10.0.0.1"), 4377, 4790));
+        ApiReply<String> reply = gateway.forceNewCluster(new ForceRequest(
+                InetAddress.ofLiteral("10.0.0.1"), 4377, new ClusterFacts("c1", false, 4790, null, 2)));
         assertThat(reply).isEqualTo(new ApiReply.Ok<>("the engine answered 200, node m1"));
         assertThat(requests)
                 .containsExactly(
                         "POST /swarm/init {\"ListenAddr\":\"0.0.0.0:4377\",\"AdvertiseAddr\":\"10.0.0.1:4377\","
-                                + "\"ForceNewCluster\":true,\"DataPathPort\":4790,\"Spec\":{}}");
+                                + "\"ForceNewCluster\":true,\"DataPathPort\":4790,\"Spec\":{\"CAConfig\":{\"ForceRotate\":2}}}");
     }
 
     @Test
     void aRefusedForceSaysWhy() {
         answer("/swarm/init", 503, "{\"message\":\"Swarm is encrypted\"}");
-        assertThat(gateway.forceNewCluster(new ForceRequest(InetAddress.ofLiteral("fd00::1"), 2377, 0)))
+        assertThat(gateway.forceNewCluster(new ForceRequest(InetAddress.ofLiteral("fd00::1"), 2377, null)))
                 .isEqualTo(new ApiReply.Refused<>(503, "Swarm is encrypted"));
         assertThat(requests.getFirst())
                 .contains("[0:0:0:0:0:0:0:0]:2377")

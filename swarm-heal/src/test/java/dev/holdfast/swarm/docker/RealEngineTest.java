@@ -202,6 +202,32 @@ class RealEngineTest {
         }
     }
 
+    /** A new CA would change both join tokens, and lock out the managers that are away. */
+    @Test
+    @Tag("soak")
+    void aForceKeepsARotatedCaAndTheDataPathPort() throws Exception {
+        try (Engine engine = Engine.start(left, directory.resolve("a"));
+                DockerSwarmGateway gateway = new DockerSwarmGateway(engine.uri())) {
+            AtomicReference<SwarmSnapshot> seen = new AtomicReference<>();
+            awaitState(engine, gateway, SwarmState.INACTIVE, seen);
+            engine.docker("swarm", "init", "--advertise-addr=10.99.0.1", "--data-path-port=7777");
+            engine.docker("swarm", "ca", "--rotate", "--quiet");
+            awaitState(engine, gateway, SwarmState.HAS_LEADER, seen);
+            String[] settings = {
+                "info",
+                "--format",
+                "{{with .Swarm.Cluster}}{{.DataPathPort}} {{.RootRotationInProgress}} {{.TLSInfo.TrustRoot}}{{end}}"
+            };
+            String before = engine.docker(settings);
+
+            ForceRequest request = new ForceRequest(
+                    InetAddress.ofLiteral("10.99.0.1"), 2377, seen.get().cluster());
+            assertThat(gateway.forceNewCluster(request)).isInstanceOf(ApiReply.Ok.class);
+
+            assertThat(engine.docker(settings)).startsWith("7777 false").isEqualTo(before);
+        }
+    }
+
     @Test
     @Tag("soak")
     void aNodeKeepsItsAddressesThroughAForceAndARejoin() throws Exception {
@@ -221,7 +247,8 @@ class RealEngineTest {
             NodeAddresses given = new NodeAddresses("10.99.0.1:2377", "10.99.0.1:2377", "127.0.0.1");
             InetAddress own = InetAddress.ofLiteral("10.99.0.1");
 
-            assertThat(gateway.forceNewCluster(new ForceRequest(own, 2377, 0))).isInstanceOf(ApiReply.Ok.class);
+            assertThat(gateway.forceNewCluster(new ForceRequest(own, 2377, null)))
+                    .isInstanceOf(ApiReply.Ok.class);
             assertThat(gateway.nodeAddresses()).contains(given);
 
             other.docker("swarm", "init", "--advertise-addr", "10.99.0.2");

@@ -132,7 +132,7 @@ class BootstrapTest {
                     "10.0.0." + number,
                     managers,
                     nodes,
-                    manager ? new ClusterFacts("c1", false, 4789, null) : null,
+                    manager ? new ClusterFacts("c1", false, 4789, null, 0) : null,
                     clock.nanos());
         }
 

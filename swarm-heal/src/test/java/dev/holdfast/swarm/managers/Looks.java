@@ -107,7 +107,7 @@ final class Looks {
                 "10.0.0." + self,
                 managers,
                 List.of(nodes),
-                new ClusterFacts("c1", false, 4789, TRUST_ROOT),
+                new ClusterFacts("c1", false, 4789, TRUST_ROOT, 0),
                 nanos);
     }
 

@@ -79,7 +79,7 @@ class PartitionTieBreakerTest {
                                 "10.0.0.1",
                                 managers,
                                 List.of(),
-                                new ClusterFacts(cluster, false, 0, null),
+                                new ClusterFacts(cluster, false, 0, null, 0),
                                 clock.nanos()));
     }
 

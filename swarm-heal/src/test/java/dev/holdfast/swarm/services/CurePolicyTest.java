@@ -43,7 +43,7 @@ class CurePolicyTest {
                 "10.0.0.1",
                 List.of(),
                 List.of(),
-                new ClusterFacts("c", true, 0, null),
+                new ClusterFacts("c", true, 0, null, 0),
                 0);
         assertThat(decide(HealMode.GUARDED, true, 0, seen, fault("NETWORK", 600, true))
                         .reasonLabel())

@@ -96,7 +96,7 @@ class ServiceWatcherTest {
                     null));
         }
         return new SwarmSnapshot(
-                state, "", null, "n1", "10.0.0.1", List.of(), nodes, new ClusterFacts("c", false, 0, null), 0);
+                state, "", null, "n1", "10.0.0.1", List.of(), nodes, new ClusterFacts("c", false, 0, null, 0), 0);
     }
 
     private ServiceWatcher watcher() {
