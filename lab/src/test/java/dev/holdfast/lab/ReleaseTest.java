@@ -92,6 +92,9 @@ class ReleaseTest {
                 Debian.boot(lab.host("b"), lab, DebianRoot.of("trixie")),
                 Debian.boot(lab.host("c"), lab, DebianRoot.of("bookworm", "dnf", "rpm")));
         Debian first = hosts.getFirst();
+        shell("sed -i 's/^Date:/Label: forged\\nDate:/' site/apt/InRelease");
+        assertThat(first.run("sh", "-c", INSTALL).err()).contains("is not signed");
+        offer(OLD);
         Instant began = Instant.now();
         for (Debian host : hosts) {
             assertThat(on(host, INSTALL)).contains("Next: sudo holdfast init");
@@ -135,11 +138,15 @@ class ReleaseTest {
         Debian host = Debian.boot(lab.host("a"), lab, DebianRoot.of("bookworm", "dnf", "rpm"));
         shell("""
                 printf '%s\\n' 'Name: base' 'Version: 1' 'Release: 1' 'Summary: base' 'License: none' 'BuildArch: noarch' \\
-                  'Provides: system-release, glibc = 2.36, coreutils, grep, sed, /bin/sh, libz.so.1()(64bit)' %description base %files >base.spec
+                  'Provides: system-release, glibc = 2.36, coreutils, grep, sed, /bin/sh' \\
+                  'Provides: libz.so.1()(64bit), libstdc++.so.6()(64bit), libgcc_s.so.1()(64bit)' %description base %files >base.spec
                 rpmbuild -bb --quiet --define "_topdir $PWD/base" base.spec
                 cp base/RPMS/noarch/*.rpm site/base.rpm
                 """);
         on(host, "rm /usr/bin/apt-get && dnf install -y " + URL + "/base.rpm");
+        shell("echo >>site/rpm/repodata/repomd.xml");
+        assertThat(host.run("sh", "-c", INSTALL).err()).contains("GPG signature verification error");
+        offer(OLD);
 
         installUpgradeAndRemove(lab, host, "dnf remove -y holdfast");
     }
