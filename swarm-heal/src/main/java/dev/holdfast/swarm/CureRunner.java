@@ -20,6 +20,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.function.BooleanSupplier;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /** Executes what {@link CurePolicy} decides, and starts the services that a force left stopped. Healer thread only. */
@@ -44,7 +45,7 @@ final class CureRunner {
         this.journal = journal;
     }
 
-    /** @param configUnchanged asked before each call: an operator may change the policy during the checks (up to 30 s) */
+    /** @param configUnchanged asked before and after each line of the journal: an operator may change the policy during the checks (up to 30 s) or the write */
     @SuppressWarnings("ReferenceEquality")
     void run(@Nullable SwarmSnapshot snapshot, HealConfig heal, BooleanSupplier configUnchanged) {
         ServiceHealth health = services.health();
@@ -89,7 +90,7 @@ final class CureRunner {
         }
         Journal.logChange("services", before, plan);
         if (plan instanceof Plan.Act act && !act.dryRun() && configUnchanged.getAsBoolean()) {
-            ApiReply<String> reply = journal.perform(act, () -> switch (act.action()) {
+            ApiReply<String> reply = perform(act, configUnchanged, () -> switch (act.action()) {
                 case RESTART_ENGINE -> restarter.run(heal.restartEngine());
                 case RESTART_TASK -> dependencies.services().stop(act.subject());
                 default -> dependencies.services().refresh(act.subject());
@@ -122,11 +123,15 @@ final class CureRunner {
                     && startAttempts.merge(service.id(), 1, Integer::sum) <= MAX_START_ATTEMPTS) {
                 Plan.Act act = new Plan.Act(
                         Action.START_SERVICE, service.id(), Reason.STOPPED_BY_FORCE, service.name(), false);
-                journal.perform(act, () -> dependencies.services().refresh(service.id()));
+                perform(act, configUnchanged, () -> dependencies.services().refresh(service.id()));
                 called = true;
             }
         }
         return called;
+    }
+
+    private ApiReply<String> perform(Plan.Act act, BooleanSupplier configUnchanged, Supplier<ApiReply<String>> call) {
+        return journal.perform(act, () -> configUnchanged.getAsBoolean() ? call.get() : new ApiReply.NotAsked<>());
     }
 
     Plan plan() {

@@ -422,6 +422,7 @@ final class HealCycle {
         boolean networkWorks =
                 leads && overlayRecovery.ensure(request, accepted && !restarted, authority.configLasts());
         if (restarter.startStuckNode(authority)) {
+            restarted = true;
             networkWorks = overlayRecovery.isAlive(request);
         }
         // The call has changed the node, whatever it answered: restart the hold time.
@@ -435,6 +436,10 @@ final class HealCycle {
                 : 0;
         String detail = answer + "; afterwards: "
                 + (snapshot == null ? "unknown" : snapshot.state() + ", " + snapshot.detail());
+        if (forced && !restarted) {
+            // The engine keeps the option in memory, and uses it for every start of its manager.
+            detail += "; restart Docker on this host soon: until then, a disk error makes it force again by itself";
+        }
         recorder.forced(id, result, pause, detail);
         evidence.expire();
         return new HealOutcome(decided, result, detail);

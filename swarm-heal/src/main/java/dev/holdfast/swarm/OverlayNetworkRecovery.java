@@ -184,7 +184,8 @@ final class OverlayNetworkRecovery {
         if (snapshot.state() == SwarmState.INACTIVE && !left && due) {
             if (!hasLeaderElsewhere()) {
                 journal.note("retry", "the node was stopped to revive its network; forcing again to start it");
-                if (engine.poll().state() == SwarmState.INACTIVE) {
+                // Ask again: the write can take seconds.
+                if (!hasLeaderElsewhere() && engine.poll().state() == SwarmState.INACTIVE) {
                     answer = dependencies
                             .gateway()
                             .forceNewCluster(node.request())

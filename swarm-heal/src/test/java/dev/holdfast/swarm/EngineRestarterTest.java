@@ -13,6 +13,7 @@ import dev.holdfast.swarm.cluster.SwarmState;
 import dev.holdfast.swarm.cluster.SwarmTask;
 import dev.holdfast.swarm.cluster.TaskContainer;
 import dev.holdfast.swarm.config.HealMode;
+import dev.holdfast.swarm.journal.Journal;
 import dev.holdfast.swarm.plan.Reason;
 import dev.holdfast.swarm.services.FakeServices;
 import dev.holdfast.swarm.services.ServiceHealth;
@@ -147,6 +148,15 @@ class EngineRestarterTest {
         othersReturnAndTakeTheTask();
         assertThat(rig.commands).hasSize(1);
         assertThat(rig.healer.status().services().faults()).isEmpty();
+        assertThat(stateDir.resolve(Journal.FILE)).content().doesNotContain("force again by itself");
+    }
+
+    @Test
+    void withoutARestartTheOperatorIsToldThatDockerMayForceAgain() {
+        users = Set.of();
+        heal();
+        assertThat(rig.commands).isEmpty();
+        assertThat(stateDir.resolve(Journal.FILE)).content().contains("force again by itself");
     }
 
     private void stopProxy() {

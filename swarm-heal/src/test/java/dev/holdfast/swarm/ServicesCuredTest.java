@@ -8,8 +8,11 @@ import dev.holdfast.swarm.cluster.SwarmService;
 import dev.holdfast.swarm.cluster.SwarmTask;
 import dev.holdfast.swarm.cluster.TaskContainer;
 import dev.holdfast.swarm.config.HealMode;
+import dev.holdfast.swarm.host.StateFolder;
+import dev.holdfast.swarm.journal.Journal;
 import dev.holdfast.swarm.plan.Reason;
 import dev.holdfast.swarm.services.FakeServices;
+import java.lang.reflect.Proxy;
 import java.nio.file.Path;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -200,6 +203,27 @@ class ServicesCuredTest {
         assertThat(done).isEmpty();
         assertThat(rig.commands).isEmpty();
         assertThat(rig.healer.status().cure().kind()).isEqualTo("would-restart-engine");
+    }
+
+    @Test
+    void observeStopsACureWhileTheJournalIsWritten() {
+        StateFolder disk = rig.store;
+        rig.store = (StateFolder) Proxy.newProxyInstance(
+                getClass().getClassLoader(), new Class<?>[] {StateFolder.class}, (_, method, arguments) -> {
+                    if (method.getName().equals("append")
+                            && arguments[1].toString().contains("refresh-service")) {
+                        rig.healer.reconfigure(Rig.config(HealMode.OBSERVE));
+                    }
+                    return method.invoke(disk, arguments);
+                });
+        rig.newHealer(HealMode.GUARDED);
+        rig.master();
+        rig.runSeconds(30);
+        nameIsRight = false;
+        somebodyReturns();
+        rig.runSeconds(600);
+        assertThat(stateDir.resolve(Journal.FILE)).content().contains("refresh-service");
+        assertThat(done).isEmpty();
     }
 
     @Test

@@ -6,6 +6,7 @@ import dev.holdfast.swarm.cluster.Secret;
 import dev.holdfast.swarm.cluster.SwarmObjects;
 import java.net.InetAddress;
 import java.util.List;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The calls that change the members of a Swarm and their roles. Implementations may block for as long as the engine
@@ -15,6 +16,12 @@ public interface SwarmAdministration extends AutoCloseable {
 
     /** {@return whether the engine last reported {@code live-restore}, with which it leaves a Swarm but joins none} */
     boolean hasLiveRestore();
+
+    /** Lists what a leave takes off the Swarm's networks for good. */
+    ApiReply<List<Attachment>> attachments();
+
+    /** Connects a container to its network again. It gets a new address there. */
+    ApiReply<String> attach(Attachment attachment);
 
     /** Leaves the Swarm with {@code --force}: the engine deletes its Swarm state, and its tasks stop. */
     ApiReply<String> leave();
@@ -74,8 +81,14 @@ public interface SwarmAdministration extends AutoCloseable {
      * @param managers the managers to try, {@code host:port}, at least one
      * @param advertise a local address that is not a VIP
      * @param port the raft port if this node becomes a manager, 1 to 65535
+     * @param availability {@code active}, {@code pause} or {@code drain}; null means active
      */
-    record JoinRequest(Secret token, List<Endpoint> managers, InetAddress advertise, int port) {
+    record JoinRequest(
+            Secret token,
+            List<Endpoint> managers,
+            InetAddress advertise,
+            int port,
+            @Nullable String availability) {
 
         public JoinRequest {
             managers = List.copyOf(managers);
@@ -83,7 +96,15 @@ public interface SwarmAdministration extends AutoCloseable {
                 throw new IllegalArgumentException("no manager to join");
             }
         }
+
+        /** {@return a copy with that availability} */
+        public JoinRequest with(@Nullable String other) {
+            return new JoinRequest(token, managers, advertise, port, other);
+        }
     }
+
+    /** A running container outside of services on an attachable network of the Swarm, both by name, and its other names there. */
+    record Attachment(String container, String network, List<String> aliases) {}
 
     /** The join tokens of a Swarm, one for each role. */
     record JoinTokens(Secret worker, Secret manager) {}

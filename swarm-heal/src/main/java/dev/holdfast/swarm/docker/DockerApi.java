@@ -251,7 +251,7 @@ final class DockerApi implements AutoCloseable {
         }
         // Send a stream, even an empty one. Otherwise the client repeats the request after a 503.
         // Only the start of a container refuses a stream. It does no harm twice.
-        if (!method.equals("GET") && !path.endsWith("/start")) {
+        if (!method.equals("GET") && !path.matches("/containers/[^/]+/start")) {
             String text = body == null ? "" : body.toString();
             request.body(new ByteArrayInputStream(text.getBytes(StandardCharsets.UTF_8)));
         }

@@ -45,6 +45,37 @@ public final class DockerSwarmAdministration implements SwarmAdministration {
     }
 
     @Override
+    public ApiReply<List<Attachment>> attachments() {
+        return StandaloneContainers.inspect(api, DockerSwarmAdministration::attachments)
+                .then(all ->
+                        new ApiReply.Ok<>(all.stream().flatMap(List::stream).toList()));
+    }
+
+    private static List<Attachment> attachments(JsonNode container) {
+        return container
+                .at("/NetworkSettings/Networks")
+                .propertyStream()
+                .filter(network -> container.at("/State/Running").asBoolean()
+                        && StandaloneContainers.isSwarmId(text(network.getValue(), "NetworkID")))
+                .map(network -> new Attachment(
+                        StandaloneContainers.name(container),
+                        network.getKey(),
+                        network.getValue()
+                                .path("Aliases")
+                                .valueStream()
+                                .map(JsonNode::asText)
+                                .toList()))
+                .toList();
+    }
+
+    @Override
+    public ApiReply<String> attach(Attachment attachment) {
+        ObjectNode body = DockerApi.JSON.createObjectNode().put("Container", attachment.container());
+        attachment.aliases().forEach(body.withArray("/EndpointConfig/Aliases")::add);
+        return api.command("POST", "/networks/" + attachment.network() + "/connect", body);
+    }
+
+    @Override
     public ApiReply<String> leave() {
         engine.nodeAddresses().ifPresent(addresses -> folder.trySave(ADDRESSES_FILE, addresses));
         return api.command("POST", "/swarm/leave?force=true", null);
@@ -56,6 +87,9 @@ public final class DockerSwarmAdministration implements SwarmAdministration {
                         folder.loadOrNull(ADDRESSES_FILE, NodeAddresses.class), NodeAddresses.DEFAULTS)
                 .request(request.advertise(), request.port());
         body.put("JoinToken", request.token().reveal());
+        if (request.availability() != null) {
+            body.put("Availability", request.availability());
+        }
         request.managers().forEach(manager -> body.withArray("/RemoteAddrs").add(manager.toString()));
         return redact(request.token(), api.command("POST", "/swarm/join", body));
     }

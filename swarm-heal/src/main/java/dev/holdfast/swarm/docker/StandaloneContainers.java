@@ -38,7 +38,8 @@ final class StandaloneContainers {
                 ApiReply<T> reply = api.get("/containers/" + id + "/json", read);
                 if (reply instanceof ApiReply.Ok<T>(T container)) {
                     all.add(container);
-                } else if (running.contains(id) || reply instanceof ApiReply.Failed<T>) {
+                } else if (!(reply instanceof ApiReply.Refused<T>(int status, String _)
+                        && (status == 404 || !running.contains(id)))) {
                     return reply.then(_ -> new ApiReply.NotAsked<>());
                 }
             }

@@ -65,7 +65,7 @@ sealed interface JoinAccess {
                 }
                 return verified.isEmpty()
                         ? new Closed(new Plan.Refuse(Reason.MANAGERS_OUT_OF_REACH, managers.toString()))
-                        : new Open(new JoinRequest(token, verified, advertise, port), manager);
+                        : new Open(new JoinRequest(token, verified, advertise, port, null), manager);
             }
             if (reply instanceof PeerReply.Refused(String reason, String detail)
                     && reason.equals(Reason.ONE_AT_A_TIME.label())) {

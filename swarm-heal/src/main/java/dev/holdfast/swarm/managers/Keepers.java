@@ -1,6 +1,8 @@
 package dev.holdfast.swarm.managers;
 
+import dev.holdfast.swarm.api.ApiReply;
 import dev.holdfast.swarm.cluster.AdvertiseAddress;
+import dev.holdfast.swarm.cluster.Placements;
 import dev.holdfast.swarm.config.SwarmConfig;
 import dev.holdfast.swarm.host.LocalAddresses;
 import dev.holdfast.swarm.journal.Journal;
@@ -18,6 +20,7 @@ import java.util.ArrayList;
 import java.util.EnumMap;
 import java.util.List;
 import java.util.Map;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -35,6 +38,9 @@ public final class Keepers implements Maintenance, PeerRequestHandler, AutoClose
     private volatile ManagersConfig config;
     private volatile SwarmConfig swarm;
     private volatile ManagersStatus status;
+
+    /** A plan for the managers that changes nothing. It is kept for a while, because it takes the list of all tasks. */
+    private Keeper.@Nullable Obstacle withoutCall;
 
     /**
      * Creates the keepers. They run only when called.
@@ -61,11 +67,40 @@ public final class Keepers implements Maintenance, PeerRequestHandler, AutoClose
     /** A manager that may be alive is not replaced. A new manager would not know of it, and would let once tasks run. */
     private Plan countManagers(ManagerCountPolicy.Inputs inputs) {
         Plan plan = ManagerCountPolicy.decide(inputs);
-        return plan instanceof Plan.Act && ports.mayBeSplit().getAsBoolean()
-                ? new Plan.Refuse(
-                        Reason.WITNESS_SILENT,
-                        "now, or when a manager went silent; that manager may be alive in a split network")
-                : plan;
+        if (!(plan instanceof Plan.Act)) {
+            return plan;
+        }
+        if (ports.mayBeSplit().getAsBoolean()) {
+            return new Plan.Refuse(
+                    Reason.WITNESS_SILENT,
+                    "now, or when a manager went silent; that manager may be alive in a split network");
+        }
+        if (withoutCall != null && withoutCall.untilNanos() - inputs.nowNanos() > 0) {
+            return withoutCall.plan();
+        }
+        plan = sparingTasks(inputs);
+        withoutCall =
+                plan instanceof Plan.Act act && !act.dryRun() ? null : repairs.pauseWith(plan, RepairRunner.PAUSE);
+        return plan;
+    }
+
+    /** Decides again, without the workers whose promotion would stop a task. A demotion may count on a promotion, too. */
+    private Plan sparingTasks(ManagerCountPolicy.Inputs inputs) {
+        ApiReply<Placements> reply = ports.administration().placements();
+        if (!(reply instanceof ApiReply.Ok<Placements>(Placements placements))) {
+            return new Plan.Refuse(Reason.CALL_FAILED, "list the tasks; " + reply.text());
+        }
+        Map<String, String> stopped = placements.stoppedByPromotion();
+        Plan plan = ManagerCountPolicy.decide(inputs.passingOver(stopped.keySet()));
+        if (!(plan instanceof Plan.Refuse refusal)) {
+            return plan;
+        }
+        String tasks = placements.nodes().stream()
+                .filter(node -> stopped.containsKey(node.id()))
+                .map(node -> stopped.get(node.id()) + " on " + node.hostname())
+                .collect(Collectors.joining(", "));
+        return new Plan.Refuse(
+                refusal.reason(), refusal.detail() + "; a promotion would stop what needs a worker: " + tasks);
     }
 
     private AdvertiseAddress advertise(String nodeAddress) {

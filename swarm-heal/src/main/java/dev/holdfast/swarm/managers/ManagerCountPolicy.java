@@ -10,6 +10,7 @@ import dev.holdfast.swarm.plan.Plan;
 import dev.holdfast.swarm.plan.Reason;
 import java.time.Duration;
 import java.util.Comparator;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
 import java.util.stream.Collectors;
@@ -29,6 +30,9 @@ import org.jspecify.annotations.Nullable;
  * <p><b>A dead member without a replacement stays</b> if N is odd: without it N is even, which tolerates no more, and
  * the member could come back. If N is even, it is demoted, because the Swarm then tolerates one more failure.
  *
+ * <p><b>A manager outside raft is never demoted</b>, because the engine refuses that. A force leaves such entries. They get
+ * {@code dead-after} to return, and then count for nothing.
+ *
  * <p><b>No other member is demoted</b>: neither a member that is reached, nor the leader, nor one beyond the target. As in
  * HashiCorp's raft-autopilot, a member is dead only if the leader has reported it unreachable for all of
  * {@code dead-after}. Every change keeps a quorum, and waits until the previous one has been in effect for
@@ -42,9 +46,7 @@ final class ManagerCountPolicy {
     /** How long a change must have been in effect before the next one. */
     static final Duration STABLE_TIME = Duration.ofSeconds(30);
 
-    /**
-     * A promotion that has not taken effect after this time is undone. Longer than a manager needs to return and rejoin.
-     */
+    /** A change that has not taken effect after this time is reported. Longer than a manager needs to return and rejoin. */
     static final Duration CHANGE_TIMEOUT = Duration.ofMinutes(5);
 
     private ManagerCountPolicy() {}
@@ -66,6 +68,12 @@ final class ManagerCountPolicy {
             Set<String> agentNodes,
             Set<String> passedOver,
             long nowNanos) {
+
+        Inputs passingOver(Set<String> more) {
+            Set<String> all = new HashSet<>(passedOver);
+            all.addAll(more);
+            return new Inputs(config, master, snapshot, history, agentNodes, all, nowNanos);
+        }
 
         int members() {
             return snapshot.managers().size();
@@ -96,16 +104,17 @@ final class ManagerCountPolicy {
         if (stableAt - now > 0) {
             return new Plan.Wait(Reason.STABILISING, "", stableAt);
         }
+        long deadAfter = in.config().deadAfter().toNanos();
         List<SwarmNode> gone = in.snapshot().nodes().stream()
                 .filter(SwarmNode::isManagerByRole)
                 .filter(node -> !NodeHistory.isHealthy(node))
+                .filter(node -> node.manager() != null || in.history().goneFor(node, now) < deadAfter)
                 .sorted(Comparator.comparingLong(
                         (SwarmNode node) -> -in.history().goneFor(node, now)))
                 .toList();
         if (gone.isEmpty()) {
             return growToTarget(in);
         }
-        long deadAfter = in.config().deadAfter().toNanos();
         long longest = in.history().goneFor(gone.getFirst(), now);
         String names = gone.stream().map(ManagerCountPolicy::name).collect(Collectors.joining(", "));
         return longest >= deadAfter
@@ -142,9 +151,12 @@ final class ManagerCountPolicy {
                         name(node) + (promoting ? " becomes a manager" : " becomes a worker"),
                         end);
             }
-            return promoting
-                    ? act(Action.DEMOTE, node, Reason.LIMBO, "so that it can be promoted again", in)
-                    : new Plan.Refuse(Reason.CHANGE_STUCK, name(node) + " is still a member of raft");
+            return new Plan.Refuse(
+                    Reason.CHANGE_STUCK,
+                    name(node)
+                            + (promoting
+                                    ? " has not joined raft; open its raft port, or leave and join on that host"
+                                    : " is still a member of raft"));
         }
         return null;
     }
@@ -152,18 +164,14 @@ final class ManagerCountPolicy {
     private static Plan replace(SwarmNode dead, Inputs in) {
         int members = in.members();
         int reached = in.reached();
-        boolean votes = dead.manager() != null;
         List<SwarmNode> candidates = candidates(in);
         boolean tooFew = reached < in.config().target();
-        if (tooFew && candidates.isEmpty() && !(votes && members % 2 == 0)) {
+        if (tooFew && candidates.isEmpty() && members % 2 != 0) {
             return new Plan.Refuse(
                     Reason.NOT_ENOUGH_NODES,
                     name(dead) + " is gone, and no healthy worker can take its place; " + quorumSummary(in));
         }
-        if (tooFew && !votes && growToTarget(in) instanceof Plan.Refuse onlyAnEvenNumber) {
-            return onlyAnEvenNumber;
-        }
-        boolean safeToPromoteFirst = !votes || reached + 1 - quorum(members + 1) >= 1;
+        boolean safeToPromoteFirst = reached + 1 - quorum(members + 1) >= 1;
         if (tooFew && !candidates.isEmpty() && safeToPromoteFirst) {
             String detail = "in the place of " + name(dead) + ", " + quorumSummary(in);
             return act(Action.PROMOTE, candidates.getFirst(), Reason.MANAGER_DEAD, detail, in);
@@ -174,11 +182,11 @@ final class ManagerCountPolicy {
     /** The demotion of a manager that is gone, if it can do no harm. */
     static Plan demotion(SwarmNode dead, Reason reason, Inputs in) {
         Manager raft = dead.manager();
-        boolean harmless = raft == null
-                || (!raft.leader()
-                        && !NodeHistory.isHealthy(dead)
-                        && !dead.id().equals(in.snapshot().nodeId())
-                        && in.reached() >= quorum(in.members() - 1));
+        boolean harmless = raft != null
+                && !raft.leader()
+                && !NodeHistory.isHealthy(dead)
+                && !dead.id().equals(in.snapshot().nodeId())
+                && in.reached() >= quorum(in.members() - 1);
         return harmless
                 ? act(Action.DEMOTE, dead, reason, quorumSummary(in), in)
                 : new Plan.Refuse(Reason.WOULD_LOSE_QUORUM, name(dead) + ", " + quorumSummary(in));

@@ -3,6 +3,7 @@ package dev.holdfast.swarm.managers;
 import com.fasterxml.jackson.databind.DeserializationFeature;
 import dev.holdfast.swarm.api.ApiReply;
 import dev.holdfast.swarm.api.SwarmAdministration;
+import dev.holdfast.swarm.api.SwarmAdministration.Attachment;
 import dev.holdfast.swarm.cluster.AdvertiseAddress;
 import dev.holdfast.swarm.cluster.Endpoint;
 import dev.holdfast.swarm.cluster.Manager;
@@ -26,6 +27,7 @@ import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
 import java.util.Objects;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Function;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
@@ -98,7 +100,11 @@ final class RejoinKeeper implements Keeper {
                             DeserializationFeature.FAIL_ON_MISSING_CREATOR_PROPERTIES,
                             DeserializationFeature.FAIL_ON_NULL_CREATOR_PROPERTIES),
                     OwnNode.FRESH);
-            pending = folder.load(PendingJoin.FILE, PendingJoin.class);
+            pending = folder.load(
+                    PendingJoin.FILE,
+                    PendingJoin.class,
+                    DeserializationFeature.FAIL_ON_MISSING_CREATOR_PROPERTIES,
+                    DeserializationFeature.FAIL_ON_NULL_CREATOR_PROPERTIES);
             deadlineNanos = nowNanos + LEAVE_OR_JOIN_TIMEOUT.toNanos();
             leftNanos = nowNanos;
             demotionExpectedUntil = nowNanos;
@@ -120,10 +126,11 @@ final class RejoinKeeper implements Keeper {
                         endpoint == null ? own.port() : endpoint.port(),
                         self.isManagerByRole(),
                         ports.stateVersion().get().epoch(),
-                        seen.cluster().trustRoot()));
+                        seen.cluster().trustRoot(),
+                        self.availability()));
             }
         } else if (!seen.nodeId().isEmpty() && !seen.nodeId().equals(own.nodeId())) {
-            saveOwnNode(new OwnNode("", seen.nodeId(), seen.nodeAddress(), Endpoint.SWARM_PORT, false, 0, null));
+            saveOwnNode(new OwnNode("", seen.nodeId(), seen.nodeAddress(), Endpoint.SWARM_PORT, false, 0, null, null));
         }
     }
 
@@ -149,11 +156,17 @@ final class RejoinKeeper implements Keeper {
             if (known && !sameNode && seen.state() == SwarmState.HAS_LEADER && labelTries > 0) {
                 return new Plan.Act(Action.LABEL, seen.nodeId(), Reason.REJOINING, "", false);
             }
+            boolean joined = seen.state() == SwarmState.HAS_LEADER || seen.state() == SwarmState.WORKER;
+            if (known && !sameNode && joined && !join.attachments().isEmpty()) {
+                Attachment next = join.attachments().getFirst();
+                String command = "docker network connect " + next.network() + " " + next.container();
+                return new Plan.Act(Action.ATTACH, next.container(), Reason.REJOINING, command, false);
+            }
             // The labels need a leader, which a new manager may not see at once.
-            if (known && !stuck && (late || (!sameNode && labelTries == 0))) {
+            boolean attached = sameNode || join.attachments().isEmpty();
+            if (known && !stuck && attached && (late || (!sameNode && labelTries == 0))) {
                 // The node is in a Swarm. Later rounds detect any remaining problem.
-                folder.delete(PendingJoin.FILE);
-                pending = null;
+                dropPending();
                 rejoinReason = null;
                 return new Plan.Nothing(Reason.AS_IT_SHOULD_BE, sameNode ? "never left" : "joined again");
             }
@@ -291,10 +304,17 @@ final class RejoinKeeper implements Keeper {
                 labelTries = failed == null ? 0 : labelTries - 1;
                 yield null;
             }
+            case ATTACH -> {
+                // One try each: the container may be gone by now. The log has the command.
+                repairs.perform(act, swarm -> swarm.attach(join.attachments().getFirst()));
+                savePending(join.with(join.attachments().stream().skip(1).toList()));
+                yield null;
+            }
             default ->
                 switch (findJoinAccess(join)) {
                     case JoinAccess.Closed(Plan plan) -> repairs.pauseWith(plan, RepairRunner.PAUSE);
-                    case JoinAccess.Open access -> leaveOrJoin(act, swarm -> swarm.join(access.request()));
+                    case JoinAccess.Open access ->
+                        leaveOrJoin(act, swarm -> swarm.join(access.request().with(own.availability())));
                 };
         };
     }
@@ -310,7 +330,13 @@ final class RejoinKeeper implements Keeper {
                 .mapToLong(report -> report.lineage().epoch())
                 .max()
                 .orElse(0);
-        PendingJoin next = new PendingJoin(own.clusterId(), own.nodeId(), own.address(), own.port(), newest);
+        ApiReply<List<Attachment>> listed = ports.administration().attachments();
+        if (!(listed instanceof ApiReply.Ok<List<Attachment>>(List<Attachment> attachments))) {
+            return repairs.pauseWith(
+                    new Plan.Refuse(Reason.CALL_FAILED, "list the containers; " + listed.text()), RepairRunner.PAUSE);
+        }
+        PendingJoin next =
+                new PendingJoin(own.clusterId(), own.nodeId(), own.address(), own.port(), newest, attachments);
         Plan refusal = switch (findJoinAccess(next)) {
             case JoinAccess.Closed(Plan plan) -> plan;
             case JoinAccess.Open access ->
@@ -322,12 +348,30 @@ final class RejoinKeeper implements Keeper {
             }
             return repairs.pauseWith(refusal, RepairRunner.PAUSE);
         }
-        folder.save(PendingJoin.FILE, next);
-        pending = next;
+        savePending(next);
         leftNanos = repairs.nanos();
         lateTries = 0;
         labelTries = MAX_LABEL_TRIES;
-        return leaveOrJoin(act, SwarmAdministration::leave);
+        AtomicBoolean sent = new AtomicBoolean();
+        Obstacle failed = leaveOrJoin(act, swarm -> {
+            sent.set(true);
+            return swarm.leave();
+        });
+        if (!sent.get()) {
+            // A saved plan is finished under any policy.
+            dropPending();
+        }
+        return failed;
+    }
+
+    private void savePending(PendingJoin join) throws IOException {
+        folder.save(PendingJoin.FILE, join);
+        pending = join;
+    }
+
+    private void dropPending() throws IOException {
+        folder.delete(PendingJoin.FILE);
+        pending = null;
     }
 
     /** Makes the call, and starts its time limit. */
@@ -383,9 +427,23 @@ final class RejoinKeeper implements Keeper {
      * @param address the address to advertise, empty for the configured one
      * @param port the raft port
      * @param epoch of the copy that it left for; an older one is joined only as a last resort
+     * @param attachments those still to be connected again
      */
-    record PendingJoin(String clusterId, String formerNodeId, String address, int port, long epoch) {
+    record PendingJoin(
+            String clusterId, String formerNodeId, String address, int port, long epoch, List<Attachment> attachments) {
 
         static final String FILE = "rejoin.json";
+
+        /** Rejects a file with missing fields. An older agent wrote no attachments. */
+        PendingJoin {
+            Objects.requireNonNull(clusterId);
+            Objects.requireNonNull(formerNodeId);
+            Objects.requireNonNull(address);
+            attachments = Objects.requireNonNullElse(attachments, List.of());
+        }
+
+        PendingJoin with(List<Attachment> others) {
+            return new PendingJoin(clusterId, formerNodeId, address, port, epoch, others);
+        }
     }
 }

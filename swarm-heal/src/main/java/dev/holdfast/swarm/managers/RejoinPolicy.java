@@ -247,6 +247,7 @@ final class RejoinPolicy {
      * @param epoch the epoch of its copy of the cluster, see {@link dev.holdfast.swarm.peer.StateVersion#epoch()}
      * @param trustRoot the certificate of the cluster's CA, PEM; null if it is not known, as in a file that an older agent
      *     wrote
+     * @param availability as a leader last reported; null if it is not known
      */
     record OwnNode(
             String clusterId,
@@ -255,12 +256,13 @@ final class RejoinPolicy {
             int port,
             boolean manager,
             long epoch,
-            @Nullable String trustRoot) {
+            @Nullable String trustRoot,
+            @Nullable String availability) {
 
         static final String FILE = "own-node.json";
 
         /** A fresh host. */
-        static final OwnNode FRESH = new OwnNode("", "", "", Endpoint.SWARM_PORT, false, 0, null);
+        static final OwnNode FRESH = new OwnNode("", "", "", Endpoint.SWARM_PORT, false, 0, null, null);
 
         /** Rejects a file with missing fields. */
         OwnNode {
@@ -276,7 +278,7 @@ final class RejoinPolicy {
         }
 
         OwnNode asWorker() {
-            return new OwnNode(clusterId, nodeId, address, port, false, epoch, trustRoot);
+            return new OwnNode(clusterId, nodeId, address, port, false, epoch, trustRoot, availability);
         }
     }
 }

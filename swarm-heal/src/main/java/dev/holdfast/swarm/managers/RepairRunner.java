@@ -60,7 +60,8 @@ final class RepairRunner {
         if (!isAllowed(act)) {
             return pauseWith(new Plan.Refuse(Reason.POLICY_OBSERVE, ""), PAUSE);
         }
-        ApiReply<String> reply = journal.perform(act, () -> call.apply(administration));
+        ApiReply<String> reply =
+                journal.perform(act, () -> isAllowed(act) ? call.apply(administration) : new ApiReply.NotAsked<>());
         boolean succeeded = reply instanceof ApiReply.Ok<String>;
         if (act.action() == Action.JOIN) {
             failedJoins = succeeded ? 0 : failedJoins + 1;

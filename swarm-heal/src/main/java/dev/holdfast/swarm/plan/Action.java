@@ -30,6 +30,8 @@ public enum Action implements LabelledEnum {
     JOIN,
     /** A node that joined again gets the labels and the availability that it had. */
     LABEL,
+    /** A container outside of services, which a leave took off a network of the Swarm, is connected again. */
+    ATTACH,
     /** This node makes the first Swarm. */
     INIT,
     /** A worker becomes a manager. */

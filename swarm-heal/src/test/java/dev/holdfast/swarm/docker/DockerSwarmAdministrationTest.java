@@ -153,11 +153,13 @@ class DockerSwarmAdministrationTest {
                 new Secret("TOKEN-1"),
                 List.of(new Endpoint("10.0.0.2", 2377), new Endpoint("fd00::3", 2377)),
                 InetAddress.ofLiteral("10.0.0.1"),
-                2377));
+                2377,
+                "drain"));
         assertThat(reply).isEqualTo(new ApiReply.Refused<>(503, "can't join with (hidden)"));
         assertThat(requests.getFirst())
                 .contains("\"ListenAddr\":\"0.0.0.0:2377\"")
                 .contains("\"AdvertiseAddr\":\"10.0.0.1:2377\"")
+                .contains("\"Availability\":\"drain\"")
                 .contains("\"JoinToken\":\"TOKEN-1\"")
                 .contains("\"RemoteAddrs\":[\"10.0.0.2:2377\",\"[fd00::3]:2377\"]");
     }
@@ -186,10 +188,35 @@ class DockerSwarmAdministrationTest {
         administration.init(here, 2377);
         administration.unlock(new Secret(KEY));
         administration.removeNode("n1");
-        administration.join(new JoinRequest(new Secret("T"), List.of(new Endpoint("10.0.0.2", 2377)), here, 2377));
+        administration.attach(new SwarmAdministration.Attachment("proxy", "web", List.of()));
+        administration.join(
+                new JoinRequest(new Secret("T"), List.of(new Endpoint("10.0.0.2", 2377)), here, 2377, null));
         assertThat(requests)
                 .extracting(request -> request.split("[ ?]", 3)[1])
-                .containsExactly("/swarm/leave", "/swarm/init", "/swarm/unlock", "/nodes/n1", "/swarm/join");
+                .containsExactly(
+                        "/swarm/leave",
+                        "/swarm/init",
+                        "/swarm/unlock",
+                        "/nodes/n1",
+                        "/networks/web/connect",
+                        "/swarm/join");
+    }
+
+    /** The engine refuses a body of unknown length for the one, and needs a body for the other. */
+    @Test
+    void aContainerIsStartedWithoutABodyAndACommandWithOne() {
+        List<Boolean> chunked = new CopyOnWriteArrayList<>();
+        server.createContext("/", exchange -> {
+            chunked.add(exchange.getRequestHeaders().containsKey("Transfer-Encoding"));
+            exchange.sendResponseHeaders(204, -1);
+            exchange.close();
+        });
+        try (var api = new DockerApi(
+                URI.create("tcp://127.0.0.1:" + server.getAddress().getPort()), DockerApi.READ_TIMEOUT)) {
+            api.command("POST", "/containers/c1/start", null);
+            api.postForText("/exec/e1/start", DockerApi.JSON.createObjectNode());
+        }
+        assertThat(chunked).containsExactly(false, true);
     }
 
     @Test

@@ -422,6 +422,7 @@ class KeepersRealEngineTest {
         clock = new FastClock();
         try (Cluster cluster = Cluster.start(2, directory)) {
             String former = ofTwoManagers(cluster);
+            cluster.engine(2).docker("node", "update", "--availability", "drain", former);
             remember(cluster, former);
             cutAndForceTheOther(cluster);
             // No demotion first: after a force the engine refuses to demote what raft does not have.
@@ -443,8 +444,29 @@ class KeepersRealEngineTest {
                                         false),
                                 CONFIG);
                 awaitReturn(cluster, agents, former);
+                // Its old entry is gone, so only the join itself can say that.
+                assertThat(cluster.poll(2).self().orElseThrow().availability()).isEqualTo("drain");
             }
         }
+    }
+
+    /** A leave takes such a container off its network for good. */
+    private void startProxyOnOverlay(Engine engine) throws IOException, InterruptedException {
+        String image = directory.resolve("busybox.tar").toString();
+        Engine.run("tar", "-C", "/bin", "-cf", image, "busybox");
+        engine.docker("import", image, "busybox");
+        engine.docker("network", "create", "--driver", "overlay", "--attachable", "web");
+        engine.docker(
+                "run",
+                "--detach",
+                "--stop-signal=KILL",
+                "--name=proxy",
+                "--network=web",
+                "--network-alias=front",
+                "busybox",
+                "/busybox",
+                "sleep",
+                "900");
     }
 
     /** The leader lists it, raft does not take it in again: the way from the leader to it is closed. */
@@ -487,6 +509,7 @@ class KeepersRealEngineTest {
         clock = new FastClock();
         try (Cluster cluster = Cluster.start(2, directory)) {
             String former = ofTwoManagers(cluster);
+            startProxyOnOverlay(cluster.engine(2));
             remember(cluster, former);
             cluster.cut(2);
             force(cluster, 2);
@@ -507,6 +530,11 @@ class KeepersRealEngineTest {
                         .contains(extra);
                 cluster.engine(2).docker("network", "rm", "extra");
                 awaitReturn(cluster, agents, former);
+                await().atMost(Duration.ofMinutes(1))
+                        .ignoreExceptions()
+                        .untilAsserted(() -> assertThat(cluster.engine(2)
+                                        .docker("exec", "proxy", "/busybox", "nslookup", "-type=a", "front"))
+                                .contains("Name:"));
             }
         }
     }

@@ -257,7 +257,8 @@ class RealEngineTest {
             try (var before = new DockerSwarmAdministration(engine.uri(), gateway, state);
                     var restarted = new DockerSwarmAdministration(engine.uri(), gateway, state)) {
                 assertThat(before.leave()).isInstanceOf(ApiReply.Ok.class);
-                assertThat(restarted.join(new JoinRequest(token, List.of(new Endpoint("10.99.0.2", 2377)), own, 2377)))
+                assertThat(restarted.join(
+                                new JoinRequest(token, List.of(new Endpoint("10.99.0.2", 2377)), own, 2377, null)))
                         .isInstanceOf(ApiReply.Ok.class);
             }
             assertThat(gateway.nodeAddresses()).contains(given);

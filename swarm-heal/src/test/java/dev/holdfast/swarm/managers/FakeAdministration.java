@@ -16,6 +16,8 @@ final class FakeAdministration implements SwarmAdministration {
     Function<String, ApiReply<String>> answer = _ -> new ApiReply.Ok<>("done");
     ApiReply<JoinTokens> tokens = new ApiReply.Ok<>(Looks.tokens(Looks.TRUST_ROOT));
     ApiReply<Placements> placed = new ApiReply.NotAsked<>();
+    boolean liveRestore;
+    List<Attachment> attachments = List.of();
     ApiReply<String> risk = new ApiReply.Ok<>("");
     ApiReply<SwarmObjects> inventory = new ApiReply.Ok<>(new SwarmObjects(List.of()));
 
@@ -24,15 +26,24 @@ final class FakeAdministration implements SwarmAdministration {
         return answer.apply(call);
     }
 
-    boolean liveRestore;
-
     @Override
     public boolean hasLiveRestore() {
         return liveRestore;
     }
 
     @Override
+    public ApiReply<List<Attachment>> attachments() {
+        return new ApiReply.Ok<>(attachments);
+    }
+
+    @Override
+    public ApiReply<String> attach(Attachment attachment) {
+        return called("attach " + attachment.container() + " " + attachment.aliases());
+    }
+
+    @Override
     public ApiReply<String> leave() {
+        attachments = List.of();
         return called("leave");
     }
 

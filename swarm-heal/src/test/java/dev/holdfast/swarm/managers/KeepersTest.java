@@ -21,6 +21,7 @@ import dev.holdfast.swarm.peer.StateVersion;
 import dev.holdfast.swarm.plan.Action;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.List;
 import java.util.Set;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -35,6 +36,7 @@ class KeepersTest {
     private final FakeAdministration administration = new FakeAdministration();
 
     private Keepers keepers(MaintenanceMode mode) {
+        administration.placed = new ApiReply.Ok<>(Looks.placements());
         return new Keepers(
                 new ManagersConfig(3, mode, Duration.ofMinutes(1), RejoinMode.AUTO, null, false, false),
                 Looks.SWARM,
@@ -177,6 +179,28 @@ class KeepersTest {
         lookFor(keepers, Duration.ofSeconds(30), true, manager(1), worker(4), worker(5), worker(6));
         assertThat(administration.calls).containsExactly("n4 manager", "n5 manager");
         assertThat(keepers.status().repairs().get(Action.PROMOTE)).isEqualTo(new Journal.Count(0, 2));
+    }
+
+    /** Swarm would stop the task at once, and start it elsewhere without its volume, or nowhere. */
+    @Test
+    void aWorkerIsNotPromotedWhileItRunsATaskThatNeedsAWorker() {
+        Keepers keepers = keepers(MaintenanceMode.ON);
+        administration.placed = new ApiReply.Ok<>(Looks.placements(
+                Looks.service(Looks.service("db", "n2").spec(), List.of("node.role != manager"), "n2"),
+                Looks.service(Looks.service("web", "n3").spec(), List.of("node.id == n3"), "n3")));
+        lookFor(keepers, Duration.ofMinutes(2), true, manager(1), worker(2), worker(3));
+        assertThat(administration.calls).isEmpty();
+        assertThat(task(keepers).explanation()).contains("db on n2");
+        lookFor(keepers, Duration.ofSeconds(64), true, manager(1), worker(2), worker(3), worker(4));
+        assertThat(administration.calls).containsOnly("n3 manager");
+    }
+
+    @Test
+    void nobodyIsPromotedWhileTheTasksAreUnknown() {
+        Keepers keepers = keepers(MaintenanceMode.ON);
+        administration.placed = new ApiReply.Refused<>(500, "deadline exceeded");
+        lookFor(keepers, Duration.ofMinutes(2), true, manager(1), worker(2), worker(3));
+        assertThat(administration.calls).isEmpty();
     }
 
     @Test

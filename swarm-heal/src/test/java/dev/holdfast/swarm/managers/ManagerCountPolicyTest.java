@@ -104,10 +104,23 @@ class ManagerCountPolicyTest {
                 arguments("nothing-to-do as-it-should-be", 1, nodes(manager(1), worker(4))),
                 // Fewer than a quorum with a leader: the leader has not noticed yet, or lies.
                 arguments("refuse would-lose-quorum", 3, nodes(manager(1), gone(2), gone(3), worker(4))),
-                // A promotion that has not taken effect: nothing else meanwhile, and after five minutes it is taken
-                // back.
+                // The engine refuses to demote what a force took out of raft.
                 arguments(
-                        "demote n4 limbo", 3, nodes(manager(1), manager(2), gone(3), outside(4, "ready"), worker(5))));
+                        "nothing-to-do as-it-should-be",
+                        3,
+                        nodes(manager(1), outside(2, "down"), manager(4), manager(5))),
+                arguments(
+                        "promote n4 too-few-managers", 3, nodes(manager(1), outside(2, "down"), worker(4), worker(5))),
+                // Such an old entry does not stand for a member that is gone.
+                arguments(
+                        "demote n5 manager-dead",
+                        3,
+                        nodes(manager(1), outside(2, "down"), manager(4), gone(5), worker(6))),
+                // A promotion that has not taken effect can't be taken back, and the next one may end the same way.
+                arguments(
+                        "refuse change-stuck",
+                        3,
+                        nodes(manager(1), manager(2), gone(3), outside(4, "ready"), worker(5))));
     }
 
     private static SwarmNode[] nodes(SwarmNode... nodes) {
@@ -144,6 +157,13 @@ class ManagerCountPolicyTest {
                 .isEqualTo("wait manager-gone");
         assertThat(inWords(after(Duration.ofMinutes(5), MaintenanceMode.ON, 3, Set.of(), nodes)))
                 .isEqualTo("demote n3 manager-dead");
+    }
+
+    @Test
+    void thoseLostInAForceHaveTheirTimeToo() {
+        SwarmNode[] nodes = {manager(1), outside(2, "down"), outside(3, "down"), worker(4), worker(5)};
+        assertThat(inWords(after(Duration.ofSeconds(290), MaintenanceMode.ON, 3, Set.of(), nodes)))
+                .isEqualTo("wait manager-gone");
     }
 
     @Test

@@ -157,9 +157,10 @@ class RedundancySimulationTest {
                 assertThat(members.contains(node) && up.contains(node))
                         .as("never one that is reached: %s", story)
                         .isFalse();
-                if (members.contains(node)) {
-                    assertThat(alive).as("%s", story).isGreaterThanOrEqualTo((size - 1) / 2 + 1);
-                }
+                assertThat(members)
+                        .as("the engine demotes only a member: %s", story)
+                        .contains(node);
+                assertThat(alive).as("%s", story).isGreaterThanOrEqualTo((size - 1) / 2 + 1);
                 managersByRole.remove(node);
             }
         }

@@ -30,8 +30,8 @@ import org.junit.jupiter.params.provider.MethodSource;
 class RejoinPolicyTest {
 
     private static final long NOW = Long.MIN_VALUE + 5;
-    private static final OwnNode MANAGER = new OwnNode("c1", "n1", "10.0.0.1", 2377, true, 0, null);
-    private static final OwnNode WORKER = new OwnNode("c1", "n1", "10.0.0.1", 2377, false, 0, null);
+    private static final OwnNode MANAGER = new OwnNode("c1", "n1", "10.0.0.1", 2377, true, 0, null, null);
+    private static final OwnNode WORKER = new OwnNode("c1", "n1", "10.0.0.1", 2377, false, 0, null, null);
     private static final AdvertiseAddress USABLE = new AdvertiseAddress.Usable(InetAddress.ofLiteral("10.0.0.1"));
 
     /** What the tables vary; everything else is as it should be for a repair. */

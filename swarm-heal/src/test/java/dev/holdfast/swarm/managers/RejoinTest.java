@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.holdfast.swarm.FakeClock;
 import dev.holdfast.swarm.api.ApiReply;
+import dev.holdfast.swarm.api.SwarmAdministration.Attachment;
 import dev.holdfast.swarm.cluster.Endpoint;
 import dev.holdfast.swarm.cluster.Manager;
 import dev.holdfast.swarm.cluster.SwarmNode;
@@ -183,6 +184,17 @@ class RejoinTest {
     }
 
     @Test
+    void observeStopsALeaveWhileTheJournalIsWritten() {
+        rounds(Duration.ofMinutes(2), SwarmState.WORKER, limbo());
+        Path journal = directory.resolve("fallen").resolve(Journal.FILE);
+        keepers.maintain(new Maintenance.Round(
+                Looks.poll(SwarmState.WORKER, clock.nanos()), false, clock.nanos(), true, () -> Files.exists(journal)));
+        assertThat(journal).content().contains("leave");
+        assertThat(journal.resolveSibling(RejoinKeeper.PendingJoin.FILE)).doesNotExist();
+        assertThat(fallen.calls).isEmpty();
+    }
+
+    @Test
     void aNodeThatIsBackHasTheLabelsOfTheOneThatItWas() {
         rounds(Duration.ofSeconds(122), SwarmState.WORKER, limbo());
         rounds(Duration.ofSeconds(2), SwarmState.INACTIVE, limbo());
@@ -192,6 +204,27 @@ class RejoinTest {
             round(Looks.lookOf(3, clock.nanos(), back), back);
         }
         assertThat(fallen.calls).containsExactly("inherit n1 n3");
+    }
+
+    @Test
+    void containersGetTheirNetworksBackAlsoIfTheAgentRestartsOrOneIsGone() {
+        fallen.attachments =
+                List.of(new Attachment("gone", "web", List.of()), new Attachment("proxy", "web", List.of("front")));
+        fallen.answer = call ->
+                call.contains("gone") ? new ApiReply.Refused<>(404, "no such container") : new ApiReply.Ok<>("done");
+        rounds(Duration.ofSeconds(122), SwarmState.WORKER, limbo());
+        rounds(Duration.ofSeconds(2), SwarmState.INACTIVE, limbo());
+        fallen.calls.clear();
+        keepers = restarted();
+        SwarmNode[] back = {Looks.manager(2, "reachable", true), Looks.manager(3, "reachable", false)};
+        for (int i = 0; i < 30; i++) {
+            round(Looks.lookOf(3, clock.nanos(), back), back);
+            round(
+                    new SwarmSnapshot(
+                            SwarmState.ELECTING, "", null, "n3", "10.0.0.1", List.of(), List.of(), null, clock.nanos()),
+                    back);
+        }
+        assertThat(fallen.calls).containsExactly("inherit n1 n3", "attach gone []", "attach proxy [front]");
     }
 
     @Test
