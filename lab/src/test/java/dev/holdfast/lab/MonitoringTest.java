@@ -43,10 +43,12 @@ class MonitoringTest {
                 .allSatisfy(alert -> assertThat(tests).contains("alertname: " + alert + "\n"));
     }
 
+    /** The tests of the rules compute hours of samples, which takes over half a minute on a busy machine. */
     private static String promtool(String... arguments) {
         return Command.run(
+                        Duration.ofMinutes(5),
                         Stream.concat(Stream.of(Prometheus.program("promtool").toString()), Stream.of(arguments))
-                                .toArray(String[]::new))
+                                .toList())
                 .orThrow()
                 .out();
     }
