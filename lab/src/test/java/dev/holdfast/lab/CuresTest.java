@@ -21,7 +21,7 @@ import org.junit.jupiter.api.Test;
 @Tag("swarm-matrix")
 @Order(3)
 class CuresTest {
-    private static final Duration CURE = Duration.ofMinutes(4);
+    static final Duration CURE = Duration.ofMinutes(4);
 
     @Test
     @Tag("soak")
@@ -129,7 +129,7 @@ class CuresTest {
                 });
     }
 
-    private static int gossipPeers(Dockerd engine) {
+    static int gossipPeers(Dockerd engine) {
         return engine.get("/networks/ingress").path("Peers").size();
     }
 

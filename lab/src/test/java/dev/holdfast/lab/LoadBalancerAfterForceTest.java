@@ -69,13 +69,20 @@ class LoadBalancerAfterForceTest {
                 trial -> {
                     Dockerd survivor = trial.manager(3);
                     List<Dockerd> lost = trial.managersBut(List.of(survivor));
-                    trial.configure(survivor, survivor.restartSetting());
+                    Runnable allowRestarts =
+                            () -> trial.managers().forEach(engine -> trial.configure(engine, engine.restartSetting()));
+                    allowRestarts.run();
                     publishPage(trial);
                     lost.forEach(engine -> engine.host().link().cut());
                     trial.agent(survivor).process().awaitLine("[stale-load-balancer]", SwarmTrial.REUNION);
                     Instant back = Instant.now();
                     lost.forEach(engine -> engine.host().link().mend());
                     trial.assertWholeAgain(back);
+                    // The survivor's engine has a new process id.
+                    allowRestarts.run();
+                    // Docker 26 may leave the survivor out of the gossip, until an agent restarts another engine.
+                    Await.untilEqual("nodes that gossip", CuresTest.CURE, () -> CuresTest.gossipPeers(survivor), 4);
+                    trial.took("gossip", back);
                     trial.giveForcesTheirTime();
                     trial.assertForces(1);
                     awaitWorkerReached(trial, survivor);

@@ -146,7 +146,7 @@ public final class CurePolicy {
         Reason reason = network ? Reason.NETWORK_DEAD : balancer ? Reason.STALE_LOAD_BALANCER : Reason.NOT_REACHED;
         // All managers see the same split. If the restart of one does not help, that of the others would not either.
         if (check.kind() == CheckResult.Kind.GOSSIP && rank(seen, health) > 0) {
-            return new Plan.Refuse(Reason.NO_CURE, check.text());
+            return leaveToFirstManager(fault, seen, nowNanos);
         }
         long until = fault.sinceNanos() + grace(check, rank(seen, health)).toNanos();
         if (until - nowNanos > 0) {
@@ -176,6 +176,18 @@ public final class CurePolicy {
         }
         return new Plan.Act(
                 action, task ? check.target() : check.subject(), reason, check.text(), mode == HealMode.OBSERVE);
+    }
+
+    private static Plan leaveToFirstManager(ServiceHealth.Fault fault, SwarmSnapshot seen, long nowNanos) {
+        String detail = fault.check().text()
+                + seen.managers().stream()
+                        .min(Comparator.comparing(Manager::id))
+                        .map(first -> "; only the agent on " + first.displayName() + " does that")
+                        .orElse("");
+        long until = fault.sinceNanos() + grace(fault.check(), 1).toNanos();
+        return until - nowNanos > 0
+                ? new Plan.Wait(Reason.SETTLING, detail, until)
+                : new Plan.Refuse(Reason.NO_CURE, detail);
     }
 
     /** Where several agents may act on the same fault, they take turns by their rank. */

@@ -180,6 +180,9 @@ class CurePolicyTest {
                 new ServiceHealth.Fault(CheckResult.of(CheckResult.Kind.TASKS, "db", false, ""), 0, NOW, true);
         assertThat(decide(HealMode.GUARDED, true, 0, second, split).reasonLabel())
                 .isEqualTo("no-cure");
+        Plan meanwhile = decide(HealMode.GUARDED, true, 0, second, fault("GOSSIP", 100, true));
+        assertThat(meanwhile.reasonLabel()).isEqualTo("settling");
+        assertThat(meanwhile.detail()).endsWith("only the agent on m1 does that");
         assertThat(decide(HealMode.GUARDED, true, 0, first, split, lacksTasks).reasonLabel())
                 .isEqualTo("restart-unsafe");
         var idle = CheckResult.of(CheckResult.Kind.TASKS, "proxy", false, "proxy" + ServiceCheck.PORT_DEAD);
