@@ -91,7 +91,7 @@ final class CureRunner {
         Journal.logChange("services", before, plan);
         if (plan instanceof Plan.Act act && !act.dryRun() && configUnchanged.getAsBoolean()) {
             ApiReply<String> reply = perform(act, configUnchanged, () -> switch (act.action()) {
-                case RESTART_ENGINE -> restarter.run(heal.restartEngine());
+                case RESTART_ENGINE -> restarter.run(heal.restartEngine(), configUnchanged);
                 case RESTART_TASK -> dependencies.services().stop(act.subject());
                 default -> dependencies.services().refresh(act.subject());
             });

@@ -77,15 +77,20 @@ final class EngineRestarter {
         this.updateStatus = updateStatus;
     }
 
-    /** Runs the command, and notes which containers must come back. */
-    ApiReply<String> run(List<String> command) {
+    /**
+     * Runs the command, and notes which containers must come back.
+     *
+     * @param stillWanted asked last, after every write
+     */
+    ApiReply<String> run(List<String> command, BooleanSupplier stillWanted) {
         awaited.clear();
         if (gateway.standalone() instanceof ApiReply.Ok<List<StandaloneContainer>>(List<StandaloneContainer> all)) {
             all.stream()
                     .filter(each -> each.running() && each.meantToRun())
                     .forEach(each -> awaited.put(each.id(), each.startedAt()));
         }
-        ApiReply<String> reply = services.restartEngine(() -> runAndPoll(command));
+        ApiReply<String> reply = services.restartEngine(
+                () -> stillWanted.getAsBoolean() ? runAndPoll(command) : new ApiReply.NotAsked<>());
         restartedNanos = clock.nanos();
         if (!(reply instanceof ApiReply.Ok<String>) && engine.state() != SwarmState.DOCKER_DOWN) {
             // The engine has not stopped, so whoever stops a container now means it.
@@ -232,7 +237,7 @@ final class EngineRestarter {
     /**
      * {@return whether the command succeeded}
      *
-     * @param stillWanted asked again after the journal was written
+     * @param stillWanted asked again right before the command
      */
     private boolean restart(
             HealCycle.Authority authority,
@@ -244,9 +249,10 @@ final class EngineRestarter {
         Plan.Act act = new Plan.Act(Action.RESTART_ENGINE, "", reason, detail, false);
         ApiReply<String> reply = journal.perform(
                 act,
-                () -> stillWanted.getAsBoolean() && authority.configLasts().getAsBoolean()
-                        ? run(authority.config().heal().restartEngine())
-                        : new ApiReply.NotAsked<>());
+                () -> run(
+                        authority.config().heal().restartEngine(),
+                        () -> stillWanted.getAsBoolean()
+                                && authority.configLasts().getAsBoolean()));
         if (!(reply instanceof ApiReply.Ok<String>)) {
             return false;
         }

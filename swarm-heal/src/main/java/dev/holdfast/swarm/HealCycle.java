@@ -1,6 +1,5 @@
 package dev.holdfast.swarm;
 
-import dev.holdfast.swarm.SwarmHealer.HealOutcome;
 import dev.holdfast.swarm.api.ApiReply;
 import dev.holdfast.swarm.api.SwarmGateway;
 import dev.holdfast.swarm.cluster.AdvertiseAddress;

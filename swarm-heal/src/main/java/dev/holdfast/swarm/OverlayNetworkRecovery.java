@@ -182,10 +182,10 @@ final class OverlayNetworkRecovery {
         boolean leads = snapshot.selfIsLeader();
         boolean due = retriedNanos == null || clock.nanos() - retriedNanos >= RETRY.toNanos();
         if (snapshot.state() == SwarmState.INACTIVE && !left && due) {
-            if (!hasLeaderElsewhere()) {
+            if (!mayHaveLeaderElsewhere()) {
                 journal.note("retry", "the node was stopped to revive its network; forcing again to start it");
                 // Ask again: the write can take seconds.
-                if (!hasLeaderElsewhere() && engine.poll().state() == SwarmState.INACTIVE) {
+                if (!mayHaveLeaderElsewhere() && engine.poll().state() == SwarmState.INACTIVE) {
                     answer = dependencies
                             .gateway()
                             .forceNewCluster(node.request())
@@ -202,8 +202,11 @@ final class OverlayNetworkRecovery {
         }
     }
 
-    /** Asks over the channel and over plain HTTP: a forged report can only prevent a force. Leaders of other Swarms do not count. */
-    private boolean hasLeaderElsewhere() {
+    /**
+     * Whether a quorum of the former managers answers, or an agent sees a leader of this Swarm. Asks over the channel and over plain HTTP: a forged
+     * report can only prevent a force.
+     */
+    private boolean mayHaveLeaderElsewhere() {
         List<Manager> before;
         try {
             KnownManagers known = KnownManagers.read(folder, KnownManagers.FILE_BEFORE_HEAL);
@@ -212,6 +215,13 @@ final class OverlayNetworkRecovery {
                     .toList();
         } catch (IOException e) {
             before = List.of();
+        }
+        long answering = before.stream()
+                .map(Manager::endpoint)
+                .filter(endpoint -> endpoint != null && dependencies.managers().answers(endpoint))
+                .count();
+        if (answering > (before.size() + 1) / 2) {
+            return true;
         }
         List<String> ids = before.stream().map(Manager::id).toList();
         return Stream.concat(

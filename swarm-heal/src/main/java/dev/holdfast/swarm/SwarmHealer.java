@@ -11,7 +11,6 @@ import dev.holdfast.swarm.config.SwarmConfig;
 import dev.holdfast.swarm.host.HealClock;
 import dev.holdfast.swarm.host.StateFolder;
 import dev.holdfast.swarm.journal.ForceAttempts;
-import dev.holdfast.swarm.journal.ForceResult;
 import dev.holdfast.swarm.journal.Journal;
 import dev.holdfast.swarm.managers.Maintenance;
 import dev.holdfast.swarm.once.PartitionTieBreaker;
@@ -570,18 +569,5 @@ public final class SwarmHealer implements AutoCloseable {
                 : engine.managers().stream()
                         .map(m -> new Manager(m.id(), m.hostname(), m.endpoint(), "", false))
                         .toList();
-    }
-
-    /**
-     * The result of an operator's order to heal.
-     *
-     * @param plan a {@link Plan.Act} if the call was made, or else why not
-     * @param result null if no call was made
-     * @param detail the engine's answer and the state after it, empty if no call was made
-     */
-    public record HealOutcome(Plan plan, @Nullable ForceResult result, String detail) {
-        static HealOutcome refused(Plan why) {
-            return new HealOutcome(why, null, "");
-        }
     }
 }

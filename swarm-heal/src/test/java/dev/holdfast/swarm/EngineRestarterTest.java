@@ -40,6 +40,7 @@ class EngineRestarterTest {
     private String risk = "";
     private String riskOfStart = "";
     private int secondsToStop;
+    private Runnable onListing = () -> {};
     private String riskOfNewTask = "";
     private Instant stopsAt = Instant.EPOCH;
     private Set<String> users = Set.of("web");
@@ -81,6 +82,7 @@ class EngineRestarterTest {
 
             @Override
             public ApiReply<List<StandaloneContainer>> standalone() {
+                onListing.run();
                 return new ApiReply.Ok<>(List.of(proxy));
             }
 
@@ -149,6 +151,21 @@ class EngineRestarterTest {
         assertThat(rig.commands).hasSize(1);
         assertThat(rig.healer.status().services().faults()).isEmpty();
         assertThat(stateDir.resolve(Journal.FILE)).content().doesNotContain("force again by itself");
+    }
+
+    /** The engine is asked for its containers after the journal was written, and that can take seconds. */
+    @Test
+    void observeStopsARestartUpToTheLastMoment() {
+        onListing = () -> rig.healer.setPolicy(HealMode.OBSERVE);
+        heal();
+        assertThat(rig.commands).isEmpty();
+    }
+
+    @Test
+    void aManagerThatJoinsInTheLastMomentStopsTheRestart() {
+        onListing = () -> rig.engine = () -> Swarms.hasLeader(2, 1);
+        heal();
+        assertThat(rig.commands).isEmpty();
     }
 
     @Test

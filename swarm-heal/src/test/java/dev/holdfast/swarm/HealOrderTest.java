@@ -30,8 +30,8 @@ class HealOrderTest {
     @TempDir
     Path stateDir;
 
-    private static SwarmHealer.HealOutcome order(Rig rig) {
-        CompletableFuture<SwarmHealer.HealOutcome> outcome = rig.healer.order();
+    private static HealOutcome order(Rig rig) {
+        CompletableFuture<HealOutcome> outcome = rig.healer.order();
         rig.healer.step();
         return outcome.join();
     }
@@ -73,7 +73,7 @@ class HealOrderTest {
     @Test
     void anOrderOverrulesPolicyMasterHoldAndWitnessAndIsOnRecord() throws IOException {
         Rig rig = cautious();
-        SwarmHealer.HealOutcome outcome = order(rig);
+        HealOutcome outcome = order(rig);
         assertThat(outcome.result()).isEqualTo(ForceResult.SUCCESS);
         assertThat(outcome.plan()).isInstanceOf(Plan.Act.class);
         assertThat(rig.forced)
@@ -101,7 +101,7 @@ class HealOrderTest {
         assertThat(Conditions.overruled(preview(rig)))
                 .extracting(Plan::reasonLabel)
                 .contains("cooldown");
-        SwarmHealer.HealOutcome outcome = order(rig);
+        HealOutcome outcome = order(rig);
         assertThat(outcome.result()).isEqualTo(ForceResult.FAILURE);
         assertThat(outcome.detail()).contains("500", "NO_LEADER");
         assertThat(rig.forced).hasSize(4);
@@ -144,7 +144,7 @@ class HealOrderTest {
             default -> {}
         }
         rig.master();
-        SwarmHealer.HealOutcome outcome = order(rig);
+        HealOutcome outcome = order(rig);
         assertThat(outcome.result()).isNull();
         assertThat(outcome.plan().reasonLabel()).isEqualTo(reason);
         assertThat(rig.forced).isEmpty();
@@ -154,7 +154,7 @@ class HealOrderTest {
     @Test
     void aManagerThatAnswersOneOfThreeProbesIsAlive() {
         Rig rig = cautious();
-        CompletableFuture<SwarmHealer.HealOutcome> outcome = rig.healer.order();
+        CompletableFuture<HealOutcome> outcome = rig.healer.order();
         rig.onAsk = () -> {
             if (rig.asked == 2) {
                 rig.answering.add(Swarms.endpoint(2));
@@ -171,7 +171,7 @@ class HealOrderTest {
     @Test
     void anOrderThatWasGivenUpIsNotCarriedOut() {
         Rig rig = cautious();
-        CompletableFuture<SwarmHealer.HealOutcome> outcome = rig.healer.order();
+        CompletableFuture<HealOutcome> outcome = rig.healer.order();
         outcome.cancel(false);
         rig.runSeconds(60);
         assertThat(rig.forced).isEmpty();

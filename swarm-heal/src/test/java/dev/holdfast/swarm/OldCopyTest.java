@@ -39,7 +39,7 @@ class OldCopyTest {
     void anOrderGivesUpWhatIsMissing() {
         Rig rig = leaderLost(300);
         rig.runSeconds(60);
-        CompletableFuture<SwarmHealer.HealOutcome> ordered = rig.healer.order();
+        CompletableFuture<HealOutcome> ordered = rig.healer.order();
         rig.runSeconds(10);
         assertThat(ordered).isCompleted();
         assertThat(rig.forced).hasSize(1);

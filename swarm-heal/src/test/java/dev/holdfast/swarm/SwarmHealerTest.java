@@ -686,6 +686,24 @@ class SwarmHealerTest {
         assertThat(rig.forced).hasSize(forces);
     }
 
+    /** They may be electing, and their agents may not run. */
+    @ParameterizedTest
+    @CsvSource({"2, 1", "1, 2"})
+    void aStoppedNodeIsNotForcedBesideAQuorumThatHasReturned(int returned, int forces) {
+        Rig rig = withADeadNetwork();
+        rig.engine = () -> Swarms.noLeader(3);
+        rig.lastIndex = 100;
+        rig.onRevive = () -> {
+            rig.engine = Swarms::inactive;
+            for (int other = 2; other < 2 + returned; other++) {
+                rig.answering.add(Swarms.endpoint(other));
+            }
+        };
+        rig.runSeconds(120);
+        assertThat(rig.revived).isOne();
+        assertThat(rig.forced).hasSize(forces);
+    }
+
     /** The engine is behind tcp://, so the agent can't see whether an operator made the node leave meanwhile. */
     @Test
     void withoutTheRaftLogAStoppedNodeIsCalledOnlyForAMinute() {

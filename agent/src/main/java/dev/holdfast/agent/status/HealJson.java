@@ -5,8 +5,8 @@ import static dev.holdfast.agent.status.StatusJson.strings;
 import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.JsonNodeFactory;
 import com.fasterxml.jackson.databind.node.ObjectNode;
+import dev.holdfast.swarm.HealOutcome;
 import dev.holdfast.swarm.HealStatus;
-import dev.holdfast.swarm.SwarmHealer;
 import dev.holdfast.swarm.cluster.Manager;
 import dev.holdfast.swarm.cluster.Outage;
 import dev.holdfast.swarm.cluster.SwarmSnapshot;
@@ -181,7 +181,7 @@ public final class HealJson {
     }
 
     /** What {@code heal now} did. */
-    public static ObjectNode outcome(SwarmHealer.HealOutcome outcome) {
+    public static ObjectNode outcome(HealOutcome outcome) {
         return NODES.objectNode()
                 .put(
                         "result",
