@@ -29,7 +29,8 @@ final class EngineCrashLog {
      * Matches a crash or, in group 1, a start or normal stop. Skips the logger's own panic, which has no cause in it.
      */
     private static final Pattern LIFECYCLE_LINE =
-            Pattern.compile("(?m)^.*(?:level=(?:panic|fatal) |panic: (?!\\(\\*logrus)|failed to start daemon: "
+            Pattern.compile("(?m)^.*(?:level(?:=|\":\")(?:panic|fatal)\\b|panic: (?!\\(\\*logrus)"
+                    + "|failed to start (?:daemon|cluster component): "
                     + "|(API listen on|Processing signal|shutdown complete)).*$");
 
     private final List<String> command;

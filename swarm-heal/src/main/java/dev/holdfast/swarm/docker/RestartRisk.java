@@ -81,6 +81,11 @@ final class RestartRisk {
             if (old && settings.isMissingNode()) {
                 return invalid;
             }
+            if (text(settings, "firewall-backend").equals("nftables")
+                    && settings.path("iptables").asBoolean(true)
+                    && !settings.at("/features/swarm-nftables").asBoolean()) {
+                return "the engine would not start again, because its nftables backend does not work with a Swarm";
+            }
             return settings.path("live-restore").asBoolean() ? LIVE_RESTORE : "";
         } catch (JacksonException e) {
             return invalid;

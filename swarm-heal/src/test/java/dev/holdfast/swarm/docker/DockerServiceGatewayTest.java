@@ -88,6 +88,9 @@ class DockerServiceGatewayTest {
             20.10.24 | ''                      | not valid JSON
             26.1.5   | {"live-restore": false} | ^$
             26.1.5   | {"live-restore": true}  | live-restore
+            29.7.2   | {"firewall-backend": "nftables"} | nftables
+            29.7.2   | {"firewall-backend": "nftables", "iptables": false} | ^$
+            29.7.2   | {"firewall-backend": "nftables", "features": {"swarm-nftables": true}} | ^$
             26.1.5   | {"debug": true,}        | not valid JSON
             26.1.5   | {} {"debug": true}      | not valid JSON
             20.10.24 | {} {"debug": true}      | ^$

@@ -6,6 +6,8 @@ import java.time.Duration;
 import java.util.List;
 import org.awaitility.Awaitility;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 class EngineCrashLogTest {
 
@@ -26,6 +28,17 @@ class EngineCrashLogTest {
         assertThat(EngineCrashLog.findCrashLine(PANIC + "\nmsg=\"Processing signal 'terminated'\"\n"))
                 .isEmpty();
         assertThat(EngineCrashLog.findCrashLine("")).isEmpty();
+    }
+
+    /** The first is how Docker 28 ends, the second needs {@code "log-format": "json"}. */
+    @ParameterizedTest
+    @ValueSource(
+            strings = {
+                "failed to start cluster component: could not find local IP address",
+                "{\"level\":\"panic\",\"msg\":\"tocommit(54) is out of range [lastIndex(23)]\"}"
+            })
+    void newerEnginesEndWithOtherLines(String line) {
+        assertThat(EngineCrashLog.findCrashLine("starting up\n" + line + "\n")).isEqualTo(line);
     }
 
     /** As Docker 20.10.24 ends when a length in the log is wrong. */
