@@ -21,6 +21,7 @@ import org.junit.jupiter.api.parallel.ResourceLock;
 
 /** Tasks that must not run twice, in real Swarms: each appends a line to one file twenty times a second, with its id and the time. */
 @EndToEnd
+@Tag("swarm-matrix")
 @Order(1)
 @ResourceLock("engines")
 class OnceTest {

@@ -10,6 +10,7 @@ import dev.holdfast.swarm.cluster.Manager;
 import dev.holdfast.swarm.cluster.SwarmNode;
 import dev.holdfast.swarm.cluster.SwarmService;
 import dev.holdfast.swarm.cluster.SwarmSnapshot;
+import dev.holdfast.swarm.cluster.SwarmState;
 import dev.holdfast.swarm.cluster.SwarmTask;
 import dev.holdfast.swarm.cluster.TaskContainer;
 import dev.holdfast.swarm.config.HealMode;
@@ -43,18 +44,29 @@ import java.util.Set;
 final class HealerOnHost implements Agent, SwarmGateway, Peers, HealListener, HealClock {
 
     private final Host host;
+    private final boolean uninformed;
     private final SwarmHealer healer;
     private final Map<Integer, Heard> heard = new HashMap<>();
 
     /** Starts healers under this policy; what they write stays on their hosts' disks. */
     static Agent.Starter with(HealMode mode, Duration patience) {
-        Map<Host, MemoryFiles> disks = new HashMap<>();
-        return host ->
-                new HealerOnHost(host, mode, patience, disks.computeIfAbsent(host, _ -> new MemoryFiles(host::sync)));
+        return with(mode, patience, false);
     }
 
-    private HealerOnHost(Host host, HealMode mode, Duration patience, StateFolder disk) {
+    /** Starts healers that don't learn who else is MASTER, who sees a leader, or on which network the witness is. */
+    static Agent.Starter uninformed(Duration patience) {
+        return with(HealMode.GUARDED, patience, true);
+    }
+
+    private static Agent.Starter with(HealMode mode, Duration patience, boolean uninformed) {
+        Map<Host, MemoryFiles> disks = new HashMap<>();
+        return host -> new HealerOnHost(
+                host, mode, patience, uninformed, disks.computeIfAbsent(host, _ -> new MemoryFiles(host::sync)));
+    }
+
+    private HealerOnHost(Host host, HealMode mode, Duration patience, boolean uninformed, StateFolder disk) {
         this.host = host;
+        this.uninformed = uninformed;
         Witness witness =
                 host.scenario().witness() == 0 ? new Witness.Gateway() : new Witness.Host(Swarms.ip("10.0.0.99"));
         this.healer = new SwarmHealer(
@@ -89,7 +101,9 @@ final class HealerOnHost implements Agent, SwarmGateway, Peers, HealListener, He
         }
         Scenario scenario = host.scenario();
         int network = scenario.witness() == 0 ? scenario.gateway() : scenario.witness();
-        return network == scenario.swarm() ? WitnessProbe.Outcome.ANSWERED : WitnessProbe.Outcome.ELSEWHERE;
+        return uninformed || network == scenario.swarm()
+                ? WitnessProbe.Outcome.ANSWERED
+                : WitnessProbe.Outcome.ELSEWHERE;
     }
 
     /** What agents tell everybody who reaches them on any network. */
@@ -271,8 +285,10 @@ final class HealerOnHost implements Agent, SwarmGateway, Peers, HealListener, He
         SwarmSnapshot seen = poll == null ? null : poll.snapshot();
         return new AgentReport(
                 "a" + host.id,
-                healer.status().master(),
-                seen == null ? null : seen.state(),
+                !uninformed && healer.status().master(),
+                seen == null
+                        ? null
+                        : uninformed && seen.state() == SwarmState.HAS_LEADER ? SwarmState.NO_LEADER : seen.state(),
                 seen == null ? 0 : (seen.observedNanos() - poll.stateSinceNanos()) / 1_000_000,
                 seen == null ? "" : seen.nodeId(),
                 seen == null ? "" : seen.nodeAddress(),

@@ -41,7 +41,7 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /** A healer on a virtual clock with a world made of fields: the engine's answers, the living managers, the witness. */
-final class Rig implements HealListener {
+public final class Rig implements HealListener {
 
     final FakeClock clock;
     /** Where the next healer keeps its state. */
@@ -137,7 +137,7 @@ final class Rig implements HealListener {
         return config(mode, Duration.ZERO, List.of());
     }
 
-    static SwarmConfig config(HealMode mode, Duration patience, List<Witness> witnesses) {
+    public static SwarmConfig config(HealMode mode, Duration patience, List<Witness> witnesses) {
         HealConfig defaults = HealConfig.defaults();
         return new SwarmConfig(
                 true,

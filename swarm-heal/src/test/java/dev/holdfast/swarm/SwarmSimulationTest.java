@@ -3,6 +3,7 @@ package dev.holdfast.swarm;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.holdfast.swarm.config.HealMode;
+import dev.holdfast.swarm.world.Agent;
 import dev.holdfast.swarm.world.Harm;
 import dev.holdfast.swarm.world.Harm.Kind;
 import dev.holdfast.swarm.world.Scenario;
@@ -20,6 +21,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.parallel.Execution;
 import org.junit.jupiter.api.parallel.ExecutionMode;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.EnumSource;
 
 /**
@@ -141,6 +143,24 @@ class SwarmSimulationTest {
         assertThat(harm(HealMode.EAGER).anyMatch(Kind.LIVING_QUORUM::equals)).isTrue();
     }
 
+    /** The two faults that this simulation was built for: two MASTERs, and a Swarm network that fails alone. */
+    @ParameterizedTest
+    @CsvSource({"24, TWO_FORCES", "279, LIVING_QUORUM"})
+    void aHealerThatDoesNotAskTheOthersIsFound(long seed, Kind kind) {
+        assertThat(play(Scenarios.of(seed, false), HealerOnHost.uninformed(Duration.ofSeconds(PATIENCE))))
+                .extracting(Harm::kind)
+                .isEqualTo(kind);
+    }
+
+    @Test
+    void aHealerWithoutPatienceIsFound() {
+        assertThat(LongStream.rangeClosed(1, 200)
+                        .mapToObj(seed ->
+                                play(Scenarios.of(seed, false), HealerOnHost.with(HealMode.GUARDED, Duration.ZERO)))
+                        .anyMatch(harm -> harm != null && harm.kind() == Kind.NEEDLESS))
+                .isTrue();
+    }
+
     /** The same worlds, all with the channel, under both policies. This is why the promises exist. */
     @Test
     @Tag("soak")
@@ -193,14 +213,20 @@ class SwarmSimulationTest {
                 .flatMap(Stream::ofNullable)
                 .findFirst()
                 .ifPresent(scenario -> explain(scenario, mode));
+        System.out.printf(
+                "%s: %d worlds, %d forces, %d of them wrong for a reason that no agent could see%n",
+                mode.label(), count, forces.get(), badLuck.get());
         // Otherwise the worlds would prove nothing.
         assertThat(forces.get()).isGreaterThanOrEqualTo(count / 20);
         assertThat(badLuck.get()).isLessThanOrEqualTo(1 + count / 20);
     }
 
     private static Harm play(Scenario scenario, HealMode mode) {
-        try (World world =
-                new World(scenario, HealerOnHost.with(mode, Duration.ofSeconds(PATIENCE)), PATIENCE, false)) {
+        return play(scenario, HealerOnHost.with(mode, Duration.ofSeconds(PATIENCE)));
+    }
+
+    private static Harm play(Scenario scenario, Agent.Starter healers) {
+        try (World world = new World(scenario, healers, PATIENCE, false)) {
             return world.play();
         }
     }

@@ -1,14 +1,13 @@
-package dev.holdfast.swarm;
+package dev.holdfast.swarm.condition;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.holdfast.swarm.Swarms;
 import dev.holdfast.swarm.cluster.AdvertiseAddress;
 import dev.holdfast.swarm.cluster.Endpoint;
 import dev.holdfast.swarm.cluster.Manager;
 import dev.holdfast.swarm.cluster.Outage;
 import dev.holdfast.swarm.cluster.RaftMembership;
-import dev.holdfast.swarm.condition.Conditions;
-import dev.holdfast.swarm.condition.Situation;
 import dev.holdfast.swarm.condition.Situation.Evidence;
 import dev.holdfast.swarm.condition.Situation.PeerEvidence;
 import dev.holdfast.swarm.config.HealConfig;

@@ -1,7 +1,9 @@
-package dev.holdfast.swarm;
+package dev.holdfast.swarm.condition;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.holdfast.swarm.Rig;
+import dev.holdfast.swarm.Swarms;
 import dev.holdfast.swarm.api.ApiReply;
 import dev.holdfast.swarm.api.EngineReplies;
 import dev.holdfast.swarm.api.EngineReplies.EngineInfo;
@@ -15,9 +17,6 @@ import dev.holdfast.swarm.cluster.Outage;
 import dev.holdfast.swarm.cluster.RaftMembership;
 import dev.holdfast.swarm.cluster.SwarmNode;
 import dev.holdfast.swarm.cluster.SwarmState;
-import dev.holdfast.swarm.condition.BrokenNodeDiagnosis;
-import dev.holdfast.swarm.condition.Conditions;
-import dev.holdfast.swarm.condition.Situation;
 import dev.holdfast.swarm.condition.Situation.Evidence;
 import dev.holdfast.swarm.condition.Situation.PeerEvidence;
 import dev.holdfast.swarm.config.HealConfig;
