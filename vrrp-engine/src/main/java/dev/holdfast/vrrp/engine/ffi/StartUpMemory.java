@@ -35,16 +35,28 @@ public final class StartUpMemory {
      * @throws IOException if the system does not tell what is mapped
      */
     public StartUpMemory(String... suffixes) throws IOException {
-        mappings = untouched(Files.readAllLines(SMAPS, StandardCharsets.ISO_8859_1), suffixes);
+        List<String> smaps = Files.readAllLines(SMAPS, StandardCharsets.ISO_8859_1);
+        mappings = untouched(smaps, suffixes);
+        long piece = piece(smaps);
         for (Mapping mapping : mappings) {
             // Otherwise one access maps a 2 MB huge page. Fails without harm if the kernel has no huge pages.
             boolean _ = Libc.madvise(mapping.start(), mapping.end() - mapping.start(), MADV_NOHUGEPAGE);
             // A fault stays within its mapping, and neighbours with different flags are different mappings.
             // This flag changes nothing else: a core dump leaves such pages out anyway.
-            for (long at = mapping.start() & -PIECE; at + 2 * PIECE <= mapping.end(); at += 2 * PIECE) {
-                boolean _ = Libc.madvise(at + PIECE, PIECE, MADV_DONTDUMP);
+            for (long at = mapping.start() & -piece; at + 2 * piece <= mapping.end(); at += 2 * piece) {
+                boolean _ = Libc.madvise(at + piece, piece, MADV_DONTDUMP);
             }
         }
+    }
+
+    /** {@return {@link #PIECE}, or one page if that is larger} A Raspberry Pi 5 has pages of 16 KB. */
+    static long piece(List<String> smaps) {
+        for (String line : smaps) {
+            if (line.startsWith("KernelPageSize:")) {
+                return Math.max(PIECE, Long.parseLong(line.replaceAll("\\D", "")) << 10);
+            }
+        }
+        return PIECE;
     }
 
     /** Releases the resident pages. {@return the size of the released mappings in bytes; 0 if the kernel refuses} */

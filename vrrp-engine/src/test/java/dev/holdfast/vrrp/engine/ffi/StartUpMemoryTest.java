@@ -39,6 +39,12 @@ class StartUpMemoryTest {
     }
 
     @Test
+    void aPieceIsAtLeastOnePage() {
+        assertThat(StartUpMemory.piece(List.of("KernelPageSize:        4 kB"))).isEqualTo(8 << 10);
+        assertThat(StartUpMemory.piece(List.of("KernelPageSize:       16 kB"))).isEqualTo(16 << 10);
+    }
+
+    @Test
     void whatCanBeWrittenOrWasIsLeftAlone() {
         List<String> smaps = List.of(
                 "7f0000000000-7f0000001000 r--p 00000000 fe:00 12   /lib/a.aot",
