@@ -7,12 +7,10 @@ import java.util.List;
 import org.junit.jupiter.api.Order;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.parallel.ResourceLock;
 
 /** What people do beside the agents, on real Swarms: ask, order, drain a node, stop Docker. */
 @EndToEnd
 @Order(1)
-@ResourceLock("engines")
 class OperatorTest {
     private static final Duration SOON = Duration.ofSeconds(15);
     /** An election takes up to 20 s, noticing the loss of a quorum about as long. */

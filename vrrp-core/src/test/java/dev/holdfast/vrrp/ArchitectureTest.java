@@ -15,7 +15,7 @@ import java.time.Clock;
 import org.junit.jupiter.api.Test;
 
 class ArchitectureTest {
-    private final JavaClasses core = new ClassFileImporter()
+    private static final JavaClasses CORE = new ClassFileImporter()
             .withImportOption(new ImportOption.DoNotIncludeTests())
             .importPackages("dev.holdfast.vrrp");
 
@@ -25,7 +25,7 @@ class ArchitectureTest {
                 .should()
                 .onlyDependOnClassesThat()
                 .resideInAnyPackage("dev.holdfast.vrrp..", "java..", "javax.crypto..", "org.jspecify.annotations..")
-                .check(core);
+                .check(CORE);
     }
 
     @Test
@@ -42,7 +42,7 @@ class ArchitectureTest {
                                 || c.getPackageName().equals("java.io")
                                 || c.isEquivalentTo(Process.class)
                                 || c.isEquivalentTo(ProcessBuilder.class)))
-                .check(core);
+                .check(CORE);
     }
 
     @Test
@@ -58,7 +58,7 @@ class ArchitectureTest {
                 .orShould()
                 .dependOnClassesThat()
                 .haveFullyQualifiedName("java.time.Instant")
-                .check(core);
+                .check(CORE);
     }
 
     @Test
@@ -73,11 +73,11 @@ class ArchitectureTest {
                 .orShould()
                 .dependOnClassesThat()
                 .areAssignableTo(java.util.Timer.class)
-                .check(core);
+                .check(CORE);
     }
 
     @Test
     void thePackagesDoNotDependOnEachOtherInCircles() {
-        slices().matching("dev.holdfast.vrrp.(*)..").should().beFreeOfCycles().check(core);
+        slices().matching("dev.holdfast.vrrp.(*)..").should().beFreeOfCycles().check(CORE);
     }
 }
