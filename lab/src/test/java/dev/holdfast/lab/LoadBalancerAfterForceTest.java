@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import dev.holdfast.lab.SwarmTrial.Setup;
+import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
 import org.junit.jupiter.api.Order;
@@ -129,6 +130,35 @@ class LoadBalancerAfterForceTest {
             trial.assertForces(1);
             trial.assertKept(survivor);
         });
+    }
+
+    /** An engine has one second to leave the gossip. If it is too slow, the old gossip keeps port 7946, and no new one can start. */
+    @Test
+    @Tag("soak")
+    void anEngineThatIsTooSlowToLeaveTheGossipIsHealedOnlyWithGossip(Lab lab) throws Exception {
+        SwarmTrial.run(
+                "the engine is too slow to leave the gossip in a force",
+                lab,
+                Setup.of(2).withWorkers(1).withClient(),
+                trial -> {
+                    Dockerd survivor = trial.manager(1);
+                    AgentProcess agent = trial.agent(survivor);
+                    trial.configure(survivor, survivor.restartSetting());
+                    trial.agent(trial.manager(2)).close();
+                    trial.manager(2).kill();
+                    agent.process().awaitLine("Swarm: force:", SwarmTrial.REUNION);
+                    Instant forced = Instant.now();
+                    String slowDown = "for i in $(seq 20); do kill -STOP $0; sleep 0.6; kill -CONT $0; sleep 0.1; done";
+                    survivor.host().exec("sh", "-c", slowDown, String.valueOf(survivor.pid()));
+                    agent.process().awaitLine("quorum healed", SwarmTrial.REUNION);
+                    Instant healed = Instant.now();
+                    assertThat(CuresTest.gossipPeers(survivor)).isPositive();
+                    if (agent.log().contains("[gossip-dead]")) {
+                        trial.took("restart-engine", Duration.between(forced, healed));
+                    }
+                    trial.assertForces(1);
+                    trial.assertKept(survivor);
+                });
     }
 
     /** After any signal the engine takes it for a container that was stopped by hand. */

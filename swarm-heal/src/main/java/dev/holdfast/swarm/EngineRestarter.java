@@ -17,6 +17,7 @@ import dev.holdfast.swarm.journal.Journal;
 import dev.holdfast.swarm.plan.Action;
 import dev.holdfast.swarm.plan.Plan;
 import dev.holdfast.swarm.plan.Reason;
+import dev.holdfast.swarm.services.GossipCheck;
 import dev.holdfast.swarm.services.ServiceWatcher;
 import dev.holdfast.swarm.services.StaleLoadBalancers;
 import java.time.Duration;
@@ -39,6 +40,9 @@ final class EngineRestarter {
 
     /** How long to wait for the engine to list its networks, and for frozen tasks to end. */
     private static final Duration READY_WITHIN = Duration.ofSeconds(10);
+
+    /** A working engine joins the gossip of its networks right after it has opened its port. */
+    private static final Duration GOSSIP_WITHIN = Duration.ofSeconds(5);
 
     /** How long to wait for a task with a long stop grace period to end. */
     private static final Duration STOPPED_WITHIN = Duration.ofSeconds(30);
@@ -159,7 +163,28 @@ final class EngineRestarter {
                 || stale.isEmpty()) {
             return false;
         }
-        String networks = StaleLoadBalancers.networks(stale);
+        // The command may return before the engine has stopped. Only the old engine has the stale load balancers.
+        BooleanSupplier renewed = () -> poll().selfIsLeader()
+                && stale(Instant.MIN) instanceof ApiReply.Ok<List<LoadBalancer>>(List<LoadBalancer> left)
+                && left.isEmpty();
+        return restartIfSafe(authority, Reason.STALE_LOAD_BALANCER, StaleLoadBalancers.networks(stale), renewed);
+    }
+
+    /** {@return whether the engine has no gossip although its port is open} See {@link GossipCheck#isDead}. */
+    boolean isGossipDead() {
+        SwarmSnapshot snapshot = engine.snapshot();
+        return snapshot != null
+                && !clock.await(() -> !GossipCheck.isDead(gateway, snapshot.nodeAddress()), GOSSIP_WITHIN)
+                && !Thread.currentThread().isInterrupted();
+    }
+
+    /** Restarts an engine without gossip; {@return whether it did} */
+    boolean renewGossip(HealCycle.Authority authority) {
+        return restartIfSafe(
+                authority, Reason.GOSSIP_DEAD, "after the force", () -> poll().selfIsLeader() && !isGossipDead());
+    }
+
+    private boolean restartIfSafe(HealCycle.Authority authority, Reason reason, String detail, BooleanSupplier done) {
         String obstacle = obstacle(authority.config().heal());
         if (obstacle.isEmpty() && !gateway.slowStopRisk().text().isEmpty()) {
             obstacle = awaitSafeRestart();
@@ -168,14 +193,10 @@ final class EngineRestarter {
             obstacle = "this node is no longer the only manager";
         }
         if (!obstacle.isEmpty()) {
-            logSkipped(Reason.STALE_LOAD_BALANCER, networks, obstacle);
+            logSkipped(reason, detail, obstacle);
             return false;
         }
-        // The command may return before the engine has stopped. Only the old engine has the stale load balancers.
-        BooleanSupplier renewed = () -> poll().selfIsLeader()
-                && stale(Instant.MIN) instanceof ApiReply.Ok<List<LoadBalancer>>(List<LoadBalancer> left)
-                && left.isEmpty();
-        return restart(authority, Reason.STALE_LOAD_BALANCER, networks, engine::leadsAloneNow, renewed);
+        return restart(authority, reason, detail, engine::leadsAloneNow, done);
     }
 
     private static void logSkipped(Reason reason, String detail, String obstacle) {

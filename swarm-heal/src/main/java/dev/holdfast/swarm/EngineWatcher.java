@@ -103,6 +103,13 @@ final class EngineWatcher {
                 || before.isStale(current.observedNanos())
                 || Duration.between(polledAt, wall).compareTo(SwarmSnapshot.MAX_AGE) > 0
                 || !current.nodeId().equals(before.nodeId());
+        if (!changed
+                && before != null
+                && before.isStale(current.observedNanos())
+                && current.state() == SwarmState.NO_LEADER) {
+            LOG.warn(
+                    "Swarm: the hold time starts again, because the engine or this host was too slow between two polls");
+        }
         if (restartsTimer) {
             restartStateTimer(current.observedNanos());
         }

@@ -420,6 +420,10 @@ final class HealCycle {
         boolean restarted = forced && restarter.renewLoadBalancers(authority, calledAt);
         boolean networkWorks =
                 leads && overlayRecovery.ensure(request, accepted && !restarted, authority.configLasts());
+        if (networkWorks && !restarted && restarter.isGossipDead()) {
+            restarted = restarter.renewGossip(authority);
+            networkWorks = restarted && overlayRecovery.isAlive(request) && !restarter.isGossipDead();
+        }
         if (restarter.startStuckNode(authority)) {
             restarted = true;
             networkWorks = overlayRecovery.isAlive(request);

@@ -13,6 +13,7 @@ import dev.holdfast.swarm.cluster.SwarmState;
 import dev.holdfast.swarm.cluster.SwarmTask;
 import dev.holdfast.swarm.cluster.TaskContainer;
 import dev.holdfast.swarm.config.HealMode;
+import dev.holdfast.swarm.journal.ForceResult;
 import dev.holdfast.swarm.journal.Journal;
 import dev.holdfast.swarm.plan.Reason;
 import dev.holdfast.swarm.services.FakeServices;
@@ -36,7 +37,9 @@ class EngineRestarterTest {
     private Rig rig;
     private Instant created = Instant.EPOCH;
     private String gossip = "first";
+    private String gossipAfterForce = "forced";
     private String taskNode = "m1";
+    private Map<String, String> taskAddresses = Map.of();
     private String risk = "";
     private String riskOfStart = "";
     private int secondsToStop;
@@ -60,8 +63,8 @@ class EngineRestarterTest {
 
             @Override
             public ApiReply<List<SwarmTask>> tasks() {
-                return new ApiReply.Ok<>(List.of(
-                        new SwarmTask("t1", "web", taskNode, 1, "running", "running", "", Instant.EPOCH, Map.of())));
+                return new ApiReply.Ok<>(List.of(new SwarmTask(
+                        "t1", "web", taskNode, 1, "running", "running", "", Instant.EPOCH, taskAddresses)));
             }
 
             @Override
@@ -76,8 +79,13 @@ class EngineRestarterTest {
 
             @Override
             public ApiReply<List<LoadBalancer>> loadBalancers(String nodeAddress) {
-                return new ApiReply.Ok<>(
-                        List.of(new LoadBalancer("ingress", "made " + created, created, Set.of(gossip), users)));
+                return new ApiReply.Ok<>(List.of(new LoadBalancer(
+                        "ingress", "made " + created, created, gossip.isEmpty() ? Set.of() : Set.of(gossip), users)));
+            }
+
+            @Override
+            public ApiReply<Set<String>> gossipPeers() {
+                return new ApiReply.Ok<>(gossip.isEmpty() ? Set.of() : Set.of("10.0.0.1"));
             }
 
             @Override
@@ -113,7 +121,7 @@ class EngineRestarterTest {
             }
         };
         rig.onForce = _ -> {
-            gossip = "forced";
+            gossip = gossipAfterForce;
             stopsAt = rig.clock.now().plusSeconds(secondsToStop);
             rig.engine = () -> Swarms.hasLeader(1, 1);
             return new ApiReply.Ok<>("m1");
@@ -151,6 +159,32 @@ class EngineRestarterTest {
         assertThat(rig.commands).hasSize(1);
         assertThat(rig.healer.status().services().faults()).isEmpty();
         assertThat(stateDir.resolve(Journal.FILE)).content().doesNotContain("force again by itself");
+    }
+
+    @Test
+    void anEngineThatTheForceLeavesWithoutGossipIsRestarted() {
+        users = Set.of();
+        gossipAfterForce = "";
+        heal();
+        assertThat(rig.commands).hasSize(1);
+        assertThat(rig.revived).isZero();
+        assertThat(rig.heard).contains("forced success");
+    }
+
+    @Test
+    void anEngineThatStaysWithoutGossipIsNotCalledHealed() {
+        users = Set.of();
+        gossipAfterForce = "";
+        taskAddresses = Map.of("backend", "10.0.1.3");
+        risk = "it would not start db again";
+        heal();
+        rig.runSeconds(120);
+        assertThat(rig.commands).isEmpty();
+        assertThat(rig.healer.status().forces()).containsEntry(ForceResult.NETWORK_DEAD, 1L);
+        assertThat(rig.healer.status().services().text()).contains("has no gossip");
+        risk = "";
+        rig.runSeconds(120);
+        assertThat(rig.commands).hasSize(1);
     }
 
     /** The engine is asked for its containers after the journal was written, and that can take seconds. */

@@ -110,6 +110,7 @@ public enum Reason implements LabelledEnum {
     /** A check that used to pass fails while the tasks run. */
     NOT_REACHED("a service runs, and clients do not reach it"),
     STALE_LOAD_BALANCER("after a force, this engine's load balancers reach no task on another node until it restarts"),
+    GOSSIP_DEAD("the engine was too slow to leave the gossip, and finds no name and no other node until it restarts"),
     STOPPED_BY_FORCE("healing stopped a service, and its restart policy does not start it again"),
     STOPPED_BY_RESTART("the agent restarted the engine, and the engine did not start a container again"),
     CONNECTION_STALLED("a manager is reachable again, but the engine still waits on its old connection"),

@@ -1,6 +1,9 @@
 package dev.holdfast.swarm.services;
 
+import dev.holdfast.swarm.api.ApiReply;
+import dev.holdfast.swarm.api.ServiceGateway;
 import dev.holdfast.swarm.cluster.CheckResult;
+import dev.holdfast.swarm.cluster.LoadBalancer;
 import dev.holdfast.swarm.cluster.SwarmNode;
 import dev.holdfast.swarm.cluster.SwarmSnapshot;
 import java.util.List;
@@ -8,14 +11,26 @@ import java.util.Set;
 import java.util.stream.Collectors;
 
 /**
- * Compares the nodes that the leader hears with those that this engine gossips with. Gossip spreads the names and the addresses of tasks. Pure.
+ * Compares the nodes that the leader hears with those that this engine gossips with. Gossip spreads the names and the addresses of tasks.
  *
  * <p>An engine looks for gossip only at the managers that it knew when it started. So the restart of one manager joins all managers, but a worker
  * that never knew the remaining ones needs a restart of its own.
  */
-final class GossipCheck {
+public final class GossipCheck {
 
     private GossipCheck() {}
+
+    /**
+     * {@return whether the engine is on an overlay network, but has no gossip at all} In a force, Docker up to 27 has one second to leave the
+     * gossip. If it takes longer, the old gossip keeps port 7946 and no new one starts (moby, {@code clusterLeave}). Needs a manager with a leader.
+     */
+    public static boolean isDead(ServiceGateway gateway, String nodeAddress) {
+        return gateway.gossipPeers() instanceof ApiReply.Ok<Set<String>>(Set<String> peers)
+                && peers.isEmpty()
+                && gateway.loadBalancers(nodeAddress) instanceof ApiReply.Ok<List<LoadBalancer>>(List<LoadBalancer> all)
+                && !all.isEmpty()
+                && all.stream().allMatch(each -> each.gossipNames().isEmpty());
+    }
 
     /**
      * @param peers the addresses that this engine gossips with, and its own
