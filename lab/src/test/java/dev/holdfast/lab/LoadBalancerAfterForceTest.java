@@ -72,8 +72,9 @@ class LoadBalancerAfterForceTest {
                     List<Dockerd> lost = trial.managersBut(List.of(survivor));
                     Runnable allowRestarts =
                             () -> trial.managers().forEach(engine -> trial.configure(engine, engine.restartSetting()));
-                    allowRestarts.run();
                     publishPage(trial);
+                    letAgentsSeeTheGossipWork(trial);
+                    allowRestarts.run();
                     lost.forEach(engine -> engine.host().link().cut());
                     trial.agent(survivor).process().awaitLine("[stale-load-balancer]", SwarmTrial.REUNION);
                     Instant back = Instant.now();
@@ -185,6 +186,25 @@ class LoadBalancerAfterForceTest {
         Swarm.createWebService(
                 trial.manager(1), "page", List.of("--constraint", "node.role==worker", "--publish", "80:80"));
         Await.until("the load balancer to reach the task", SwarmTrial.RAFT, () -> reachesWorker(trial.manager(1)));
+    }
+
+    /** An agent cures only what it has seen work. It checks when it starts, and otherwise only after minutes. */
+    private static void letAgentsSeeTheGossipWork(SwarmTrial trial) {
+        for (Dockerd engine : trial.managers()) {
+            trial.agent(engine).close();
+            trial.agent(engine).restart();
+        }
+        for (Dockerd engine : trial.managers()) {
+            Await.until(
+                    "the agent to check the gossip",
+                    SwarmTrial.RAFT,
+                    () -> engine.host()
+                            .succeeds(
+                                    "grep",
+                                    "-q",
+                                    "GOSSIP",
+                                    engine.host().folder() + "/state/services-worked.json"));
+        }
     }
 
     private static void loseTheOtherManager(SwarmTrial trial) {

@@ -218,7 +218,7 @@ class SwarmSimulationTest {
                 mode.label(), count, forces.get(), badLuck.get());
         // Otherwise the worlds would prove nothing.
         assertThat(forces.get()).isGreaterThanOrEqualTo(count / 20);
-        assertThat(badLuck.get()).isLessThanOrEqualTo(1 + count / 20);
+        assertThat(badLuck.get()).isLessThanOrEqualTo(1 + count / 50);
     }
 
     private static Harm play(Scenario scenario, HealMode mode) {
