@@ -331,6 +331,8 @@ final class HealCycle {
         try {
             engine.poll();
             undoStoppedTasks = services.beforeStoppingAll();
+            // With a slow engine, that call and the final poll together would be a gap.
+            engine.poll();
             cancelReason = finalPoll(
                     authority, snapshot.nodeId(), ordered ? Conditions::order : Conditions::decide, needsPromises);
         } catch (CancellationException e) {
