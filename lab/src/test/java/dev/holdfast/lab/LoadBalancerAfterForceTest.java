@@ -199,11 +199,7 @@ class LoadBalancerAfterForceTest {
                     "the agent to check the gossip",
                     SwarmTrial.RAFT,
                     () -> engine.host()
-                            .succeeds(
-                                    "grep",
-                                    "-q",
-                                    "GOSSIP",
-                                    engine.host().folder() + "/state/services-worked.json"));
+                            .succeeds("grep", "-q", "GOSSIP", engine.host().folder() + "/state/services-worked.json"));
         }
     }
 
