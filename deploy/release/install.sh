@@ -37,7 +37,7 @@ with_apt() {
 
 with_dnf() {
   key | write /etc/pki/rpm-gpg/RPM-GPG-KEY-holdfast
-  printf '[holdfast]\nname=Holdfast\nbaseurl=%s/rpm\ngpgcheck=1\nrepo_gpgcheck=1\nskip_if_unavailable=1\ngpgkey=file:///etc/pki/rpm-gpg/RPM-GPG-KEY-holdfast\n' "$url" \
+  printf '[holdfast]\nname=Holdfast\nbaseurl=%s/rpm\ngpgcheck=1\nrepo_gpgcheck=1\ngpgkey=file:///etc/pki/rpm-gpg/RPM-GPG-KEY-holdfast\n' "$url" \
     | write /etc/yum.repos.d/holdfast.repo
   as_root dnf install -y --refresh --best holdfast
 }
