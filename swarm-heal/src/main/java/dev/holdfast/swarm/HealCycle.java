@@ -331,7 +331,7 @@ final class HealCycle {
         try {
             engine.poll();
             undoStoppedTasks = services.beforeStoppingAll();
-            // With a slow engine, that call and the final poll together would be a gap.
+            // With a slow engine, too much time between two polls would restart the hold time.
             engine.poll();
             cancelReason = finalPoll(
                     authority, snapshot.nodeId(), ordered ? Conditions::order : Conditions::decide, needsPromises);
