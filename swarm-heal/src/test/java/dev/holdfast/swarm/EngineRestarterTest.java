@@ -187,6 +187,18 @@ class EngineRestarterTest {
         assertThat(rig.commands).hasSize(1);
     }
 
+    @Test
+    void deadGossipThatOutlivesARestartIsNotBlamedOnLoadBalancers() {
+        users = Set.of();
+        gossipAfterForce = "";
+        taskAddresses = Map.of("backend", "10.0.1.3");
+        rig.onCommand = () -> {};
+        heal();
+        rig.runSeconds(3 * 3600);
+        assertThat(rig.commands).as("one after the force, and one as a cure").hasSize(2);
+        assertThat(stateDir.resolve(Journal.FILE)).content().doesNotContain("load balancers");
+    }
+
     /** The engine is asked for its containers after the journal was written, and that can take seconds. */
     @Test
     void observeStopsARestartUpToTheLastMoment() {

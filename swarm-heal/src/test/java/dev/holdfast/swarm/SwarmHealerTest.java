@@ -803,6 +803,28 @@ class SwarmHealerTest {
         assertThat(rig.forced).hasSize(1);
     }
 
+    /** Each step fits between two polls, but not all of them together. */
+    @Test
+    void slowStepsBeforeTheForceDoNotRestartTheHoldTime() {
+        Rig rig = new Rig(stateDir.resolve("steps"));
+        rig.services = new FakeServices() {
+            @Override
+            public ApiReply<List<TaskContainer>> allContainers() {
+                rig.clock.advance(Duration.ofSeconds(6));
+                return new ApiReply.Ok<>(List.of());
+            }
+        };
+        rig.newHealer(HealMode.GUARDED);
+        rig.onAsk = () -> rig.clock.advance(Duration.ofSeconds(4));
+        rig.engine = () -> {
+            rig.clock.advance(Duration.ofSeconds(6));
+            return Swarms.noLeader(2);
+        };
+        rig.master();
+        rig.runSeconds(300);
+        assertThat(rig.forced).hasSize(1);
+    }
+
     @Test
     void anErrorAfterTheEnginesStartDoesNotEndTheTimeForBooting() {
         Rig rig = new Rig(stateDir.resolve("error"));

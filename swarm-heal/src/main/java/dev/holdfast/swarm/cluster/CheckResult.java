@@ -33,6 +33,8 @@ public record CheckResult(Kind kind, String subject, String target, boolean good
         NAME,
         /** Whether this engine gossips with every manager. If not, the overlay networks have split into parts. */
         GOSSIP,
+        /** Whether this engine has any gossip. A slow one can lose it in a force. */
+        OWN_GOSSIP,
         /** Whether a local container reaches the tasks' own addresses. */
         ADDRESS,
         /**

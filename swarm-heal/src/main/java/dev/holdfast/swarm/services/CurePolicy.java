@@ -51,7 +51,11 @@ public final class CurePolicy {
 
     /** Faults of the engine while its tasks run. They explain wrong names and ports, and only a restart of the engine ends them. */
     static final Set<CheckResult.Kind> NEEDS_ENGINE_RESTART =
-            Set.of(CheckResult.Kind.GOSSIP, CheckResult.Kind.LOAD_BALANCER);
+            Set.of(CheckResult.Kind.GOSSIP, CheckResult.Kind.OWN_GOSSIP, CheckResult.Kind.LOAD_BALANCER);
+
+    /** Faults that a force leaves in the engine. No firewall explains them, so they are cured even if their check never passed. */
+    static final Set<CheckResult.Kind> LEFT_BY_FORCE =
+            Set.of(CheckResult.Kind.OWN_GOSSIP, CheckResult.Kind.LOAD_BALANCER);
 
     private CurePolicy() {}
 
@@ -123,7 +127,7 @@ public final class CurePolicy {
 
     private static Action cure(CheckResult check) {
         return switch (check.kind()) {
-            case NETWORK, GOSSIP, LOAD_BALANCER -> Action.RESTART_ENGINE;
+            case NETWORK, GOSSIP, OWN_GOSSIP, LOAD_BALANCER -> Action.RESTART_ENGINE;
             case LOCAL_TASK -> Action.RESTART_TASK;
             default -> Action.REFRESH_SERVICE;
         };
@@ -142,8 +146,13 @@ public final class CurePolicy {
         boolean task = action == Action.RESTART_TASK;
         boolean engine = action == Action.RESTART_ENGINE;
         boolean network = check.kind() == CheckResult.Kind.NETWORK;
-        boolean balancer = check.kind() == CheckResult.Kind.LOAD_BALANCER;
-        Reason reason = network ? Reason.NETWORK_DEAD : balancer ? Reason.STALE_LOAD_BALANCER : Reason.NOT_REACHED;
+        boolean leftByForce = LEFT_BY_FORCE.contains(check.kind());
+        Reason reason = switch (check.kind()) {
+            case NETWORK -> Reason.NETWORK_DEAD;
+            case OWN_GOSSIP -> Reason.GOSSIP_DEAD;
+            case LOAD_BALANCER -> Reason.STALE_LOAD_BALANCER;
+            default -> Reason.NOT_REACHED;
+        };
         // All managers see the same split. If the restart of one does not help, that of the others would not either.
         if (check.kind() == CheckResult.Kind.GOSSIP && rank(seen, health) > 0) {
             return leaveToFirstManager(fault, seen, nowNanos);
@@ -152,7 +161,7 @@ public final class CurePolicy {
         if (until - nowNanos > 0) {
             return new Plan.Wait(Reason.SETTLING, check.text(), until);
         }
-        if (!fault.worked() || (!task && !network && !balancer && isRestartUseless(check, health, begun))) {
+        if (!fault.worked() || (!task && !network && !leftByForce && isRestartUseless(check, health, begun))) {
             return network
                     ? new Plan.Refuse(
                             Reason.NETWORK_DEAD, "restarting the engine did not help; see journalctl -u docker")
@@ -193,8 +202,7 @@ public final class CurePolicy {
     /** Where several agents may act on the same fault, they take turns by their rank. */
     private static Duration grace(CheckResult check, long rank) {
         return switch (check.kind()) {
-            case NETWORK, LOAD_BALANCER -> NETWORK_GRACE.plus(ENGINE_STAGGER.multipliedBy(rank));
-
+            case NETWORK, OWN_GOSSIP, LOAD_BALANCER -> NETWORK_GRACE.plus(ENGINE_STAGGER.multipliedBy(rank));
             case LOCAL_TASK -> FAULT_GRACE;
             default -> FAULT_GRACE.plus(SERVICE_STAGGER.multipliedBy(rank));
         };
@@ -216,7 +224,7 @@ public final class CurePolicy {
     private static boolean isCurable(CheckResult check, String ownNodeId) {
         return switch (check.kind()) {
             case NODE, OVERLAY, TASKS, PORT, CONTAINER, ADDRESS, NOT_CHECKED -> false;
-            case NETWORK, GOSSIP, LOAD_BALANCER, NAME, LOCAL_TASK -> true;
+            case NETWORK, GOSSIP, OWN_GOSSIP, LOAD_BALANCER, NAME, LOCAL_TASK -> true;
             // Between this host and another there may be a firewall.
             case MESH -> check.target().startsWith(ownNodeId + ":");
         };

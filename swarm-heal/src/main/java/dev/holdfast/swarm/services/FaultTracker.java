@@ -15,6 +15,7 @@ import java.util.Objects;
 import java.util.Set;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /**
  * Tracks since when each check fails, and saves in {@value #FILE} whether it ever passed. A check that never passed
@@ -44,7 +45,7 @@ final class FaultTracker {
      * What the agent's last restart of the engine did not fix.
      *
      * @param inVain whether the engine's network port has stayed closed
-     * @param loadBalancerInVain whether a load balancer has stayed stale
+     * @param loadBalancerInVain whether a load balancer has stayed stale, or the gossip dead
      */
     private record Restart(boolean inVain, boolean loadBalancerInVain) {}
 
@@ -95,7 +96,7 @@ final class FaultTracker {
                 unchangedSince.putIfAbsent(check.text(), now);
                 boolean passed = switch (check.kind()) {
                     case NETWORK -> !restart.inVain();
-                    case LOAD_BALANCER -> !restart.loadBalancerInVain();
+                    case OWN_GOSSIP, LOAD_BALANCER -> !restart.loadBalancerInVain();
                     default -> isCurable.test(check.key()) && passedKeys.contains(check.key());
                 };
                 faults.put(check.key(), new ServiceHealth.Fault(check, since, now, passed));
@@ -103,7 +104,8 @@ final class FaultTracker {
                 setEngineRestarted(false);
             }
         }
-        if (kinds.contains(CheckResult.Kind.LOAD_BALANCER) && !has(faults.values(), CheckResult.Kind.LOAD_BALANCER)) {
+        if (kinds.containsAll(CurePolicy.LEFT_BY_FORCE)
+                && leftByForce().findAny().isEmpty()) {
             saveRestart(new Restart(restart.inVain(), false));
         }
         unchangedSince
@@ -134,6 +136,12 @@ final class FaultTracker {
         }
     }
 
+    private Stream<CheckResult> leftByForce() {
+        return faults.values().stream()
+                .map(ServiceHealth.Fault::check)
+                .filter(check -> CurePolicy.LEFT_BY_FORCE.contains(check.kind()));
+    }
+
     private static boolean has(Collection<ServiceHealth.Fault> faults, CheckResult.Kind kind) {
         return faults.stream().anyMatch(fault -> fault.check().kind() == kind);
     }
@@ -156,7 +164,6 @@ final class FaultTracker {
 
     /** Restarts all fault timers after a node came or went. */
     void resetTimers(long now) {
-
         faults.replaceAll((_, fault) -> withTimerReset(fault, now));
     }
 
@@ -172,8 +179,7 @@ final class FaultTracker {
                         check.target().equals(target) || check.subject().equals(target))
                 .map(CheckResult::subject)
                 .collect(Collectors.toSet());
-        if (faults.containsKey(CheckResult.of(CheckResult.Kind.LOAD_BALANCER, target, false, "")
-                .key())) {
+        if (leftByForce().anyMatch(check -> check.subject().equals(target))) {
             saveRestart(new Restart(restart.inVain(), true));
         }
         faults.values().removeIf(fault -> subjects.contains(fault.check().subject()));

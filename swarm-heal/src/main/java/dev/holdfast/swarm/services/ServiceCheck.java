@@ -69,10 +69,9 @@ public final class ServiceCheck {
                     .collect(Collectors.toSet());
             checks.addAll(GossipCheck.run(seen, peers, blocked));
             if (peers.isEmpty() && GossipCheck.isDead(gateway, seen.nodeAddress())) {
-                // The load balancers are cut off too, and the cure is the same.
                 checks.add(
                         CheckResult.of(
-                                CheckResult.Kind.LOAD_BALANCER,
+                                CheckResult.Kind.OWN_GOSSIP,
                                 seen.nodeId(),
                                 false,
                                 "this engine has no gossip, so it finds no name and no other node; a restart of Docker on this node ends that"));
