@@ -40,6 +40,8 @@ public final class Dockerd implements AutoCloseable {
      */
     public static final String IMAGE = "localhost:9/busybox";
 
+    private static final String RESTART_SCRIPT = "restart.sh";
+
     private final Host host;
     private final Path folder;
     private final Path socket;
@@ -101,6 +103,7 @@ public final class Dockerd implements AutoCloseable {
                 "sh",
                 "-c",
                 script));
+        writeRestartScript();
     }
 
     /**
@@ -176,10 +179,22 @@ public final class Dockerd implements AutoCloseable {
         run(lab);
     }
 
-    /** A line for an agent's section {@code swarm} with which it can restart this engine once, as {@code systemctl restart docker} does. */
+    /** A line for an agent's section {@code swarm} with which it can restart this engine, as {@code systemctl restart docker} does. */
     public String restartSetting() {
-        return "heal.restart-engine = [\"/bin/sh\", \"-c\", \"touch %1$s/restart && kill %2$d && while kill -0 %2$d; do sleep 1; done\"]"
-                .formatted(folder, pid());
+        return "heal.restart-engine = [\"/bin/sh\", \"%s\"]".formatted(folder.resolve(RESTART_SCRIPT));
+    }
+
+    /** The engine's process id counts only in its own namespace, and changes with each restart. */
+    private void writeRestartScript() {
+        String script = """
+                cd %s && touch restart && nsenter --pid=/proc/%d/ns/pid_for_children \
+                  sh -c 'read -r engine <pid; kill $engine && while kill -0 $engine 2>/dev/null; do sleep 1; done'
+                """.formatted(folder, process().pid());
+        try {
+            Files.writeString(folder.resolve(RESTART_SCRIPT), script);
+        } catch (IOException e) {
+            throw new LabException("cannot write to " + folder, e);
+        }
     }
 
     /** The network namespace of its ingress load balancer, as a file. */

@@ -14,6 +14,7 @@ import java.util.List;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Fresh hosts with a real systemd install and upgrade from a signed download site, which a lab host serves. */
@@ -129,6 +130,18 @@ class ReleaseTest {
         assertThat(probe.longestGapSince(upgrade).length())
                 .as("a take-over without a hand-over takes three adverts")
                 .isLessThan(Duration.ofSeconds(2));
+    }
+
+    /** Its systemd, apt and C library are older than those of Ubuntu 22.04, which the lab can't get. Those of Debian 12 and 13 are newer. */
+    @Test
+    @EnabledIfSystemProperty(
+            named = "java.vendor",
+            matches = ".*Adoptium.*",
+            disabledReason = "other Javas need a newer C library")
+    void onDebian11(Lab lab) {
+        serve(lab);
+        installUpgradeAndRemove(
+                lab, Debian.boot(lab.host("a"), lab, DebianRoot.of("bullseye")), "apt-get purge -y holdfast");
     }
 
     /** Debian has dnf too. Its RPM database is empty, so an empty package stands in for the base system. */

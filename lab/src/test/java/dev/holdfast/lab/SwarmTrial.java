@@ -37,30 +37,42 @@ final class SwarmTrial {
      * @param proxies whether somebody stands between each agent and its engine: {@link #proxy}
      * @param promises whether a force needs the promises of most agents: policy {@code quorum}, and a channel between them
      * @param served whether there are services that talk to each other, and a client that lives from them
+     * @param restarts whether each agent can restart its engine, as on a host with systemd
      */
-    record Setup(int managers, int workers, Duration hold, boolean proxies, boolean promises, boolean served) {
+    record Setup(
+            int managers,
+            int workers,
+            Duration hold,
+            boolean proxies,
+            boolean promises,
+            boolean served,
+            boolean restarts) {
         static Setup of(int managers) {
-            return new Setup(managers, 0, Duration.ofSeconds(5), false, false, false);
+            return new Setup(managers, 0, Duration.ofSeconds(5), false, false, false, false);
         }
 
         Setup withWorkers(int count) {
-            return new Setup(managers, count, hold, proxies, promises, served);
+            return new Setup(managers, count, hold, proxies, promises, served, restarts);
         }
 
         Setup withHold(Duration time) {
-            return new Setup(managers, workers, time, proxies, promises, served);
+            return new Setup(managers, workers, time, proxies, promises, served, restarts);
         }
 
         Setup withProxies() {
-            return new Setup(managers, workers, hold, true, promises, served);
+            return new Setup(managers, workers, hold, true, promises, served, restarts);
         }
 
         Setup withPromises() {
-            return new Setup(managers, workers, hold, proxies, true, served);
+            return new Setup(managers, workers, hold, proxies, true, served, restarts);
         }
 
         Setup withClient() {
-            return new Setup(managers, workers, hold, proxies, promises, true);
+            return new Setup(managers, workers, hold, proxies, promises, true, restarts);
+        }
+
+        Setup withRestarts() {
+            return new Setup(managers, workers, hold, proxies, promises, served, true);
         }
     }
 
@@ -117,6 +129,7 @@ final class SwarmTrial {
         try {
             story.tell(trial);
             trial.assertServed();
+            trial.assertNoNeedlessRestart();
         } catch (Throwable e) {
             result = "FAILED: " + String.valueOf(e.getMessage()).strip();
             throw e;
@@ -144,6 +157,25 @@ final class SwarmTrial {
             client.awaitWhole(leaders.getFirst(), REUNION);
             took("services", since);
         }
+    }
+
+    /** An agent that may restart its engine does so only for the damage of a force. */
+    private void assertNoNeedlessRestart() {
+        if (!setup.restarts()) {
+            return;
+        }
+        agents.forEach((engine, agent) -> agent.host()
+                .read("state/heal-journal.jsonl")
+                .lines()
+                .filter(line -> line.contains("\"event\":\"before\"") && line.contains("restart-engine"))
+                .forEach(line -> {
+                    remark("restart-engine on %s: %s"
+                            .formatted(
+                                    engine.host().name(), line.replaceFirst(".*\"detail\":\"([^\"]{0,80}).*", "$1")));
+                    assertThat(cluster.forceCalls())
+                            .as("forces that explain %s", line)
+                            .isPositive();
+                }));
     }
 
     private void note(String name, String result) {
@@ -217,6 +249,7 @@ final class SwarmTrial {
                 docker-host = "%s"
                 heal { policy = %s, hold = %ds, boot-grace = %ds, patience = 0s, backoff { min = 1s, max = 5s } }
                 %s
+                %s
               }
             }
             """.formatted(
@@ -232,6 +265,7 @@ final class SwarmTrial {
                         setup.promises() ? "quorum" : "guarded",
                         setup.hold().toSeconds(),
                         BOOT_GRACE.toSeconds(),
+                        setup.restarts() ? engine.restartSetting() : "",
                         swarm);
     }
 
