@@ -41,9 +41,11 @@ import dev.holdfast.vrrp.engine.status.EngineListener;
 import dev.holdfast.vrrp.engine.status.EngineStatus;
 import dev.holdfast.vrrp.engine.status.InstanceStatus;
 import dev.holdfast.vrrp.fsm.VrrpState;
+import dev.holdfast.vrrp.net.IpAddress;
 import dev.holdfast.vrrp.policy.EffectivePriority;
 import java.io.Closeable;
 import java.io.IOException;
+import java.net.InetAddress;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -99,7 +101,8 @@ public final class Agent {
     private final VrrpEngineApi engine;
     private final SwarmSupervisor swarm;
     private final PeerChannelWiring peers;
-    private final LatestSwarmSnapshot swarmPolls = new LatestSwarmSnapshot(this::canLeaveHealingToOthers);
+    private final LatestSwarmSnapshot swarmPolls =
+            new LatestSwarmSnapshot(this::canLeaveHealingToOthers, this::isAnotherMasterWithLeader);
     private final StatusViews views;
     private final FirewallProbes probes;
     private final HttpShutdownNotices goodbyes = new HttpShutdownNotices(this::managers, System::nanoTime);
@@ -159,7 +162,8 @@ public final class Agent {
                     public @Nullable String expectedBack(Manager manager, long lostNanos) {
                         return goodbyes.expectedBack(manager, lostNanos);
                     }
-                });
+                },
+                this::rivals);
         this.peers = new PeerChannelWiring(mastership::isMaster, swarm::healer, swarm::answer, stateDir);
     }
 
@@ -426,6 +430,19 @@ public final class Agent {
 
     private boolean canLeaveHealingToOthers() {
         return swarm.healer().filter(SwarmHealer::canLeaveHealingToOthers).isPresent();
+    }
+
+    private boolean isAnotherMasterWithLeader() {
+        return swarm.healer().filter(SwarmHealer::isAnotherMasterWithLeader).isPresent();
+    }
+
+    private List<InetAddress> rivals() {
+        return status().stream()
+                .flatMap(status -> status.instances().stream())
+                .flatMap(instance -> instance.vrrp().rival().stream())
+                .map(IpAddress::toInetAddress)
+                .distinct()
+                .toList();
     }
 
     private List<Manager> managers() {

@@ -105,6 +105,12 @@ final class KnownHosts {
         }
     }
 
+    /** Records that the agent at that address has answered, so its port is open. */
+    synchronized void recordAnswer(InetAddress address, String node) {
+        recordContact(address, node);
+        silentSince.remove(address.getHostAddress());
+    }
+
     private boolean add(InetAddress address, String node) {
         String addressText = address.getHostAddress();
         String name = AgentHttpClient.hostName(node);
@@ -290,7 +296,7 @@ final class KnownHosts {
                 JsonNode json = new AgentHttpClient(TIMEOUT, BUDGET, 1)
                         .get(agent, port, PATH, NODE_HEADER + ": " + self)
                         .body();
-                recordContact(agent, json.path("node").asText());
+                recordAnswer(agent, json.path("node").asText());
                 learn(json);
             } catch (IOException e) {
                 // The host is down or does not run Holdfast. The next round asks again.

@@ -56,6 +56,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.Executors;
 import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.Predicate;
 import java.util.function.Supplier;
 import java.util.random.RandomGenerator;
 import java.util.stream.Stream;
@@ -75,6 +76,7 @@ final class SwarmSupervisor implements AutoCloseable {
     private final HealListener listener;
     private final Supplier<Peers> peers;
     private final PublicStatusProbe statusProbe;
+    private final Supplier<List<InetAddress>> rivals;
     private @Nullable SwarmHealer healer;
     private @Nullable Keepers keepers;
     private @Nullable OnceKeeper onceKeeper;
@@ -87,13 +89,16 @@ final class SwarmSupervisor implements AutoCloseable {
      * @param listener receives each poll result
      * @param peers the other agents; called each time the healer starts
      * @param statusProbe asks the other agents over plain HTTP
+     * @param rivals the routers that advertise although this host is MASTER
      */
     SwarmSupervisor(
             Path stateDir,
             MasterStateTracker mastership,
             HealListener listener,
             Supplier<Peers> peers,
-            PublicStatusProbe statusProbe) {
+            PublicStatusProbe statusProbe,
+            Supplier<List<InetAddress>> rivals) {
+        this.rivals = rivals;
         this.stateDir = stateDir;
         this.mastership = mastership;
         this.listener = listener;
@@ -181,11 +186,13 @@ final class SwarmSupervisor implements AutoCloseable {
     private HealDependencies dependencies(DockerSwarmGateway engine, DockerServiceGateway services) {
         LocalAddresses addresses = LocalAddresses.ofThisHost();
         WitnessProbe hosts = new NetworkWitnessProbe(addresses, ArpProbes::managerAnswers);
+        Predicate<InetAddress> answers =
+                host -> hosts.ask(new Witness.Host(host), null).outcome() == WitnessProbe.Outcome.ANSWERED;
         return new HealDependencies(
                 engine,
                 services,
-                new TcpManagerProbe(
-                        host -> hosts.ask(new Witness.Host(host), null).outcome() == WitnessProbe.Outcome.ANSWERED),
+                // If a router that this host hears does not answer it, the cut is one-way. Silence proves nothing then.
+                new TcpManagerProbe(answers.or(_ -> !rivals.get().stream().allMatch(answers))),
                 new NetworkWitnessProbe(addresses, ArpProbes::witnessAnswers),
                 addresses,
                 HealClock.system(),

@@ -11,6 +11,7 @@ import dev.holdfast.swarm.cluster.ServiceList;
 import dev.holdfast.swarm.cluster.SwarmNode;
 import dev.holdfast.swarm.cluster.SwarmSnapshot;
 import dev.holdfast.swarm.cluster.SwarmState;
+import dev.holdfast.swarm.cluster.SwarmTask;
 import dev.holdfast.swarm.docker.DockerServiceGateway;
 import dev.holdfast.swarm.peer.PeerReply;
 import dev.holdfast.swarm.peer.PeerRequest;
@@ -121,11 +122,16 @@ final class TestCommandHandler {
             addNodesWithoutAgent(checks, snapshot.get(), others);
         }
         for (JsonNode agent : all.path("agents")) {
-            agent.at("/status/problems")
-                    .valueStream()
-                    .filter(problem -> problem.path("code").asText().equals(ProblemKind.TASK_FROZEN.label()))
-                    .forEach(frozen ->
-                            add(checks, false, name(agent), frozen.path("text").asText()));
+            for (JsonNode problem : agent.at("/status/problems")) {
+                String code = problem.path("code").asText();
+                if (code.equals(ProblemKind.TASK_FROZEN.label())) {
+                    add(checks, false, name(agent), problem.path("text").asText());
+                } else if (code.equals(ProblemKind.PORT_NOT_AT_VIP.label())) {
+                    // Nobody here knows whether clients use the address for that port.
+                    add(checks, true, name(agent), problem.path("text").asText())
+                            .put("checked", false);
+                }
+            }
         }
         boolean allGood =
                 checks.valueStream().allMatch(check -> check.path("good").asBoolean());
@@ -186,6 +192,16 @@ final class TestCommandHandler {
         }
         List<CheckResult> checks =
                 new ArrayList<>(ServiceCheck.run(gateway, snapshot, list, new TcpManagerProbe(), threads));
+        List<SwarmTask> onOverlay = list.tasks().stream()
+                .filter(task -> task.isRunning() && !task.addresses().isEmpty())
+                .toList();
+        if (peers.isOff()
+                && !onOverlay.isEmpty()
+                && onOverlay.stream().noneMatch(task -> task.nodeId().equals(snapshot.nodeId()))) {
+            checks.add(
+                    CheckResult.notChecked(
+                            "names and tasks, because no task here is on an overlay network; run this on a manager that has one"));
+        }
         if (healer != null) {
             checks.addAll(healer.loadBalancers().check(gateway, snapshot, list.tasks()));
         }

@@ -56,6 +56,7 @@ class AgentDiscoveryTest {
                 List.of(),
                 0,
                 Optional.empty(),
+                Optional.empty(),
                 Map.of());
         return new AgentStatus(
                 "a",

@@ -148,6 +148,7 @@ final class FakeVrrpHost implements VrrpEngineApi {
                 List.of(new VipConflict(spec.addresses().getFirst().address(), "02:00:00:00:00:07", Instant.EPOCH)),
                 1,
                 Optional.of(new ClockDifference(IpAddress.parse("10.0.0.61"), -3600)),
+                Optional.empty(),
                 Map.of(state, 1L));
     }
 

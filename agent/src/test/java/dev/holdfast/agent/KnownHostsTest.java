@@ -2,6 +2,8 @@ package dev.holdfast.agent;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import com.fasterxml.jackson.databind.node.JsonNodeFactory;
+import com.fasterxml.jackson.databind.node.ObjectNode;
 import dev.holdfast.swarm.host.StateFolder;
 import java.io.IOException;
 import java.net.InetAddress;
@@ -11,6 +13,7 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Set;
 import java.util.concurrent.FutureTask;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -48,6 +51,26 @@ class KnownHostsTest {
         assertThat(known.forget("cube01")).isFalse();
         open();
         assertThat(known.addresses()).containsExactly(address("10.0.0.62"));
+    }
+
+    /** Nobody has looked at the status while the host was back. */
+    @Test
+    void aHostThatFailsAgainIsNotSaidToBeBehindAFirewall() {
+        heard("10.0.0.61", "cube01");
+        assertThat(silent("10.0.0.61").has("alive")).isFalse();
+        heard("10.0.0.61", "cube01");
+        assertThat(silent("10.0.0.61").has("alive"))
+                .as("it asks, but does not answer")
+                .isTrue();
+        known.recordAnswer(address("10.0.0.61"), "cube01");
+        assertThat(silent("10.0.0.61").has("alive")).isFalse();
+    }
+
+    private ObjectNode silent(String address) {
+        ObjectNode all = JsonNodeFactory.instance.objectNode();
+        ObjectNode agent = all.putArray("agents").addObject().put("address", address);
+        known.describeSilent(all, Set.of());
+        return agent;
     }
 
     @Test

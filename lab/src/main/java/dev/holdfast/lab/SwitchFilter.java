@@ -3,6 +3,7 @@ package dev.holdfast.lab;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
+import java.util.stream.Collectors;
 
 /**
  * Frames that the switch does not pass on although every cable is whole: a network that fell apart somewhere in its middle.
@@ -38,6 +39,11 @@ public final class SwitchFilter {
     /** What the host sends reaches nobody; it hears all that the others say. */
     public void mute(Host host) {
         replace(Set.of("iifname \"%s\" drop".formatted(host.link().port())));
+    }
+
+    /** What the host sends reaches everybody but these; it hears all that they say. */
+    public void mute(Host host, List<Host> towards) {
+        replace(towards.stream().map(to -> drop(host, to)).collect(Collectors.toSet()));
     }
 
     /** The host hears nobody; what it says reaches all others. */

@@ -23,7 +23,7 @@ enum SickNetwork implements SwarmTrial.Story {
             } else {
                 QuorumLoss.awaitHealed(trial, others.getFirst(), since);
             }
-            trial.agent(leader).awaitRefusal("witness-silent", SwarmTrial.RAFT);
+            trial.agent(leader).awaitRefusal("manager-hidden", SwarmTrial.RAFT);
             trial.giveForcesTheirTime();
             trial.assertForces(quorumLeft ? 0 : 1);
             mended(trial);

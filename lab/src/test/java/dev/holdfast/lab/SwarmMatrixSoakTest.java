@@ -118,6 +118,99 @@ class SwarmMatrixSoakTest {
         });
     }
 
+    /** The MASTER reaches its gateway, and hears the adverts of the two others, which are a quorum. */
+    @Test
+    void aCutInOneDirectionIsNoReasonToForce(Lab lab) throws Exception {
+        run("leader's host is not heard by the other managers, but by the gateway", lab, Setup.of(3), trial -> {
+            Dockerd master = trial.manager(1);
+            List<Dockerd> others = trial.managersBut(List.of(master));
+            trial.cluster().network().mute(master.host(), SwarmCluster.hosts(others));
+            SwarmCluster.awaitLeader(others, SwarmTrial.RAFT);
+            trial.agent(master).awaitSwarmState("NO_LEADER", SwarmTrial.RAFT);
+            SwarmTrial.pass(trial.hold().plus(SwarmTrial.SOON));
+            trial.assertForces(0);
+            trial.agent(master).awaitRefusal("manager-hidden", SwarmTrial.SOON);
+            trial.cluster().network().mend();
+            trial.assertWholeAgain(Instant.now());
+            trial.assertForces(0);
+        });
+    }
+
+    @Test
+    void aHostThatReturnsAfterAHealLeavesTheAddressAloneUntilItIsInTheSwarm(Lab lab) throws Exception {
+        run("quorum lost, the preferred host returns, with track.swarm", lab, Setup.of(2), trial -> {
+            Dockerd preferred = trial.manager(1);
+            AgentProcess agent = trial.agent(preferred);
+            for (Dockerd engine : trial.managers()) {
+                trial.agent(engine)
+                        .reload(engine.host().read("holdfast.conf")
+                                + "holdfast.vrrp.instances.VI_1.track.swarm = on\n");
+            }
+            agent.process().kill();
+            preferred.kill();
+            QuorumLoss.awaitHealed(trial, trial.manager(2), Instant.now());
+            // How long a manager takes to learn of the force is chance, so keep it from learning.
+            preferred.host().exec("iptables", "-I", "OUTPUT", "-p", "tcp", "--dport", "2377", "-j", "REJECT");
+            trial.powerOn(List.of(preferred));
+            agent.awaitSwarmState("NO_LEADER", SwarmTrial.RAFT);
+            Await.holdsFor(
+                    "m2 to keep the address",
+                    SwarmTrial.SOON,
+                    () -> !preferred.host().holds(Router.VIP));
+            preferred.host().exec("iptables", "-D", "OUTPUT", "1");
+            trial.assertWholeAgain(Instant.now());
+            lab.awaitSoleHolder(preferred.host(), Router.VIP, SwarmTrial.RAFT);
+            trial.assertForces(1);
+        });
+    }
+
+    /** One task with a port in host mode has moved away from the MASTER. */
+    @Test
+    void aPortThatIsNotAtTheAddressIsNamed(Lab lab) throws Exception {
+        SwarmTrial.run(
+                "a port in host mode is not on the MASTER", lab, Setup.of(1).withWorkers(1), trial -> {
+                    Dockerd master = trial.manager(1);
+                    master.docker(
+                            "node",
+                            "update",
+                            "--availability",
+                            "pause",
+                            master.host().name());
+                    master.docker(
+                            "service",
+                            "create",
+                            "--quiet",
+                            "--no-resolve-image",
+                            "--name",
+                            "shop",
+                            "--publish",
+                            "mode=host,target=80,published=8088",
+                            Dockerd.IMAGE,
+                            "/bin/busybox",
+                            "httpd",
+                            "-f");
+                    master.docker(
+                            "node",
+                            "update",
+                            "--availability",
+                            "active",
+                            master.host().name());
+                    AgentProcess agent = trial.agent(master);
+                    Await.until(
+                            "a warning",
+                            SwarmTrial.RAFT,
+                            () -> agent.tryCommand("status").out().contains("[port-not-at-vip]"));
+                    assertThat(agent.tryCommand("test").out())
+                            .contains("port 8088 of shop answers only on w1")
+                            .doesNotContain("The services are whole");
+                    master.docker("service", "scale", "--detach", "shop=2");
+                    Await.until(
+                            "no warning",
+                            SwarmTrial.RAFT,
+                            () -> !agent.tryCommand("status").out().contains("[port-not-at-vip]"));
+                });
+    }
+
     @Test
     void ofTwoMastersOnlyOneForces(Lab lab) throws Exception {
         run("quorum lost, both survivors are MASTER of an instance", lab, Setup.of(4), trial -> {

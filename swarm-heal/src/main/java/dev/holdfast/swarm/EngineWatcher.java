@@ -204,10 +204,17 @@ final class EngineWatcher {
         stateSinceWall = clock.now();
     }
 
-    /** Restarts the hold and patience timers after this host was cut off. The time shown in the status stays. */
-    void reconnected() {
+    /** Restarts the hold and patience timers when there may be a leader elsewhere. The time shown in the status stays. */
+    void restartWaiting() {
         stateSince = clock.nanos();
         waitingSince = stateSince;
+    }
+
+    /** Another agent sees a leader. It may stop at any moment while that leader lives on. But at first it may only be late to notice the loss. */
+    void leaderSeenElsewhere() {
+        if (clock.nanos() - leaderlessSince > SAME_LOSS_TOLERANCE.toNanos()) {
+            restartWaiting();
+        }
     }
 
     /** Drops the snapshot when the engine is no longer watched. */
@@ -245,7 +252,7 @@ final class EngineWatcher {
         return leaderlessSince;
     }
 
-    /** {@return {@link #leaderlessSince}, or when this host was last cut off if that is later} */
+    /** {@return {@link #leaderlessSince}, or the last {@link #restartWaiting} if that is later} */
     long waitingSince() {
         return waitingSince;
     }

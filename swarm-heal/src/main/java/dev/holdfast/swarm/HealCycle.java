@@ -219,6 +219,9 @@ final class HealCycle {
                 .exceptionally(_ -> List.of());
         probeNetwork(heal, membership, peers.present());
         peers.consult(heal, requestHeal, httpReports.join(), evidence.epochsWithLeader());
+        if (peers.latest().reports().stream().anyMatch(report -> report.state() == SwarmState.HAS_LEADER)) {
+            engine.leaderSeenElsewhere();
+        }
     }
 
     /** Probes the witnesses and these managers. */
@@ -231,7 +234,7 @@ final class HealCycle {
                 agents);
         if (wasCutOff) {
             // Another host may be forcing right now, with its port closed.
-            engine.reconnected();
+            engine.restartWaiting();
         }
     }
 
@@ -443,7 +446,8 @@ final class HealCycle {
                 + (snapshot == null ? "unknown" : snapshot.state() + ", " + snapshot.detail());
         if (forced && !restarted) {
             // The engine keeps the option in memory, and uses it for every start of its manager.
-            detail += "; restart Docker on this host soon: until then, a disk error makes it force again by itself";
+            detail +=
+                    "; restart Docker on this host when the other managers are back: until then, a disk error makes it force again by itself";
         }
         recorder.forced(id, result, pause, detail);
         evidence.expire();

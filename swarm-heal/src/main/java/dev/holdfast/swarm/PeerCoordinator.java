@@ -99,14 +99,18 @@ final class PeerCoordinator {
      * @param observes whether this host would not heal either; then any other MASTER is enough
      */
     boolean canLeaveHealingToOthers(boolean master, boolean observes) {
+        return anyAgent(report -> report.state() == SwarmState.HAS_LEADER
+                || (!master && (observes ? report.master() : report.mayHeal()) && report.runsWithoutLeader()));
+    }
+
+    /** {@return whether another agent of this Swarm reports that} Asks over HTTP too, for two seconds at most. May be called from any thread. */
+    boolean anyAgent(Predicate<AgentReport> wanted) {
         SwarmHealer.Poll poll = engine.latest();
-        Predicate<AgentReport> canTakeOver = report -> report.clusterId().equals(versions.clusterId())
-                && (report.state() == SwarmState.HAS_LEADER
-                        || (!master && (observes ? report.master() : report.mayHeal()) && report.runsWithoutLeader()));
-        return heardWithin(PRESENCE_WINDOW).stream().anyMatch(canTakeOver)
+        Predicate<AgentReport> fits = wanted.and(report -> report.clusterId().equals(versions.clusterId()));
+        return heardWithin(PRESENCE_WINDOW).stream().anyMatch(fits)
                 || (poll != null
                         && dependencies.statuses().ask(poll.snapshot().managers()).stream()
-                                .anyMatch(canTakeOver));
+                                .anyMatch(fits));
     }
 
     /** Drops the reports of the other agents. */

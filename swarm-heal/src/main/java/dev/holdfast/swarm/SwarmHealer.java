@@ -513,6 +513,11 @@ public final class SwarmHealer implements AutoCloseable {
         return peers.canLeaveHealingToOthers(term != null, settings.mode() == HealMode.OBSERVE);
     }
 
+    /** {@return whether this host is not MASTER, and another one is and sees a leader} Blocks for two seconds at most. */
+    public boolean isAnotherMasterWithLeader() {
+        return term == null && peers.anyAgent(report -> report.master() && report.state() == SwarmState.HAS_LEADER);
+    }
+
     /** {@return this node's id, also while the engine does not report it; empty if it is in no Swarm} */
     public String lastNodeId() {
         return versions.nodeId();

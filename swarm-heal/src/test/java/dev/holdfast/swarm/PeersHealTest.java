@@ -218,6 +218,25 @@ class PeersHealTest {
                 .isFalse();
     }
 
+    @Test
+    void onlyABackupYieldsToAMasterThatHasALeader() {
+        Agents agents = agents(5, HealMode.GUARDED);
+        SwarmHealer second = agents.rig(2).healer;
+        agents.shows(2, Swarms.noLeader(5));
+        agents.runSeconds(12);
+        assertThat(second.isAnotherMasterWithLeader()).isTrue();
+        agents.rig(2).master();
+        assertThat(second.isAnotherMasterWithLeader())
+                .as("a MASTER keeps its address")
+                .isFalse();
+        second.notMaster();
+        agents.shows(1, Swarms.noLeader(5));
+        agents.runSeconds(12);
+        assertThat(second.isAnotherMasterWithLeader())
+                .as("only BACKUPs have a leader")
+                .isFalse();
+    }
+
     /** The change that gave a node the version 50 is entry 51 of the log. */
     @ParameterizedTest
     @CsvSource({"0, 0", "50, 0", "51, 1"})

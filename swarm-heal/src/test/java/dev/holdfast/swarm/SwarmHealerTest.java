@@ -526,6 +526,24 @@ class SwarmHealerTest {
         assertThat(rig.healer.status().plan().reasonLabel()).isEqualTo("agent-not-asked");
     }
 
+    /** A firewall resets the raft port, and the agent beside the leader restarts. */
+    @Test
+    void aLeaderThatAnotherAgentSawRestartsHoldAndPatience() {
+        Rig rig = new Rig(stateDir.resolve("seen"));
+        rig.healer.reconfigure(Rig.config(HealMode.GUARDED, Duration.ofMinutes(10), List.of()));
+        rig.engine = () -> Swarms.noLeader(3);
+        rig.agentOnly.add("m2");
+        rig.told = _ -> new AgentReport(
+                "b", false, SwarmState.HAS_LEADER, 0, "m2", "", "cluster1", "m2", StateVersion.NONE, true, null, null);
+        rig.master();
+        rig.runSeconds(900);
+        rig.agentOnly.clear();
+        rig.runSeconds(25);
+        assertThat(rig.healer.status().plan().reasonLabel()).isEqualTo("hold");
+        rig.runSeconds(600);
+        assertThat(rig.forced).hasSize(1);
+    }
+
     /** Ordinary load sharing: both hosts hold an address, both survive, and the three others are dead. */
     @Test
     void ofTwoMastersOneHeals() {

@@ -46,7 +46,7 @@ record TestCommand(Output output) implements Subcommand {
 
     private static String summary(JsonNode answer) {
         if (!answer.path("known").asBoolean()) {
-            return "This host can't tell: run it on a manager that has a leader.";
+            return "This host can't tell: that takes a leader. See holdfast heal status, or run this on another manager.";
         }
         if (!answer.path("whole").asBoolean()) {
             return answer.path("checks")

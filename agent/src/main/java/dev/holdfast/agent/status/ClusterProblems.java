@@ -27,6 +27,7 @@ public final class ClusterProblems {
     /** The kinds that it can find. */
     public static final Set<ProblemKind> KINDS = EnumSet.of(
             ProblemKind.TWO_MASTERS,
+            ProblemKind.TWO_LEADERS,
             ProblemKind.NO_MASTER,
             ProblemKind.NOBODY_TAKES_OVER,
             ProblemKind.HOST_SILENT,
@@ -147,6 +148,7 @@ public final class ClusterProblems {
             }
         }
         checkNames();
+        checkLeaders();
         for (SharedAddresses each : shared) {
             checkHolders(each);
             checkTransports(each);
@@ -255,6 +257,31 @@ public final class ClusterProblems {
                                 "sudo hostnamectl set-hostname NAME   # on all but one of them"));
                     }
                 });
+    }
+
+    private void checkLeaders() {
+        Map<String, List<String>> leadersByCluster = new TreeMap<>();
+        for (JsonNode agent : all.path("agents")) {
+            JsonNode swarm = agent.at("/status/swarm");
+            if (swarm.path("managers")
+                    .valueStream()
+                    .anyMatch(manager -> manager.path("leader").asBoolean()
+                            && manager.path("id").equals(swarm.path("nodeId")))) {
+                leadersByCluster
+                        .computeIfAbsent(swarm.path("clusterId").asText(), _ -> new ArrayList<>())
+                        .add(SharedAddresses.hostName(agent));
+            }
+        }
+        leadersByCluster.values().stream()
+                .filter(leaders -> leaders.size() > 1)
+                .forEach(
+                        leaders -> problems.add(
+                                new Problem(
+                                        ProblemKind.TWO_LEADERS,
+                                        "swarm",
+                                        truncate(String.join(" and ", leaders))
+                                                + " each lead the same Swarm, so its tasks may run twice; an old leader may say so for 20 s",
+                                        "docker node ls   # on each of them; keep one, and let the others leave the Swarm and join again")));
     }
 
     private void checkHolders(SharedAddresses shared) {

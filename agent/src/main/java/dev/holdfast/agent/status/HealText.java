@@ -100,7 +100,8 @@ public final class HealText {
                 switch (reason) {
                     case "hold" ->
                         "if there is still no leader" + when
-                                + ", the agent checks the other conditions: the managers, the witnesses, the advertise address";
+                                + ", the agent checks the other conditions: the managers, the witnesses, the advertise address."
+                                + " It waits longer while every service still runs";
                     case "services-run", "expected-back" ->
                         "if the others are not back" + when
                                 + (swarm.path("policy").asText().equals("observe")
@@ -150,7 +151,9 @@ public final class HealText {
                 "nothing, until swarm.advertise-address is right (reload after the change)";
             case "swarm-locked" -> "nothing: unlock the Swarm with its key (docker swarm unlock)";
             case "autolock" -> "nothing: a Swarm with autolock can't be forced, so other managers have to come back";
-            case "not-in-swarm", "not-a-manager" -> "nothing: this host is not a manager of a Swarm";
+            case "not-in-swarm" -> "nothing: this host is not in a Swarm";
+            case "not-a-manager" ->
+                "nothing: this host is a worker. So is a manager that returns after a heal, for about a minute";
             case "node-broken" -> "nothing by itself: see Docker's log (journalctl -u docker)";
             case "certificate-expired",
                     "clock-wrong",

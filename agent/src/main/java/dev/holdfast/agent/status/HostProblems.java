@@ -65,6 +65,7 @@ public final class HostProblems {
             ProblemKind.DOCKER_DOWN,
             ProblemKind.SWARM_NODE_SICK,
             ProblemKind.SERVICES_NOT_WHOLE,
+            ProblemKind.PORT_NOT_AT_VIP,
             ProblemKind.TASK_FROZEN,
             ProblemKind.TASK_NOT_GUARDED,
             ProblemKind.NO_MANAGER_MAY_FAIL);
@@ -264,8 +265,27 @@ public final class HostProblems {
                             shared ? "swarm" : status.node(),
                             shared ? text : "seen from " + status.node() + ": " + text,
                             "sudo holdfast test"));
+            checkHostPorts(services.portsElsewhere());
         }
         checkManagers(swarm);
+    }
+
+    /** If another host holds one of the addresses, the ports may belong to that one. */
+    private void checkHostPorts(List<String> elsewhere) {
+        List<InstanceStatus> instances =
+                status.instances().stream().map(AgentStatus.Instance::vrrp).toList();
+        if (!elsewhere.isEmpty()
+                && !instances.isEmpty()
+                && instances.stream().allMatch(each -> each.state() == VrrpState.MASTER)) {
+            add(
+                    ProblemKind.PORT_NOT_AT_VIP,
+                    status.node(),
+                    String.join("; ", elsewhere) + " (host mode), but " + status.node() + " holds "
+                            + summarize(instances.getFirst().spec().addresses())
+                            + ": clients of that address get no answer there",
+                    "sudoedit " + status.configuration().file()
+                            + "   # on each host, name the port in track.swarm.ports; or make the service global, or tie it to its nodes");
+        }
     }
 
     private static boolean hasLasted(HealStatus swarm, Duration time) {

@@ -43,12 +43,16 @@ public enum ProblemKind {
     HTTP_CLOSED(Severity.WARNING),
     /** The Swarm has no leader. */
     SWARM_NO_LEADER(Severity.ERROR),
+    /** Two managers lead the same Swarm. */
+    TWO_LEADERS(Severity.ERROR),
     /** Docker does not run or can't be asked. */
     DOCKER_DOWN(Severity.WARNING),
     /** A Swarm node has a problem that it can't fix by itself. */
     SWARM_NODE_SICK(Severity.ERROR),
     /** Services lack tasks, or clients can't reach them. */
     SERVICES_NOT_WHOLE(Severity.ERROR),
+    /** A port in host mode does not answer on the host that holds the virtual addresses. */
+    PORT_NOT_AT_VIP(Severity.WARNING),
     /** A task that must not run twice is frozen, so its clients get no answer. */
     TASK_FROZEN(Severity.ERROR),
     /** A task that must not run twice would not be frozen if its host is cut off. */

@@ -8,6 +8,7 @@ import org.jspecify.annotations.Nullable;
 /** Shares the healer's latest Swarm snapshot, so that trackers do not poll Docker again. */
 public final class LatestSwarmSnapshot {
     private final BooleanSupplier othersLeadOrCanHeal;
+    private final BooleanSupplier otherMasterHasLeader;
     private @Nullable Poll latest;
     private boolean bootstrap;
 
@@ -16,12 +17,18 @@ public final class LatestSwarmSnapshot {
      *
      * @param beforeFirstSwarm whether bootstrap is on and this host has not been in a Swarm yet
      * @param othersLeadOrCanHeal whether another agent sees a leader, or is MASTER and can heal; blocks for some seconds
+     * @param otherMasterHasLeader whether this host is not MASTER, and another one is and sees a leader; blocks too
      */
-    record Poll(SwarmSnapshot snapshot, boolean beforeFirstSwarm, BooleanSupplier othersLeadOrCanHeal) {}
+    record Poll(
+            SwarmSnapshot snapshot,
+            boolean beforeFirstSwarm,
+            BooleanSupplier othersLeadOrCanHeal,
+            BooleanSupplier otherMasterHasLeader) {}
 
-    /** @param othersLeadOrCanHeal see {@link Poll} */
-    public LatestSwarmSnapshot(BooleanSupplier othersLeadOrCanHeal) {
+    /** Both questions are described at {@link Poll}. */
+    public LatestSwarmSnapshot(BooleanSupplier othersLeadOrCanHeal, BooleanSupplier otherMasterHasLeader) {
         this.othersLeadOrCanHeal = othersLeadOrCanHeal;
+        this.otherMasterHasLeader = otherMasterHasLeader;
     }
 
     /** Whether {@code swarm.bootstrap} is on. */
@@ -35,7 +42,11 @@ public final class LatestSwarmSnapshot {
      * @param everInSwarm whether this host was ever seen in a Swarm
      */
     public synchronized void polled(SwarmSnapshot snapshot, boolean everInSwarm) {
-        latest = new Poll(snapshot, bootstrap && !everInSwarm && snapshot.isCleanlyInactive(), othersLeadOrCanHeal);
+        latest = new Poll(
+                snapshot,
+                bootstrap && !everInSwarm && snapshot.isCleanlyInactive(),
+                othersLeadOrCanHeal,
+                otherMasterHasLeader);
         notifyAll();
     }
 

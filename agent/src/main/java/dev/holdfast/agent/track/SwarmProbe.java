@@ -28,7 +28,7 @@ import org.jspecify.annotations.Nullable;
  * <p><b>It never blocks healing.</b> Only a MASTER heals, so the effects of a lost quorum must not put all hosts into
  * FAULT. Examples are a node that the last leader marked as down, and a port whose service can't be moved. So while the
  * engine reports no leader, only Docker itself can cause a fault, and earlier failures no longer count. But the ports and a lost address count if
- * another agent sees a leader, or is MASTER and can heal. Bootstrap also needs a MASTER, so a host that waits for its first
+ * another agent sees a leader, or is MASTER and can heal. Nor does a host without a leader take the address from a MASTER that has one. Bootstrap also needs a MASTER, so a host that waits for its first
  * Swarm is healthy.
  *
  * <p><b>An unknown state changes nothing.</b> Examples are an election, a starting manager, and a socket that this
@@ -108,13 +108,7 @@ final class SwarmProbe implements Probe {
             }
             case INACTIVE, LOCKED, BROKEN ->
                 tracking.require().contains(Condition.READY) ? bad(seen.detail()) : Optional.empty();
-            case NO_LEADER ->
-                tracking.require().contains(Condition.MANAGER)
-                        ? bad("the Swarm has no leader")
-                        : ports(tracking, answers, "no leader")
-                                .filter(result -> !result.success()
-                                        && poll.othersLeadOrCanHeal().getAsBoolean())
-                                .or(() -> good("no leader: only Docker itself counts"));
+            case NO_LEADER -> withoutLeader(poll, tracking, answers);
             case WORKER ->
                 tracking.require().contains(Condition.MANAGER)
                         ? bad("this node is not a manager")
@@ -138,6 +132,22 @@ final class SwarmProbe implements Probe {
                         && poll.othersLeadOrCanHeal().getAsBoolean()
                 ? bad("this host has lost " + seen.nodeAddress() + ", by which the Swarm knows it")
                 : Optional.empty();
+    }
+
+    private static Optional<ProbeResult> withoutLeader(
+            LatestSwarmSnapshot.Poll poll, SwarmTracking tracking, IntPredicate answers) {
+        if (tracking.require().contains(Condition.MANAGER)) {
+            return bad("the Swarm has no leader");
+        }
+        // A host that returns after a heal runs no task yet, or only old ones.
+        if (tracking.require().contains(Condition.READY)
+                && poll.otherMasterHasLeader().getAsBoolean()) {
+            return bad("this node has no contact with the leader, and the MASTER has");
+        }
+        return ports(tracking, answers, "no leader")
+                .filter(result ->
+                        !result.success() && poll.othersLeadOrCanHeal().getAsBoolean())
+                .or(() -> good("no leader: only Docker itself counts"));
     }
 
     private static Optional<ProbeResult> withLeader(SwarmSnapshot seen, SwarmTracking tracking, IntPredicate answers) {

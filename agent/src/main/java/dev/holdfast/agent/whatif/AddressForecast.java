@@ -20,12 +20,12 @@ import java.util.stream.Stream;
  * Who holds some virtual addresses after a loss.
  *
  * @param holders no host, one host, or several where they can't hear each other
- * @param afterMillis how long the take-over takes at most; 0 if there is none
+ * @param afterMillis how long the take-over takes at most; 0 if there is none, or if it waits for Docker
  * @param text the same as a sentence
  */
 record AddressForecast(List<String> addresses, List<String> holders, long afterMillis, String text) {
 
-    static AddressForecast of(SharedAddresses shared, Loss loss) {
+    static AddressForecast of(SharedAddresses shared, Loss loss, boolean losesQuorum) {
         List<String> addresses = shared.addresses();
         String subject = shared.text() + ": ";
         if (addresses.stream().allMatch(loss::hasNetworkOf)) {
@@ -58,6 +58,18 @@ record AddressForecast(List<String> addresses, List<String> holders, long afterM
                 .filter(member -> master.isEmpty() || preempts(member, master.get(), loss))
                 .sorted(Comparator.comparingInt(member -> -priority(member, loss)))
                 .toList();
+        Optional<String> healer = shared.members().stream()
+                .filter(member -> losesQuorum && eligible.isEmpty() && recoversWithoutLeader(member, loss))
+                .max(Comparator.comparingInt(member -> priority(member, loss)))
+                .map(Member::host);
+        if (healer.isPresent()) {
+            return new AddressForecast(
+                    addresses,
+                    List.of(healer.get()),
+                    0,
+                    subject + "moves to " + healer.get()
+                            + " when Docker reports the lost quorum, because only Docker itself counts then.");
+        }
         if (candidates.isEmpty()) {
             return new AddressForecast(
                     addresses,
@@ -93,6 +105,19 @@ record AddressForecast(List<String> addresses, List<String> holders, long afterM
     private static boolean canHold(Member member, Loss loss) {
         return !loss.has(member.host())
                 && (member.is("MASTER") || member.is("BACKUP"))
+                && syncGroup(member).noneMatch(each -> losesInterface(each, loss));
+    }
+
+    /** Without a leader, {@code track.swarm} ignores a closed port and a drain, so that somebody can heal. */
+    private static boolean recoversWithoutLeader(Member member, Loss loss) {
+        return !loss.has(member.host())
+                && member.instance()
+                        .path("faults")
+                        .valueStream()
+                        .map(JsonNode::asText)
+                        .toList()
+                        .equals(List.of("swarm health"))
+                && member.agent().at("/status/swarm/state").asText().equals("HAS_LEADER")
                 && syncGroup(member).noneMatch(each -> losesInterface(each, loss));
     }
 

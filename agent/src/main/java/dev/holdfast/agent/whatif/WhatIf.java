@@ -36,8 +36,10 @@ public final class WhatIf {
     public static ObjectNode forecast(List<String> lost, JsonNode cluster, @Nullable Placements placements) {
         List<Manager> managers = SwarmForecast.managers(cluster);
         Loss loss = new Loss(lost, cluster, managers, placements == null ? List.of() : placements.nodes());
+        boolean losesQuorum =
+                !managers.isEmpty() && !SwarmForecast.of(managers, loss).keepsQuorum();
         List<AddressForecast> addresses = SharedAddresses.of(cluster).stream()
-                .map(shared -> AddressForecast.of(shared, loss))
+                .map(shared -> AddressForecast.of(shared, loss, losesQuorum))
                 .toList();
         Map<String, Object> answer = new LinkedHashMap<>();
         answer.put("lost", lost);

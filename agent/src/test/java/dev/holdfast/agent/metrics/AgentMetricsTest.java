@@ -213,6 +213,7 @@ class AgentMetricsTest {
                 List.of(new VipConflict(IpAddress.parse("10.0.0.70"), "02:00:00:00:00:07", Instant.EPOCH)),
                 2,
                 Optional.empty(),
+                Optional.empty(),
                 Map.of(VrrpState.MASTER, 4L));
         TrackerStatus down = new TrackerStatus("api", TrackerKind.SCRIPT, RiseFall.State.DOWN, 0, "exit status 1");
         TrackerStatus unknown = new TrackerStatus("eth5", TrackerKind.INTERFACE, RiseFall.State.UNKNOWN, 0, "");

@@ -91,6 +91,25 @@ class ClusterProblemsTest {
         assertThat(codes(ClusterProblems.addTo(all, NOW))).isEqualTo(expected);
     }
 
+    @ParameterizedTest
+    @CsvSource({"one, a, b, two-leaders", "one, a, a, ''", "one, b, a, ''", "other, a, b, ''"})
+    void twoLeadersOfOneSwarmAreAProblem(String clusterOfB, String leaderOfA, String leaderOfB, String expected)
+            throws Exception {
+        ObjectNode all = cluster("a MASTER 51 100 60, b BACKUP 51 90 60");
+        for (int i = 0; i < 2; i++) {
+            all.withObject("/agents/" + i + "/status/swarm")
+                    .put("state", "HAS_LEADER")
+                    .put("nodeId", i == 0 ? "a" : "b")
+                    .put("clusterId", i == 0 ? "one" : clusterOfB)
+                    .putArray("managers")
+                    .addObject()
+                    .put("id", i == 0 ? leaderOfA : leaderOfB)
+                    .put("leader", true);
+        }
+
+        assertThat(codes(ClusterProblems.addTo(all, NOW))).isEqualTo(expected);
+    }
+
     @Test
     void missingHostsAreCountedAndTimed() throws Exception {
         ObjectNode all = cluster("a MASTER 51 100 60, b -, c -");

@@ -89,13 +89,17 @@ class SwarmProbeTest {
     void theLeadersWordOnThisNodeCounts(String state, String availability, String on, String all) {
         SwarmSnapshot seen = poll(1, SwarmState.HAS_LEADER, null, me(state, availability, false), other(true));
         assertThat(verdict(SwarmProbe.health(
-                        new LatestSwarmSnapshot.Poll(seen, false, () -> false), SwarmTracking.ON, _ -> false)))
+                        new LatestSwarmSnapshot.Poll(seen, false, () -> false, () -> false),
+                        SwarmTracking.ON,
+                        _ -> false)))
                 .isEqualTo(on);
         assertThat(verdict(SwarmProbe.health(
-                        new LatestSwarmSnapshot.Poll(seen, false, () -> false), tracking(ALL, -50, 0), _ -> false)))
+                        new LatestSwarmSnapshot.Poll(seen, false, () -> false, () -> false),
+                        tracking(ALL, -50, 0),
+                        _ -> false)))
                 .isEqualTo(all);
         assertThat(verdict(SwarmProbe.health(
-                        new LatestSwarmSnapshot.Poll(seen, false, () -> false),
+                        new LatestSwarmSnapshot.Poll(seen, false, () -> false, () -> false),
                         tracking(Set.of(Condition.DOCKER), 0, 0),
                         _ -> false)))
                 .isEqualTo("well");
@@ -120,10 +124,14 @@ class SwarmProbeTest {
         // With a leader that names no node at all: this one was removed.
         SwarmSnapshot seen = poll(1, state, fault);
         assertThat(verdict(SwarmProbe.health(
-                        new LatestSwarmSnapshot.Poll(seen, false, () -> false), SwarmTracking.ON, _ -> true)))
+                        new LatestSwarmSnapshot.Poll(seen, false, () -> false, () -> false),
+                        SwarmTracking.ON,
+                        _ -> true)))
                 .isEqualTo(on);
         assertThat(verdict(SwarmProbe.health(
-                        new LatestSwarmSnapshot.Poll(seen, false, () -> false), tracking(ALL, -50, 0), _ -> true)))
+                        new LatestSwarmSnapshot.Poll(seen, false, () -> false, () -> false),
+                        tracking(ALL, -50, 0),
+                        _ -> true)))
                 .isEqualTo(all);
     }
 
@@ -131,8 +139,17 @@ class SwarmProbeTest {
     @ParameterizedTest
     @CsvSource({"true, false, ill", "true, true, well", "false, false, well"})
     void aClosedPortCountsWithoutALeaderIfOthersCanHeal(boolean elsewhere, boolean open, String wanted) {
-        var poll = new LatestSwarmSnapshot.Poll(poll(1, SwarmState.NO_LEADER, null), false, () -> elsewhere);
+        var poll =
+                new LatestSwarmSnapshot.Poll(poll(1, SwarmState.NO_LEADER, null), false, () -> elsewhere, () -> false);
         assertThat(verdict(SwarmProbe.health(poll, tracking(Set.of(Condition.DOCKER), 0, 0, 80), _ -> open)))
+                .isEqualTo(wanted);
+    }
+
+    @ParameterizedTest
+    @CsvSource({"READY, true, ill", "READY, false, well", "DOCKER, true, well"})
+    void aHostWithoutALeaderTakesNoAddressFromAMasterThatHasOne(Condition require, boolean served, String wanted) {
+        var poll = new LatestSwarmSnapshot.Poll(poll(1, SwarmState.NO_LEADER, null), false, () -> true, () -> served);
+        assertThat(verdict(SwarmProbe.health(poll, tracking(Set.of(require), 0, 0), _ -> true)))
                 .isEqualTo(wanted);
     }
 
@@ -151,7 +168,8 @@ class SwarmProbeTest {
                 return new Source("eth0", own);
             }
         };
-        var poll = new LatestSwarmSnapshot.Poll(poll(1, SwarmState.NO_LEADER, null), false, () -> elsewhere);
+        var poll =
+                new LatestSwarmSnapshot.Poll(poll(1, SwarmState.NO_LEADER, null), false, () -> elsewhere, () -> false);
         assertThat(verdict(SwarmProbe.lostAddress(poll, SwarmTracking.ON, Set.of(), host)))
                 .isEqualTo(wanted);
         assertThat(SwarmProbe.lostAddress(poll, SwarmTracking.ON, Set.of(InetAddress.ofLiteral("10.0.0.1")), host))
@@ -163,7 +181,9 @@ class SwarmProbeTest {
     void beforeItsFirstSwarmAHostIsWellForElseNobodyCouldMakeIt() {
         SwarmSnapshot seen = poll(1, SwarmState.INACTIVE, null);
         assertThat(verdict(SwarmProbe.health(
-                        new LatestSwarmSnapshot.Poll(seen, true, () -> false), tracking(ALL, -50, 0, 80), _ -> false)))
+                        new LatestSwarmSnapshot.Poll(seen, true, () -> false, () -> false),
+                        tracking(ALL, -50, 0, 80),
+                        _ -> false)))
                 .isEqualTo("well");
     }
 
@@ -173,7 +193,7 @@ class SwarmProbeTest {
         SwarmSnapshot seen = poll(1, state, null, me("ready", "active", false), other(true));
         SwarmTracking tracking = tracking(Set.of(Condition.DOCKER), 0, 0, 80, 443);
         String verdict = verdict(SwarmProbe.health(
-                new LatestSwarmSnapshot.Poll(seen, false, () -> false), tracking, port -> port == 80));
+                new LatestSwarmSnapshot.Poll(seen, false, () -> false, () -> false), tracking, port -> port == 80));
         assertThat(verdict)
                 .isEqualTo(
                         switch (state) {
@@ -200,7 +220,7 @@ class SwarmProbeTest {
 
     /** An instance of priority 100 that follows a Swarm. */
     private static final class Followed implements AutoCloseable {
-        private final LatestSwarmSnapshot polls = new LatestSwarmSnapshot(() -> false);
+        private final LatestSwarmSnapshot polls = new LatestSwarmSnapshot(() -> false, () -> false);
         private final Trackers trackers = new Trackers((_, _) -> {}, polls);
         private long nanos;
 

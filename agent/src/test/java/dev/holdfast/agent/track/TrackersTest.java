@@ -38,7 +38,7 @@ class TrackersTest {
     private Path folder;
 
     private final Map<String, EffectivePriority> outcomes = new ConcurrentHashMap<>();
-    private final Trackers trackers = new Trackers(outcomes::put, new LatestSwarmSnapshot(() -> false));
+    private final Trackers trackers = new Trackers(outcomes::put, new LatestSwarmSnapshot(() -> false, () -> false));
 
     @AfterEach
     void end() {

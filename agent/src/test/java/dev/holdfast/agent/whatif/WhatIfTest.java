@@ -91,6 +91,18 @@ class WhatIfTest {
     }
 
     @Test
+    void aHostWhoseTrackedPortIsClosedTakesTheAddressToHeal() {
+        ObjectNode instance = cluster.withObject("/agents/2/status/instances/0").put("state", "FAULT");
+        instance.putArray("faults").add("swarm health");
+
+        assertThat(lose("a b").at("/healing/plan").asText()).isEqualTo("force");
+        assertThat(lose("a b").at("/addresses/0/text").asText()).contains("moves to c when Docker reports");
+        assertThat(lose("a").at("/addresses/0/text").asText()).contains("moves to b");
+        instance.withArrayProperty("faults").add("script haproxy");
+        assertThat(lose("a b").at("/healing/reason").asText()).isEqualTo("not-master");
+    }
+
+    @Test
     void healingWaitsLongOnlyWhileEveryServiceRuns() {
         assertThat(lose("a b").at("/healing/afterSeconds").asInt()).isEqualTo(600);
         assertThat(lose("a c").at("/healing/afterSeconds").asInt()).isEqualTo(30);

@@ -21,8 +21,11 @@ final class WorthTheOutage implements OverridableCondition {
     @Override
     public @Nullable Plan objection(Situation situation) {
         Outage outage = situation.outage();
-        long until = outage.sinceNanos() + situation.config().patience().toNanos();
         boolean comesBack = !outage.expectedBack().isEmpty();
+        // A MASTER that leaves on purpose gets the whole time, even if this host lost the leader long ago.
+        Long master = situation.masterSinceNanos();
+        long since = comesBack && master != null && master - outage.sinceNanos() > 0 ? master : outage.sinceNanos();
+        long until = since + situation.config().patience().toNanos();
         boolean nothingRuns = outage.running() == 0 && outage.here() == 0;
         if (!situation.hasNoLeader()
                 || situation.config().mode() == HealMode.EAGER

@@ -24,7 +24,8 @@ public final class StaleLeaderDetector {
     /** Longer than {@link #MAX_FRESH_AGE}, so that the handshake of a new connection is not enough. */
     private static final Duration RECOVERY_TIME = Duration.ofSeconds(5);
 
-    static final String STUCK = "the engine says that it leads, but it does not hear a quorum; its disk may hang";
+    static final String STUCK =
+            "the engine says that it leads, but it does not hear a quorum; it is cut off, or its disk hangs";
 
     private final IntFunction<Collection<Duration>> idleTimes;
     private final LongSupplier nanos;

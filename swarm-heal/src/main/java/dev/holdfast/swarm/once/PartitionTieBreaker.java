@@ -208,7 +208,7 @@ public final class PartitionTieBreaker {
         Saved before = saved;
         saved = now;
         if (now.rivals().isEmpty() && !before.rivals().isEmpty()) {
-            LOG.info("Swarm: no other manager can have forced; once tasks may run again");
+            LOG.info("Swarm: the network no longer looks split; the leader decides again which once tasks may run");
         } else if (!before.rivals().containsAll(now.rivals())) {
             LOG.warn(
                     "Swarm: neither a witness nor {} answers, so the network may be split; once tasks may not run here",

@@ -79,7 +79,7 @@ public enum Reason implements LabelledEnum {
     /** A manager is known, but not where to reach it, or it was not asked. */
     MANAGER_NOT_PROBED("not every known manager could be asked"),
     MANAGER_HIDDEN(
-            "a firewall or a route may be hiding managers that have a leader: their host answers, or ip route get shows another interface than the Swarm's"),
+            "a firewall or a route may be hiding managers that have a leader: their host answers, another MASTER is heard but does not answer, or ip route get shows another interface than the Swarm's"),
     /** The fault is on this node. */
     QUORUM_WITHOUT_US("the other managers are a quorum without this node"),
     QUORUM_STILL_POSSIBLE("enough managers answer to elect a leader without force"),
@@ -101,7 +101,7 @@ public enum Reason implements LabelledEnum {
     /** {@link HealMode#QUORUM}, when an order overrides it. */
     POLICY_QUORUM("the policy is quorum, which needs the promises of most agents"),
     /** MASTER was lost between the decision and the call. */
-    MASTERSHIP_LOST("this host is no longer MASTER, or its configuration has just changed"),
+    MASTERSHIP_LOST("this host is no longer MASTER, or its configuration or policy has just changed"),
 
     // The services: why something is done for them, or is not.
 

@@ -2,6 +2,7 @@ package dev.holdfast.swarm.services;
 
 import dev.holdfast.swarm.cluster.CheckResult;
 import dev.holdfast.swarm.cluster.Endpoint;
+import dev.holdfast.swarm.cluster.ServiceList;
 import dev.holdfast.swarm.cluster.SwarmNode;
 import dev.holdfast.swarm.cluster.SwarmService;
 import dev.holdfast.swarm.cluster.SwarmSnapshot;
@@ -10,8 +11,11 @@ import dev.holdfast.swarm.cluster.SwarmTask;
 import dev.holdfast.swarm.probe.ManagerProbe;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
+import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 
 /** Connects to every published port on every node that should answer there. A worker tries only its own ingress ports. */
@@ -83,6 +87,39 @@ final class PortCheck {
                             + " of " + service.name() + ", because only TCP ports can be tried")));
         }
         return checks;
+    }
+
+    /**
+     * {@return the ports in host mode that answer only on other nodes} A service that can't run here is left out, because its clients
+     * know where it is.
+     *
+     * @param eligible the nodes that may run a service, by its id; absent if all may
+     */
+    static List<String> elsewhere(SwarmSnapshot seen, ServiceList list, Map<String, Set<String>> eligible) {
+        List<String> found = new ArrayList<>();
+        for (SwarmService service : list.services()) {
+            List<SwarmTask> wanted = list.tasks().stream()
+                    .filter(task -> task.serviceId().equals(service.id()) && task.isWanted())
+                    .toList();
+            String hosts = wanted.stream()
+                    .filter(SwarmTask::isRunning)
+                    .flatMap(task -> seen.node(task.nodeId()).filter(SwarmNode::isReady).stream())
+                    .map(SwarmNode::hostname)
+                    .sorted()
+                    .collect(Collectors.joining(", "));
+            boolean couldBeHere = service.replicas() > 0
+                    && eligible.getOrDefault(service.id(), Set.of(seen.nodeId()))
+                            .contains(seen.nodeId());
+            if (couldBeHere
+                    && !hosts.isEmpty()
+                    && wanted.stream().noneMatch(task -> task.nodeId().equals(seen.nodeId()))) {
+                service.ports().stream()
+                        .filter(port -> !port.ingress() && port.protocol().equals("tcp"))
+                        .forEach(port -> found.add(
+                                "port " + port.port() + " of " + service.name() + " answers only on " + hosts));
+            }
+        }
+        return found;
     }
 
     private static List<Target> targets(SwarmSnapshot seen, List<SwarmService> services, List<SwarmTask> tasks) {

@@ -214,10 +214,20 @@ public final class ServiceCheck {
         boolean good = !failed && !portDead && (done || (running + betweenRuns >= wanted && !failing));
         String why = own.stream()
                 .filter(task -> !task.isRunning() && !task.message().isEmpty())
+                .filter(task -> failing || !hasRunSince(task, own))
                 .max(Comparator.comparing(SwarmTask::at))
                 .map(task -> " (last error" + (task.state().equals("unknown") ? "" : age(task.at(), now)) + ": "
                         + task.message() + ")")
                 .orElse("");
+        // For example after max_attempts, of which a force uses one.
+        boolean givenUp = service.replicas() > scheduled
+                && newest.size() > scheduled
+                && !done
+                && !service.changing()
+                && !why.contains(StoppedTasks.NOT_RESTARTED);
+        if (givenUp) {
+            why += "; Swarm starts no new task, but docker service update --force " + service.name() + " does";
+        }
         return CheckResult.of(
                 CheckResult.Kind.TASKS,
                 service.id(),
@@ -229,6 +239,13 @@ public final class ServiceCheck {
                         + (portDead ? PORT_DEAD : "")
                         + (failing ? ", fails again and again" : "")
                         + (good ? "" : why));
+    }
+
+    private static boolean hasRunSince(SwarmTask failed, List<SwarmTask> own) {
+        return own.stream()
+                .anyMatch(later -> later.slotKey().equals(failed.slotKey())
+                        && later.at().isAfter(failed.at())
+                        && Set.of("running", "unknown", "shutdown", "orphaned").contains(later.state()));
     }
 
     /** Also counts the tasks that Swarm has given up: those that healing or a reboot stopped, and the last ones if their hosts are lost. */

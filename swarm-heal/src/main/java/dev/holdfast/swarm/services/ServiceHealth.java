@@ -14,6 +14,7 @@ import org.jspecify.annotations.Nullable;
  * @param faults the failed checks
  * @param readyNodes the ids of the nodes that the leader hears
  * @param notChecked what the last round of checks had to leave out, and why
+ * @param portsElsewhere the ports in host mode whose service could run here, but runs only on other nodes
  * @param checkedAt when that round ended; null before the first one
  */
 public record ServiceHealth(
@@ -21,6 +22,7 @@ public record ServiceHealth(
         List<Fault> faults,
         Set<String> readyNodes,
         List<String> notChecked,
+        List<String> portsElsewhere,
         @Nullable Instant checkedAt) {
 
     static final String NOT_LISTED = "the engine does not list the services or their tasks, so nothing is checked";
@@ -40,7 +42,7 @@ public record ServiceHealth(
     }
 
     public ServiceHealth(int services, List<Fault> faults) {
-        this(services, faults, Set.of(), List.of(), null);
+        this(services, faults, Set.of(), List.of(), List.of(), null);
     }
 
     /** {@return whether anything was checked} */

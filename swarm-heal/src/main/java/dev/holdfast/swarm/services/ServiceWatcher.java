@@ -229,6 +229,7 @@ public final class ServiceWatcher {
                 confirmed.getOrDefault(true, List.of()),
                 list.readyNodes(),
                 skipped,
+                PortCheck.elsewhere(seen, list, eligible),
                 confirming && last != null ? last.checkedAt() : checkedAt);
     }
 

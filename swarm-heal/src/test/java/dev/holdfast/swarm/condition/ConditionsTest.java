@@ -302,6 +302,14 @@ class ConditionsTest {
                         Reason.EXPECTED_BACK,
                         s -> s.outage = new Outage(
                                 s.now - 599 * SECOND, true, List.of("web"), 2, 3, List.of("host2"), List.of())),
+                wait(
+                        "the MASTER left on purpose, long after this host had lost the leader",
+                        Reason.EXPECTED_BACK,
+                        s -> {
+                            s.masterSince = s.now - 60 * SECOND;
+                            s.outage = new Outage(
+                                    s.now - 900 * SECOND, true, List.of("web"), 2, 3, List.of("host2"), List.of());
+                        }),
                 refuse(
                         "another MASTER has a newer copy",
                         Reason.OTHER_MASTER,

@@ -280,13 +280,13 @@ class CurePolicyTest {
                 0);
         assertThat(decide(HealMode.GUARDED, true, 0, worker, fault("LOCAL_TASK", 600, true), fault("NAME", 600, true)))
                 .isEqualTo(Plan.allWell());
-        ServiceHealth first =
-                new ServiceHealth(1, List.of(fault("NETWORK", 120, true)), Set.of("m1", "w1"), List.of(), null);
+        ServiceHealth first = new ServiceHealth(
+                1, List.of(fault("NETWORK", 120, true)), Set.of("m1", "w1"), List.of(), List.of(), null);
         assertThat(CurePolicy.decide(first, worker, HealMode.GUARDED, true, _ -> 0, _ -> "", NOW)
                         .kind())
                 .isEqualTo("restart-engine");
-        ServiceHealth second =
-                new ServiceHealth(1, List.of(fault("NETWORK", 120, true)), Set.of("m1", "w0", "w1"), List.of(), null);
+        ServiceHealth second = new ServiceHealth(
+                1, List.of(fault("NETWORK", 120, true)), Set.of("m1", "w0", "w1"), List.of(), List.of(), null);
         assertThat(CurePolicy.decide(second, worker, HealMode.GUARDED, true, _ -> 0, _ -> "", NOW)
                         .kind())
                 .as("another worker goes first")

@@ -11,6 +11,7 @@ import java.util.Map;
 import org.junit.jupiter.api.Test;
 
 class ServiceCheckTest {
+    private static final String GIVEN_UP = "; Swarm starts no new task, but docker service update --force web does";
 
     private static final Instant NOW = Instant.parse("2026-01-01T00:00:00Z");
 
@@ -76,9 +77,23 @@ class ServiceCheckTest {
     }
 
     @Test
+    void anErrorIsNotQuotedAfterALaterTaskHasRun() {
+        task("shutdown", "failed", 400, "No such container");
+        task("shutdown", "running", 390, "");
+        task("running", "pending", 5, "");
+        assertThat(checked(1)).containsExactly("bad: web 0/1");
+    }
+
+    @Test
+    void aServiceThatSwarmHasGivenUpComesWithTheCommandThatStartsIt() {
+        task("shutdown", "shutdown", 100, "");
+        assertThat(checked(1)).containsExactly("bad: web 0/1" + GIVEN_UP);
+    }
+
+    @Test
     void anOldErrorIsToldWithItsAge() {
         task("shutdown", "failed", 400, "exit 1");
-        assertThat(checked(1)).containsExactly("bad: web 0/1 (last error, 6 min ago: exit 1)");
+        assertThat(checked(1)).containsExactly("bad: web 0/1 (last error, 6 min ago: exit 1)" + GIVEN_UP);
     }
 
     @Test
@@ -152,10 +167,10 @@ class ServiceCheckTest {
     void onlyTheNewestTaskOfEverySlotCountsAsDone() {
         task("shutdown", "complete", 50, "");
         task("shutdown", "failed", 7, "exit 1");
-        assertThat(checked(1)).containsExactly("bad: web 0/1 (last error: exit 1)");
+        assertThat(checked(1)).containsExactly("bad: web 0/1 (last error: exit 1)" + GIVEN_UP);
         assertThat(checked(SwarmService.GLOBAL)).containsExactly("bad: web, failed (last error: exit 1)");
         slot = 2;
         task("shutdown", "complete", 1, "");
-        assertThat(checked(2)).containsExactly("bad: web 0/2 (last error: exit 1)");
+        assertThat(checked(2)).containsExactly("bad: web 0/2 (last error: exit 1)" + GIVEN_UP);
     }
 }

@@ -157,6 +157,21 @@ class ServiceWatcherTest {
         assertThat(outage.text()).contains("without a running task: db", "stop 1 container here");
     }
 
+    @ParameterizedTest
+    @CsvSource({
+        "node.id!=none, false, 'port 80 of db answers only on n3'",
+        "node.id!=none, true,  ''",
+        "node.id==n3,   false, ''"
+    })
+    void aHostPortThatCouldBeHereAndIsElsewhereIsNamed(String constraint, boolean ingress, String expected) {
+        constraintOfDb = constraint;
+        var ports = List.of(new SwarmService.PublishedPort("tcp", 80, ingress));
+        services.replaceAll(each ->
+                new SwarmService(each.id(), each.name(), each.replicas(), Map.of(), ports, 1, false, false, false));
+        watcher().polled(poll(SwarmState.HAS_LEADER, ""));
+        assertThat(String.join("", watcher.health().portsElsewhere())).isEqualTo(expected);
+    }
+
     @Test
     void whatRunsOnAHostThatAnswersIsNotMissing() {
         watcher().polled(poll(SwarmState.HAS_LEADER, ""));

@@ -32,6 +32,7 @@ import dev.holdfast.vrrp.net.IpAddress;
 import dev.holdfast.vrrp.policy.EffectivePriority;
 import dev.holdfast.vrrp.wire.AddressClaim;
 import dev.holdfast.vrrp.wire.RejectReason;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.EnumMap;
 import java.util.List;
@@ -51,6 +52,7 @@ import org.slf4j.LoggerFactory;
  */
 final class Instance implements AdvertReceiver, Announcer.Owner {
     private static final Logger LOG = LoggerFactory.getLogger(Instance.class);
+    private static final Duration MIN_RIVAL_SPAN = Duration.ofSeconds(10);
     /** A loop that is this late has stalled. */
     private static final long LATE_NANOS = 5_000_000;
 
@@ -102,6 +104,7 @@ final class Instance implements AdvertReceiver, Announcer.Owner {
 
     private VrrpAction.@Nullable StateChanged unreportedTransition;
     private EventTime since = EventTime.now();
+    private long advertsAtTransition;
     private TransitionReason reason = TransitionReason.STARTED;
 
     Instance(EngineServices services, AdvertDispatcher dispatcher, InstanceSpec spec) {
@@ -528,6 +531,7 @@ final class Instance implements AdvertReceiver, Announcer.Owner {
                 unreportedTransition = changed;
                 reason = changed.reason();
                 since = EventTime.now();
+                advertsAtTransition = lastAdvert.count();
                 transitions[changed.to().code()]++;
             }
         }
@@ -641,7 +645,16 @@ final class Instance implements AdvertReceiver, Announcer.Owner {
                 conflicts.current(),
                 conflicts.found(),
                 adapter.clockDifference(EngineLoop.now()),
+                master ? rival() : Optional.empty(),
                 entered);
+    }
+
+    /** The time spans a take-over between two other routers. */
+    private Optional<IpAddress> rival() {
+        long span = Math.max(
+                MIN_RIVAL_SPAN.toNanos(),
+                (spec.downTimerAdverts() + 2) * spec.advertInterval().toNanos());
+        return lastAdvert.senderSince(EngineLoop.now() - span).filter(_ -> lastAdvert.count() > advertsAtTransition);
     }
 
     // ---- Its deadlines

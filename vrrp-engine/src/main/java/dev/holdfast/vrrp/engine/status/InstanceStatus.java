@@ -32,6 +32,7 @@ import java.util.Optional;
  * @param conflicts who else holds its addresses now, while it is MASTER
  * @param conflictsFound how many such conflicts there were so far
  * @param clock the difference to the clock of a host that is heard now, if it is too large for signed adverts
+ * @param rival another router whose adverts arrive although this one is MASTER
  * @param transitions how often each state was entered
  */
 public record InstanceStatus(
@@ -53,6 +54,7 @@ public record InstanceStatus(
         List<VipConflict> conflicts,
         long conflictsFound,
         Optional<ClockDifference> clock,
+        Optional<IpAddress> rival,
         Map<VrrpState, Long> transitions) {
     public InstanceStatus {
         heldAddresses = List.copyOf(heldAddresses);
