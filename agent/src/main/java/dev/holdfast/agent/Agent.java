@@ -45,6 +45,7 @@ import dev.holdfast.vrrp.net.IpAddress;
 import dev.holdfast.vrrp.policy.EffectivePriority;
 import java.io.Closeable;
 import java.io.IOException;
+import java.net.Inet6Address;
 import java.net.InetAddress;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -102,7 +103,7 @@ public final class Agent {
     private final SwarmSupervisor swarm;
     private final PeerChannelWiring peers;
     private final LatestSwarmSnapshot swarmPolls =
-            new LatestSwarmSnapshot(this::canLeaveHealingToOthers, this::isAnotherMasterWithLeader);
+            new LatestSwarmSnapshot(this::canLeaveHealingToOthers, this::shouldNotPreempt);
     private final StatusViews views;
     private final FirewallProbes probes;
     private final HttpShutdownNotices goodbyes = new HttpShutdownNotices(this::managers, System::nanoTime);
@@ -432,17 +433,25 @@ public final class Agent {
         return swarm.healer().filter(SwarmHealer::canLeaveHealingToOthers).isPresent();
     }
 
-    private boolean isAnotherMasterWithLeader() {
-        return swarm.healer().filter(SwarmHealer::isAnotherMasterWithLeader).isPresent();
+    private boolean shouldNotPreempt() {
+        return swarm.healer().filter(SwarmHealer::shouldNotPreempt).isPresent();
     }
 
     private List<InetAddress> rivals() {
         return status().stream()
                 .flatMap(status -> status.instances().stream())
-                .flatMap(instance -> instance.vrrp().rival().stream())
-                .map(IpAddress::toInetAddress)
+                .map(AgentStatus.Instance::vrrp)
+                .flatMap(vrrp -> vrrp.rival().stream()
+                        .map(rival -> onLink(rival, vrrp.spec().interfaceName())))
                 .distinct()
                 .toList();
+    }
+
+    private static InetAddress onLink(IpAddress address, String interfaceName) {
+        InetAddress plain = address.toInetAddress();
+        return plain instanceof Inet6Address && plain.isLinkLocalAddress()
+                ? InetAddress.ofLiteral(address + "%" + interfaceName)
+                : plain;
     }
 
     private List<Manager> managers() {

@@ -141,11 +141,7 @@ class SwarmMatrixSoakTest {
         run("quorum lost, the preferred host returns, with track.swarm", lab, Setup.of(2), trial -> {
             Dockerd preferred = trial.manager(1);
             AgentProcess agent = trial.agent(preferred);
-            for (Dockerd engine : trial.managers()) {
-                trial.agent(engine)
-                        .reload(engine.host().read("holdfast.conf")
-                                + "holdfast.vrrp.instances.VI_1.track.swarm = on\n");
-            }
+            trackSwarm(trial);
             agent.process().kill();
             preferred.kill();
             QuorumLoss.awaitHealed(trial, trial.manager(2), Instant.now());
@@ -162,6 +158,35 @@ class SwarmMatrixSoakTest {
             lab.awaitSoleHolder(preferred.host(), Router.VIP, SwarmTrial.RAFT);
             trial.assertForces(1);
         });
+    }
+
+    @Test
+    void aHostWhoseCableReturnsAfterAHealLeavesTheAddressAloneButTakesOver(Lab lab) throws Exception {
+        run("quorum lost, the preferred host's cable returns, with track.swarm", lab, Setup.of(2), trial -> {
+            Dockerd preferred = trial.manager(1);
+            Host host = preferred.host();
+            trackSwarm(trial);
+            host.link().unplug();
+            QuorumLoss.awaitHealed(trial, trial.manager(2), Instant.now());
+            trial.agent(preferred).awaitSwarmState("NO_LEADER", SwarmTrial.RAFT);
+            trial.giveForcesTheirTime();
+            host.exec("iptables", "-I", "OUTPUT", "-p", "tcp", "--dport", "2377", "-j", "REJECT");
+            host.link().plug();
+            Await.holdsFor("m2 to keep the address", SwarmTrial.SOON, () -> !host.holds(Router.VIP));
+            trial.agent(trial.manager(2)).process().kill();
+            Await.until("m1 to take over", Duration.ofSeconds(5), () -> host.holds(Router.VIP));
+            trial.agent(trial.manager(2)).restart();
+            host.exec("iptables", "-D", "OUTPUT", "1");
+            trial.assertWholeAgain(Instant.now());
+            trial.assertForces(1);
+        });
+    }
+
+    private static void trackSwarm(SwarmTrial trial) {
+        for (Dockerd engine : trial.managers()) {
+            trial.agent(engine)
+                    .reload(engine.host().read("holdfast.conf") + "holdfast.vrrp.instances.VI_1.track.swarm = on\n");
+        }
     }
 
     /** One task with a port in host mode has moved away from the MASTER. */

@@ -76,7 +76,7 @@ final class EvidenceGatherer {
     private @Nullable Evidence latest;
 
     /** Since when a witness has not answered on the Swarm's network. */
-    private @Nullable Long cutOffNanos;
+    private volatile @Nullable Long cutOffNanos;
 
     EvidenceGatherer(HealDependencies dependencies, Executor executor) {
         this.dependencies = dependencies;
@@ -96,6 +96,11 @@ final class EvidenceGatherer {
     /** Drops the latest result but keeps the sightings. */
     void expire() {
         latest = null;
+    }
+
+    /** {@return whether a witness was silent when it was last asked; may be called from any thread} */
+    boolean isCutOff() {
+        return cutOffNanos != null;
     }
 
     /** Drops the results of all probes, but remembers that this host is cut off. */

@@ -203,6 +203,9 @@ final class HealCycle {
                 if (engine.state() == SwarmState.NO_LEADER) {
                     // A host without a link is not MASTER. It must still notice the cut, for when it becomes one.
                     probeNetwork(authority.config().heal(), RaftMembership.UNKNOWN, List.of());
+                    if (peers.anyAgent(report -> report.state() == SwarmState.HAS_LEADER)) {
+                        engine.leaderSeenElsewhere();
+                    }
                 }
                 evidence.forget();
                 peers.forget();
@@ -218,7 +221,9 @@ final class HealCycle {
                         () -> dependencies.statuses().ask(membership.others()), executor)
                 .exceptionally(_ -> List.of());
         probeNetwork(heal, membership, peers.present());
-        peers.consult(heal, requestHeal, httpReports.join(), evidence.epochsWithLeader());
+        // The agent that is asked may not see what hides the managers here.
+        boolean mayAsk = requestHeal && !Conditions.mayHideQuorum(situation(authority));
+        peers.consult(heal, mayAsk, httpReports.join(), evidence.epochsWithLeader());
         if (peers.latest().reports().stream().anyMatch(report -> report.state() == SwarmState.HAS_LEADER)) {
             engine.leaderSeenElsewhere();
         }
@@ -455,6 +460,11 @@ final class HealCycle {
     }
 
     // ---- for the status
+
+    /** {@link EvidenceGatherer#isCutOff} */
+    boolean isCutOff() {
+        return evidence.isCutOff();
+    }
 
     Plan cure() {
         return cures.plan();

@@ -513,9 +513,14 @@ public final class SwarmHealer implements AutoCloseable {
         return peers.canLeaveHealingToOthers(term != null, settings.mode() == HealMode.OBSERVE);
     }
 
-    /** {@return whether this host is not MASTER, and another one is and sees a leader} Blocks for two seconds at most. */
-    public boolean isAnotherMasterWithLeader() {
-        return term == null && peers.anyAgent(report -> report.master() && report.state() == SwarmState.HAS_LEADER);
+    /**
+     * {@return whether this host, which has no leader, should leave the addresses with their MASTER} It may be returning after a heal, with no tasks
+     * or old ones. It need not heal if a MASTER sees a leader, and it can't while it is cut off. Blocks for two seconds at most.
+     */
+    public boolean shouldNotPreempt() {
+        return term == null
+                && (cycle.isCutOff()
+                        || peers.anyAgent(report -> report.master() && report.state() == SwarmState.HAS_LEADER));
     }
 
     /** {@return this node's id, also while the engine does not report it; empty if it is in no Swarm} */

@@ -11,6 +11,7 @@ import dev.holdfast.swarm.journal.Journal;
 import dev.holdfast.swarm.peer.AgentReport;
 import dev.holdfast.swarm.peer.PeerRequest;
 import dev.holdfast.swarm.peer.StateVersion;
+import dev.holdfast.swarm.probe.WitnessProbe;
 import dev.holdfast.swarm.promise.PromiseStore;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -224,17 +225,33 @@ class PeersHealTest {
         SwarmHealer second = agents.rig(2).healer;
         agents.shows(2, Swarms.noLeader(5));
         agents.runSeconds(12);
-        assertThat(second.isAnotherMasterWithLeader()).isTrue();
+        assertThat(second.shouldNotPreempt()).isTrue();
         agents.rig(2).master();
-        assertThat(second.isAnotherMasterWithLeader())
-                .as("a MASTER keeps its address")
-                .isFalse();
+        assertThat(second.shouldNotPreempt()).as("a MASTER keeps its address").isFalse();
         second.notMaster();
         agents.shows(1, Swarms.noLeader(5));
         agents.runSeconds(12);
-        assertThat(second.isAnotherMasterWithLeader())
-                .as("only BACKUPs have a leader")
-                .isFalse();
+        assertThat(second.shouldNotPreempt()).as("only BACKUPs have a leader").isFalse();
+        agents.rig(2).witness = WitnessProbe.Outcome.SILENT;
+        agents.runSeconds(12);
+        assertThat(second.shouldNotPreempt()).as("cut off").isTrue();
+    }
+
+    /** Only the MASTER hears the adverts that show a one-way cut. */
+    @Test
+    void aMasterThatSuspectsAHiddenQuorumAsksNobodyToHeal() {
+        Agents agents = agents(5, HealMode.GUARDED);
+        agents.shows(2, hasLeader(5, 5, 50));
+        agents.runSeconds(15);
+        lose(agents, 3, 4, 5);
+        agents.rig(1).diverted = true;
+        agents.shows(1, Swarms.noLeader(5));
+        agents.shows(2, Swarms.noLeader(5));
+        agents.runSeconds(300);
+        assertThat(agents.forces()).isZero();
+        agents.rig(1).diverted = false;
+        agents.runSeconds(120);
+        assertThat(agents.rig(2).forced).hasSize(1);
     }
 
     /** The change that gave a node the version 50 is entry 51 of the log. */

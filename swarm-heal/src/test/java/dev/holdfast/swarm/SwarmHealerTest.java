@@ -527,19 +527,36 @@ class SwarmHealerTest {
     }
 
     /** A firewall resets the raft port, and the agent beside the leader restarts. */
-    @Test
-    void aLeaderThatAnotherAgentSawRestartsHoldAndPatience() {
+    @ParameterizedTest
+    @CsvSource({"true", "false"})
+    void aLeaderThatAnotherAgentSawRestartsHoldAndPatience(boolean master) {
         Rig rig = new Rig(stateDir.resolve("seen"));
+        rig.services = new FakeServices() {
+            @Override
+            public ApiReply<List<TaskContainer>> containers() {
+                return new ApiReply.Ok<>(List.of(new TaskContainer("c1", "t1", "web", "web", "m1", false, false)));
+            }
+        };
+        rig.newHealer(HealMode.GUARDED);
         rig.healer.reconfigure(Rig.config(HealMode.GUARDED, Duration.ofMinutes(10), List.of()));
+        rig.engine = () -> Swarms.hasLeader(3, 2);
+        rig.runSeconds(30);
         rig.engine = () -> Swarms.noLeader(3);
         rig.agentOnly.add("m2");
         rig.told = _ -> new AgentReport(
                 "b", false, SwarmState.HAS_LEADER, 0, "m2", "", "cluster1", "m2", StateVersion.NONE, true, null, null);
-        rig.master();
+        if (master) {
+            rig.master();
+        }
         rig.runSeconds(900);
         rig.agentOnly.clear();
+        if (!master) {
+            rig.master();
+        }
         rig.runSeconds(25);
         assertThat(rig.healer.status().plan().reasonLabel()).isEqualTo("hold");
+        rig.runSeconds(500);
+        assertThat(rig.healer.status().plan().reasonLabel()).isEqualTo("services-run");
         rig.runSeconds(600);
         assertThat(rig.forced).hasSize(1);
     }

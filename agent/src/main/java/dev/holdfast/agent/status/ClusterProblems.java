@@ -260,28 +260,31 @@ public final class ClusterProblems {
     }
 
     private void checkLeaders() {
-        Map<String, List<String>> leadersByCluster = new TreeMap<>();
+        Map<String, Map<String, String>> leadersByCluster = new TreeMap<>();
         for (JsonNode agent : all.path("agents")) {
             JsonNode swarm = agent.at("/status/swarm");
+            String nodeId = swarm.path("nodeId").asText();
             if (swarm.path("managers")
                     .valueStream()
                     .anyMatch(manager -> manager.path("leader").asBoolean()
-                            && manager.path("id").equals(swarm.path("nodeId")))) {
+                            && manager.path("id").asText().equals(nodeId))) {
                 leadersByCluster
-                        .computeIfAbsent(swarm.path("clusterId").asText(), _ -> new ArrayList<>())
-                        .add(SharedAddresses.hostName(agent));
+                        .computeIfAbsent(swarm.path("clusterId").asText(), _ -> new LinkedHashMap<>())
+                        .put(nodeId, SharedAddresses.hostName(agent));
             }
         }
-        leadersByCluster.values().stream()
-                .filter(leaders -> leaders.size() > 1)
-                .forEach(
-                        leaders -> problems.add(
-                                new Problem(
-                                        ProblemKind.TWO_LEADERS,
-                                        "swarm",
-                                        truncate(String.join(" and ", leaders))
-                                                + " each lead the same Swarm, so its tasks may run twice; an old leader may say so for 20 s",
-                                        "docker node ls   # on each of them; keep one, and let the others leave the Swarm and join again")));
+        for (Map<String, String> leaders : leadersByCluster.values()) {
+            if (leaders.size() > 1) {
+                problems.add(
+                        new Problem(
+                                ProblemKind.TWO_LEADERS,
+                                "swarm",
+                                truncate(String.join(" and ", leaders.values()))
+                                        + " each say that they lead this Swarm. After an election that ends within a minute;"
+                                        + " if not, the Swarm is split and its tasks may run twice",
+                                "docker node ls   # on each of them; if both still lead, keep one, and let the other leave and join again"));
+            }
+        }
     }
 
     private void checkHolders(SharedAddresses shared) {

@@ -284,7 +284,7 @@ public final class HostProblems {
                             + summarize(instances.getFirst().spec().addresses())
                             + ": clients of that address get no answer there",
                     "sudoedit " + status.configuration().file()
-                            + "   # on each host, name the port in track.swarm.ports; or make the service global, or tie it to its nodes");
+                            + "   # on each host, name the port in track.swarm.ports, with weight = -50; or make the service global, or tie it to its nodes");
         }
     }
 

@@ -8,7 +8,7 @@ import org.jspecify.annotations.Nullable;
 /** Shares the healer's latest Swarm snapshot, so that trackers do not poll Docker again. */
 public final class LatestSwarmSnapshot {
     private final BooleanSupplier othersLeadOrCanHeal;
-    private final BooleanSupplier otherMasterHasLeader;
+    private final BooleanSupplier shouldNotPreempt;
     private @Nullable Poll latest;
     private boolean bootstrap;
 
@@ -17,18 +17,18 @@ public final class LatestSwarmSnapshot {
      *
      * @param beforeFirstSwarm whether bootstrap is on and this host has not been in a Swarm yet
      * @param othersLeadOrCanHeal whether another agent sees a leader, or is MASTER and can heal; blocks for some seconds
-     * @param otherMasterHasLeader whether this host is not MASTER, and another one is and sees a leader; blocks too
+     * @param shouldNotPreempt whether this host would be of no use as MASTER while it has no leader; blocks too
      */
     record Poll(
             SwarmSnapshot snapshot,
             boolean beforeFirstSwarm,
             BooleanSupplier othersLeadOrCanHeal,
-            BooleanSupplier otherMasterHasLeader) {}
+            BooleanSupplier shouldNotPreempt) {}
 
     /** Both questions are described at {@link Poll}. */
-    public LatestSwarmSnapshot(BooleanSupplier othersLeadOrCanHeal, BooleanSupplier otherMasterHasLeader) {
+    public LatestSwarmSnapshot(BooleanSupplier othersLeadOrCanHeal, BooleanSupplier shouldNotPreempt) {
         this.othersLeadOrCanHeal = othersLeadOrCanHeal;
-        this.otherMasterHasLeader = otherMasterHasLeader;
+        this.shouldNotPreempt = shouldNotPreempt;
     }
 
     /** Whether {@code swarm.bootstrap} is on. */
@@ -46,7 +46,7 @@ public final class LatestSwarmSnapshot {
                 snapshot,
                 bootstrap && !everInSwarm && snapshot.isCleanlyInactive(),
                 othersLeadOrCanHeal,
-                otherMasterHasLeader);
+                shouldNotPreempt);
         notifyAll();
     }
 

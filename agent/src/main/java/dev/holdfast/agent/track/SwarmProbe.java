@@ -35,6 +35,9 @@ import org.jspecify.annotations.Nullable;
  * process may not use.
  */
 final class SwarmProbe implements Probe {
+    /** The value of a result that suspends preemption. */
+    static final int NO_PREEMPTION = 1;
+
     private static final int CONNECT_TIMEOUT_MILLIS = 1000;
 
     private final String name;
@@ -139,15 +142,14 @@ final class SwarmProbe implements Probe {
         if (tracking.require().contains(Condition.MANAGER)) {
             return bad("the Swarm has no leader");
         }
-        // A host that returns after a heal runs no task yet, or only old ones.
-        if (tracking.require().contains(Condition.READY)
-                && poll.otherMasterHasLeader().getAsBoolean()) {
-            return bad("this node has no contact with the leader, and the MASTER has");
-        }
         return ports(tracking, answers, "no leader")
                 .filter(result ->
                         !result.success() && poll.othersLeadOrCanHeal().getAsBoolean())
-                .or(() -> good("no leader: only Docker itself counts"));
+                .or(() -> tracking.require().contains(Condition.READY)
+                                && poll.shouldNotPreempt().getAsBoolean()
+                        ? Optional.of(new ProbeResult(
+                                true, NO_PREEMPTION, "no leader: it takes the address from no other MASTER"))
+                        : good("no leader: only Docker itself counts"));
     }
 
     private static Optional<ProbeResult> withLeader(SwarmSnapshot seen, SwarmTracking tracking, IntPredicate answers) {

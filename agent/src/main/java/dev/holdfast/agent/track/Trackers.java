@@ -177,9 +177,11 @@ public final class Trackers implements AutoCloseable {
     private EffectivePriority effective(InstanceConfig instance) {
         List<TrackerState> states = new ArrayList<>();
         boolean complete = true;
+        boolean preempts = true;
         for (TrackerKind kind : TrackerKind.values()) {
             for (TrackerReference tracked : instance.track().of(kind)) {
                 TrackerStatus status = tracker(probe(instance, kind, tracked)).status();
+                preempts &= kind != TrackerKind.SWARM || status.value() != SwarmProbe.NO_PREEMPTION;
                 if (status.state() == RiseFall.State.UNKNOWN) {
                     // Do not wait for a tracker that has run and is ignored.
                     complete &= !status.detail().isEmpty();
@@ -192,7 +194,8 @@ public final class Trackers implements AutoCloseable {
         if (complete) {
             awaitingFirstResults.remove(instance.name());
         }
-        return new EffectivePriority(known.priority(), known.faults(), !awaitingFirstResults.contains(instance.name()));
+        return new EffectivePriority(
+                known.priority(), known.faults(), preempts && !awaitingFirstResults.contains(instance.name()));
     }
 
     private void startFirstResultsTimer(String instance) {

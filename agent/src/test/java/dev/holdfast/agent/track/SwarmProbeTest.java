@@ -146,14 +146,6 @@ class SwarmProbeTest {
     }
 
     @ParameterizedTest
-    @CsvSource({"READY, true, ill", "READY, false, well", "DOCKER, true, well"})
-    void aHostWithoutALeaderTakesNoAddressFromAMasterThatHasOne(Condition require, boolean served, String wanted) {
-        var poll = new LatestSwarmSnapshot.Poll(poll(1, SwarmState.NO_LEADER, null), false, () -> true, () -> served);
-        assertThat(verdict(SwarmProbe.health(poll, tracking(Set.of(require), 0, 0), _ -> true)))
-                .isEqualTo(wanted);
-    }
-
-    @ParameterizedTest
     @CsvSource({"10.0.0.21, true, ill", "10.0.0.21, false, unknown", "10.0.0.1, true, unknown"})
     void aHostWithANewAddressLeavesTheVirtualOneToOthers(String address, boolean elsewhere, String wanted) {
         InetAddress own = InetAddress.ofLiteral(address);
@@ -220,7 +212,8 @@ class SwarmProbeTest {
 
     /** An instance of priority 100 that follows a Swarm. */
     private static final class Followed implements AutoCloseable {
-        private final LatestSwarmSnapshot polls = new LatestSwarmSnapshot(() -> false, () -> false);
+        private volatile boolean shouldNotPreempt;
+        private final LatestSwarmSnapshot polls = new LatestSwarmSnapshot(() -> false, () -> shouldNotPreempt);
         private final Trackers trackers = new Trackers((_, _) -> {}, polls);
         private long nanos;
 
@@ -263,6 +256,17 @@ class SwarmProbeTest {
             // Nobody listens on port 1.
             host.seeUntil(fault(), SwarmState.HAS_LEADER, me("ready", "active", false), other(true));
             host.seeUntil(priority(100), SwarmState.NO_LEADER);
+        }
+    }
+
+    /** It is no fault: the host must still take over when the MASTER dies. */
+    @Test
+    void aHostThatReturnsAfterAHealDoesNotPreemptUntilItIsInTheSwarm() {
+        try (Followed host = new Followed(SwarmTracking.ON)) {
+            host.seeUntil(priority(100), SwarmState.NO_LEADER);
+            host.shouldNotPreempt = true;
+            host.seeUntil(new EffectivePriority(100, List.of(), false), SwarmState.NO_LEADER);
+            host.seeUntil(priority(100), SwarmState.WORKER);
         }
     }
 

@@ -80,6 +80,11 @@ public final class Conditions {
         return ALL.stream().filter(asked).flatMap(condition -> Stream.ofNullable(condition.objection(situation)));
     }
 
+    /** {@return whether a firewall, a route or a one-way cut may be hiding a quorum from this host} */
+    public static boolean mayHideQuorum(Situation situation) {
+        return new NoManagerHidden().objection(situation) != null;
+    }
+
     /** {@return what an order would override now; empty if a force is due anyway} */
     public static List<Plan> overruled(Situation situation) {
         List<Plan> overruled = new ArrayList<>(

@@ -96,13 +96,18 @@ final class PortCheck {
      * @param eligible the nodes that may run a service, by its id; absent if all may
      */
     static List<String> elsewhere(SwarmSnapshot seen, ServiceList list, Map<String, Set<String>> eligible) {
+        Set<String> here = list.tasks().stream()
+                .filter(task -> task.isWanted() && task.nodeId().equals(seen.nodeId()))
+                .map(SwarmTask::serviceId)
+                .collect(Collectors.toSet());
+        Set<SwarmService.PublishedPort> portsHere = list.services().stream()
+                .filter(service -> here.contains(service.id()))
+                .flatMap(service -> service.ports().stream())
+                .collect(Collectors.toSet());
         List<String> found = new ArrayList<>();
         for (SwarmService service : list.services()) {
-            List<SwarmTask> wanted = list.tasks().stream()
-                    .filter(task -> task.serviceId().equals(service.id()) && task.isWanted())
-                    .toList();
-            String hosts = wanted.stream()
-                    .filter(SwarmTask::isRunning)
+            String hosts = list.tasks().stream()
+                    .filter(task -> task.serviceId().equals(service.id()) && task.isRunning())
                     .flatMap(task -> seen.node(task.nodeId()).filter(SwarmNode::isReady).stream())
                     .map(SwarmNode::hostname)
                     .sorted()
@@ -110,11 +115,9 @@ final class PortCheck {
             boolean couldBeHere = service.replicas() > 0
                     && eligible.getOrDefault(service.id(), Set.of(seen.nodeId()))
                             .contains(seen.nodeId());
-            if (couldBeHere
-                    && !hosts.isEmpty()
-                    && wanted.stream().noneMatch(task -> task.nodeId().equals(seen.nodeId()))) {
+            if (couldBeHere && !hosts.isEmpty()) {
                 service.ports().stream()
-                        .filter(port -> !port.ingress() && port.protocol().equals("tcp"))
+                        .filter(port -> !port.ingress() && port.protocol().equals("tcp") && !portsHere.contains(port))
                         .forEach(port -> found.add(
                                 "port " + port.port() + " of " + service.name() + " answers only on " + hosts));
             }

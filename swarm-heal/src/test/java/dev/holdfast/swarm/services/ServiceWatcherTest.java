@@ -159,15 +159,19 @@ class ServiceWatcherTest {
 
     @ParameterizedTest
     @CsvSource({
-        "node.id!=none, false, 'port 80 of db answers only on n3'",
-        "node.id!=none, true,  ''",
-        "node.id==n3,   false, ''"
+        "node.id!=none, 81, false, 'port 81 of db answers only on n3'",
+        "node.id!=none, 80, false, ''",
+        "node.id!=none, 81, true,  ''",
+        "node.id==n3,   81, false, ''"
     })
-    void aHostPortThatCouldBeHereAndIsElsewhereIsNamed(String constraint, boolean ingress, String expected) {
+    void aHostPortThatCouldBeHereAndIsElsewhereIsNamed(
+            String constraint, int portOfDb, boolean ingress, String expected) {
         constraintOfDb = constraint;
-        var ports = List.of(new SwarmService.PublishedPort("tcp", 80, ingress));
-        services.replaceAll(each ->
-                new SwarmService(each.id(), each.name(), each.replicas(), Map.of(), ports, 1, false, false, false));
+        services.replaceAll(each -> {
+            var port = new SwarmService.PublishedPort("tcp", each.id().equals("db") ? portOfDb : 80, ingress);
+            return new SwarmService(
+                    each.id(), each.name(), each.replicas(), Map.of(), List.of(port), 1, false, false, false);
+        });
         watcher().polled(poll(SwarmState.HAS_LEADER, ""));
         assertThat(String.join("", watcher.health().portsElsewhere())).isEqualTo(expected);
     }

@@ -64,6 +64,8 @@ public final class VirtualRouter {
     /** BACKUP, FAULT: after a hand-over, priorities don't count until the MASTER is gone. */
     private boolean obeysAnyMaster;
 
+    private boolean inDoubt;
+
     /** None of its adverts leaves this host. */
     private boolean cannotSend;
 
@@ -344,12 +346,15 @@ public final class VirtualRouter {
         cannotSend = !canSend;
     }
 
-    /** Turns preemption off, as after a hand-over, because this host does not know yet whether it is healthy. */
-    public void obeyAnyMaster() {
-        obeysAnyMaster |= state != VrrpState.MASTER;
+    /**
+     * Sets whether this host doubts that it could serve, for example before its first health check. It then does not preempt. If a MASTER that it
+     * heard goes away, it waits as long as the lowest priority would, so that other BACKUPs come first.
+     */
+    public void setInDoubt(boolean inDoubt) {
+        this.inDoubt = inDoubt;
     }
 
-    /** Lets priorities count again after a hand-over or {@link #obeyAnyMaster}, for example on a reload. */
+    /** Lets priorities count again after a hand-over, for example on a reload. */
     public void standForElection(long now) {
         giveUpIfStalled(now);
         obeysAnyMaster = false;
@@ -367,7 +372,7 @@ public final class VirtualRouter {
 
     /** Whether preemption is suspended, for example after a hand-over. */
     public boolean obeysAnyMaster() {
-        return obeysAnyMaster;
+        return obeysAnyMaster || (inDoubt && state != VrrpState.MASTER);
     }
 
     /**
@@ -499,7 +504,7 @@ public final class VirtualRouter {
     }
 
     private void joinElection(long now, TransitionReason reason) {
-        boolean owner = effectivePriority() == RouterSettings.OWNER_PRIORITY && !obeysAnyMaster;
+        boolean owner = effectivePriority() == RouterSettings.OWNER_PRIORITY && !obeysAnyMaster();
         if (!owner || inGroup) {
             transition(now, VrrpState.BACKUP, reason);
         }
@@ -610,12 +615,13 @@ public final class VirtualRouter {
         if (priority == 0) {
             obeysAnyMaster = false;
             if (!ready) {
-                deadlineNanos = now + skewNanos();
+                deadlineNanos = now + skewNanos() + doubtNanos();
             }
             takeoverReason = TransitionReason.MASTER_RESIGNED;
         } else if (obeys(now, priority)) {
             adoptInterval(intervalNanos);
             awaitMaster(now);
+            deadlineNanos += doubtNanos();
         } else {
             takeoverReason = TransitionReason.PREEMPTED_LOWER_PRIORITY;
         }
@@ -623,7 +629,7 @@ public final class VirtualRouter {
 
     /** Whether an advert of this priority, not 0, keeps a BACKUP waiting; starts and ends the preemption delay. */
     private boolean obeys(long now, int priority) {
-        if (priority >= effectivePriority() || !settings.preempts(effectivePriority()) || obeysAnyMaster) {
+        if (priority >= effectivePriority() || !settings.preempts(effectivePriority()) || obeysAnyMaster()) {
             preemptAtNanos = NONE;
             return true;
         }
@@ -727,6 +733,11 @@ public final class VirtualRouter {
 
     private long skewNanos() {
         return TimerMath.skewNanos(settings.version(), effectivePriority(), activeIntervalNanos);
+    }
+
+    /** What {@link #setInDoubt} adds to Skew_Time. */
+    private long doubtNanos() {
+        return inDoubt ? TimerMath.skewNanos(settings.version(), 1, activeIntervalNanos) - skewNanos() : 0;
     }
 
     /** The only place that changes the state. It emits the actions for leaving and entering. */

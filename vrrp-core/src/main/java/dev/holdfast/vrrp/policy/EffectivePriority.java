@@ -8,7 +8,7 @@ import java.util.List;
  *
  * @param priority 1..255, what its adverts carry
  * @param faults what keeps it in FAULT, as text, such as a tracker's name; empty if there is no fault
- * @param settled whether all trackers have a first result; until then, a host that has just started does not preempt
+ * @param settled false while the host may not preempt, for example until all trackers have a first result
  */
 public record EffectivePriority(int priority, List<String> faults, boolean settled) {
     private static final int OWNER = 255;

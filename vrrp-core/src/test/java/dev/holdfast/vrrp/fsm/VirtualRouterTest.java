@@ -2,6 +2,7 @@ package dev.holdfast.vrrp.fsm;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatIllegalArgumentException;
+import static org.assertj.core.api.Assertions.within;
 
 import dev.holdfast.vrrp.fsm.VrrpAction.SendAdvert;
 import dev.holdfast.vrrp.fsm.VrrpAction.StateChanged;
@@ -43,7 +44,7 @@ class VirtualRouterTest {
     @Test
     void whoDoesNotKnowItsHealthLeavesAMasterTheRoleAndFollowsOneThatIsGone() {
         VirtualRouter router = started(v3(150));
-        router.obeyAnyMaster();
+        router.setInDoubt(true);
         for (int i = 1; i <= 20; i++) {
             advert(router, T0 + i * SECOND, 100, SECOND);
             router.timerExpired(T0 + i * SECOND + SECOND / 2);
@@ -52,6 +53,19 @@ class VirtualRouterTest {
 
         router.timerExpired(router.deadlineNanos());
         assertThat(router.state()).isEqualTo(VrrpState.MASTER);
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {0, 100})
+    void whoDoesNotKnowItsHealthTakesOverAfterALowerBackup(int lastAdvert) {
+        VirtualRouter doubting = started(v3(150));
+        VirtualRouter healthy = started(v3(80));
+        doubting.setInDoubt(true);
+        for (VirtualRouter router : List.of(doubting, healthy)) {
+            advert(router, T0 + SECOND, 100, SECOND);
+            advert(router, T0 + 2 * SECOND, lastAdvert, SECOND);
+        }
+        assertThat(doubting.deadlineNanos() - healthy.deadlineNanos()).isCloseTo(79 * SECOND / 256, within(1L));
     }
 
     @Test

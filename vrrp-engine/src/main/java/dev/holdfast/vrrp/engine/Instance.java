@@ -223,9 +223,6 @@ final class Instance implements AdvertReceiver, Announcer.Owner {
             followLink();
             router.reconfigure(now, settings(changed, link.source()));
             router.standForElection(now);
-            if (trackers != null && !trackers.settled()) {
-                router.obeyAnyMaster();
-            }
             if (isInMasterState()) {
                 addresses.hold(now);
             }
@@ -239,14 +236,9 @@ final class Instance implements AdvertReceiver, Announcer.Owner {
     /** Applies the result of the trackers. */
     void track(EffectivePriority outcome) {
         turn(() -> {
-            boolean settles = trackers != null && !trackers.settled() && outcome.settled();
             trackers = outcome;
             router.priorityChanged(now, outcome.priority());
-            if (!outcome.settled()) {
-                router.obeyAnyMaster();
-            } else if (settles) {
-                router.standForElection(now);
-            }
+            router.setInDoubt(!outcome.settled());
             updateFaults();
         });
     }
