@@ -44,7 +44,8 @@ enum SickEngine implements SwarmTrial.Story {
             });
             Instant cut = Instant.now();
             lost(trial).forEach(engine -> engine.host().link().cut());
-            QuorumLoss.awaitHealed(trial, survivor(trial), cut, Duration.ofMinutes(1));
+            // The calls up to the force add up to about a minute, and each further round takes 9 s.
+            QuorumLoss.awaitHealed(trial, survivor(trial), cut, Duration.ofSeconds(80));
             backAgain(trial, 1);
         }
     },
