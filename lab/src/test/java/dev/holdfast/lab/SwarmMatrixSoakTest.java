@@ -130,6 +130,11 @@ class SwarmMatrixSoakTest {
             SwarmTrial.pass(trial.hold().plus(SwarmTrial.SOON));
             trial.assertForces(0);
             trial.agent(master).awaitRefusal("manager-hidden", SwarmTrial.SOON);
+            // Their adverts end, but their quorum lives on.
+            others.reversed().forEach(engine -> trial.agent(engine).terminate());
+            SwarmTrial.pass(Duration.ofMinutes(1));
+            trial.assertForces(0);
+            others.forEach(engine -> trial.agent(engine).restart());
             trial.cluster().network().mend();
             trial.assertWholeAgain(Instant.now());
             trial.assertForces(0);

@@ -280,8 +280,8 @@ public final class ClusterProblems {
                                 ProblemKind.TWO_LEADERS,
                                 "swarm",
                                 truncate(String.join(" and ", leaders.values()))
-                                        + " each say that they lead this Swarm. After an election that ends within a minute;"
-                                        + " if not, the Swarm is split and its tasks may run twice",
+                                        + " each say that they lead this Swarm. An old leader stops that within a minute."
+                                        + " Otherwise the Swarm is split and its tasks may run twice",
                                 "docker node ls   # on each of them; if both still lead, keep one, and let the other leave and join again"));
             }
         }

@@ -28,8 +28,8 @@ import org.jspecify.annotations.Nullable;
  * <p><b>It never blocks healing.</b> Only a MASTER heals, so the effects of a lost quorum must not put all hosts into
  * FAULT. Examples are a node that the last leader marked as down, and a port whose service can't be moved. So while the
  * engine reports no leader, only Docker itself can cause a fault, and earlier failures no longer count. But the ports and a lost address count if
- * another agent sees a leader, or is MASTER and can heal. Nor does a host without a leader take the address from a MASTER that has one. Bootstrap also needs a MASTER, so a host that waits for its first
- * Swarm is healthy.
+ * another agent sees a leader, or is MASTER and can heal. Nor does a host without a leader take the address from a MASTER that has one.
+ * Bootstrap also needs a MASTER, so a host that waits for its first Swarm is healthy.
  *
  * <p><b>An unknown state changes nothing.</b> Examples are an election, a starting manager, and a socket that this
  * process may not use.

@@ -53,6 +53,10 @@ import org.slf4j.LoggerFactory;
 final class Instance implements AdvertReceiver, Announcer.Owner {
     private static final Logger LOG = LoggerFactory.getLogger(Instance.class);
     private static final Duration MIN_RIVAL_SPAN = Duration.ofSeconds(10);
+
+    /** A rival that resigns has stopped on purpose, so its host probably lives on. */
+    private static final Duration RESIGNED_RIVAL_SPAN = Duration.ofMinutes(10);
+
     /** A loop that is this late has stalled. */
     private static final long LATE_NANOS = 5_000_000;
 
@@ -104,7 +108,10 @@ final class Instance implements AdvertReceiver, Announcer.Owner {
 
     private VrrpAction.@Nullable StateChanged unreportedTransition;
     private EventTime since = EventTime.now();
+
+    /** Without resignations, because those may still arrive after a hand-over. */
     private long advertsAtTransition;
+
     private TransitionReason reason = TransitionReason.STARTED;
 
     Instance(EngineServices services, AdvertDispatcher dispatcher, InstanceSpec spec) {
@@ -523,7 +530,7 @@ final class Instance implements AdvertReceiver, Announcer.Owner {
                 unreportedTransition = changed;
                 reason = changed.reason();
                 since = EventTime.now();
-                advertsAtTransition = lastAdvert.count();
+                advertsAtTransition = lastAdvert.count() - lastAdvert.resignations();
                 transitions[changed.to().code()]++;
             }
         }
@@ -643,10 +650,12 @@ final class Instance implements AdvertReceiver, Announcer.Owner {
 
     /** The time spans a take-over between two other routers. */
     private Optional<IpAddress> rival() {
+        Duration least = lastAdvert.priority() == 0 ? RESIGNED_RIVAL_SPAN : MIN_RIVAL_SPAN;
         long span = Math.max(
-                MIN_RIVAL_SPAN.toNanos(),
+                least.toNanos(),
                 (spec.downTimerAdverts() + 2) * spec.advertInterval().toNanos());
-        return lastAdvert.senderSince(EngineLoop.now() - span).filter(_ -> lastAdvert.count() > advertsAtTransition);
+        boolean heardAsMaster = lastAdvert.count() - lastAdvert.resignations() > advertsAtTransition;
+        return heardAsMaster ? lastAdvert.senderSince(EngineLoop.now() - span) : Optional.empty();
     }
 
     // ---- Its deadlines

@@ -65,9 +65,9 @@ public final class LastAdvert {
         return received ? Optional.of(from()) : Optional.empty();
     }
 
-    /** Who sent it, if it came after that time and was no resignation. */
+    /** Who sent it, if it came after that time. */
     public Optional<IpAddress> senderSince(long nanos) {
-        return sender().filter(_ -> priority != 0 && atNanos - nanos > 0);
+        return sender().filter(_ -> atNanos - nanos > 0);
     }
 
     /** Describes the advert's part in a transition; empty if it had none. */

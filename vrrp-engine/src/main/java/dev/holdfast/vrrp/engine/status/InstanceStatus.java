@@ -32,7 +32,7 @@ import java.util.Optional;
  * @param conflicts who else holds its addresses now, while it is MASTER
  * @param conflictsFound how many such conflicts there were so far
  * @param clock the difference to the clock of a host that is heard now, if it is too large for signed adverts
- * @param rival another router whose adverts arrive although this one is MASTER
+ * @param rival another router whose adverts arrive although this one is MASTER; for ten minutes more if it then resigns
  * @param transitions how often each state was entered
  */
 public record InstanceStatus(
