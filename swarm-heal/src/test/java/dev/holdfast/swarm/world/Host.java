@@ -86,6 +86,10 @@ public final class Host {
 
     Branch branch;
     boolean forcing;
+
+    /** How many forces in a row the engine has let fail. */
+    int failedForces;
+
     boolean evicted;
     long leavesAt;
     long joinsAt;
@@ -429,6 +433,7 @@ public final class Host {
                 leavesAt = 0;
                 see(world.time.now());
             }
+            failedForces = works ? 0 : failedForces + 1;
             world.tell(this, works ? "was forced, and leads" : "was not forced after all");
         });
         pass(takes);

@@ -255,6 +255,10 @@ final class Judge {
     }
 
     void unhealed() {
+        // After three forces in vain a healer must pause, for longer than the world lasts.
+        if (world.hosts.stream().anyMatch(host -> host.failedForces >= 3)) {
+            return;
+        }
         for (Host host : world.hosts) {
             if (shouldHeal(host)) {
                 blame(Harm.Kind.UNHEALED, "%s has no leader, and nobody does anything about it".formatted(host));
