@@ -44,7 +44,7 @@ enum SickEngine implements SwarmTrial.Story {
             });
             Instant cut = Instant.now();
             lost(trial).forEach(engine -> engine.host().link().cut());
-            // The calls up to the force add up to about a minute, and each further round takes 9 s.
+            // The slow calls up to the force add up. We measured 56 s and 65 s.
             QuorumLoss.awaitHealed(trial, survivor(trial), cut, Duration.ofSeconds(80));
             backAgain(trial, 1);
         }
