@@ -103,7 +103,7 @@ public final class Agent {
     private final SwarmSupervisor swarm;
     private final PeerChannelWiring peers;
     private final LatestSwarmSnapshot swarmPolls =
-            new LatestSwarmSnapshot(this::canLeaveHealingToOthers, this::shouldNotPreempt);
+            new LatestSwarmSnapshot(this::canLeaveHealingToOthers, this::isInDoubt);
     private final StatusViews views;
     private final FirewallProbes probes;
     private final HttpShutdownNotices goodbyes = new HttpShutdownNotices(this::managers, System::nanoTime);
@@ -433,8 +433,8 @@ public final class Agent {
         return swarm.healer().filter(SwarmHealer::canLeaveHealingToOthers).isPresent();
     }
 
-    private boolean shouldNotPreempt() {
-        return swarm.healer().filter(SwarmHealer::shouldNotPreempt).isPresent();
+    private boolean isInDoubt() {
+        return swarm.healer().filter(SwarmHealer::isInDoubt).isPresent();
     }
 
     private List<InetAddress> rivals() {

@@ -187,6 +187,82 @@ class SwarmMatrixSoakTest {
         });
     }
 
+    /** m2 has dropped its copy for that of m1, which tells m3 that its own copy is old. */
+    @Test
+    void aHealerThatIsLostIsWaitedFor(Lab lab) throws Exception {
+        SwarmTrial.run("the healer is lost while the others return", lab, Setup.of(3), trial -> {
+            Dockerd healer = trial.manager(1);
+            Dockerd last = trial.manager(3);
+            // A service that is missing without m1 would make a force due after the hold.
+            trial.managersBut(List.of(healer)).forEach(engine -> setAvailability(healer, engine, "pause"));
+            Swarm.createService(healer, "single", 1);
+            trial.managersBut(List.of(healer)).forEach(engine -> setAvailability(healer, engine, "active"));
+            trial.giveForcesTheirTime();
+            QuorumLoss.loseForGood(trial, trial.managersBut(List.of(healer)));
+            trial.configure(last, "heal.patience = 10m");
+            Swarm.createSecret(healer, "later", "made after the force");
+            trial.manager(2).host().link().mend();
+            Await.until(
+                    "m2 to drop its copy",
+                    SwarmTrial.REUNION,
+                    () -> !trial.manager(2)
+                            .get("/info")
+                            .at("/Swarm/ControlAvailable")
+                            .asBoolean(true));
+            trial.agent(healer).process().kill();
+            healer.kill();
+            trial.agent(trial.manager(2)).awaitSwarmState("WORKER", SwarmTrial.RAFT);
+            trial.agent(trial.manager(2)).reload(withLowestPriority(trial.manager(2)));
+            last.host().link().mend();
+            Await.until(
+                    "m3 to wait for the newer copy, or to force",
+                    SwarmTrial.REUNION,
+                    () -> trial.cluster().forceCalls() > 1
+                            || trial.agent(last).command("heal", "status").contains("newer-copy-away"));
+            trial.giveForcesTheirTime();
+            trial.assertForces(1);
+            trial.powerOn(List.of(healer));
+            trial.assertWholeAgain(Instant.now());
+            assertThat(Swarm.secrets(trial.cluster().awaitWhole(SwarmTrial.RAFT)))
+                    .contains("later");
+            trial.assertForces(1);
+        });
+    }
+
+    private static void setAvailability(Dockerd manager, Dockerd node, String availability) {
+        manager.docker(
+                "node", "update", "--availability", availability, node.host().name());
+    }
+
+    private static String withLowestPriority(Dockerd engine) {
+        return engine.host().read("holdfast.conf") + "holdfast.vrrp.instances.VI_1.priority = 1\n";
+    }
+
+    /** Neither host can know of the other's force. */
+    @Test
+    void twoHostsThatHealedInTurnBecomeOneSwarm(Lab lab) throws Exception {
+        SwarmTrial.run(
+                "each host heals while the other is away", lab, Setup.of(2).withPromises(), trial -> {
+                    Dockerd first = trial.manager(1);
+                    Dockerd second = trial.manager(2);
+                    trial.managers().forEach(engine -> trial.configure(engine, "heal.policy = guarded"));
+                    QuorumLoss.loseForGood(trial, List.of(second));
+                    Await.until(
+                            "m1 to finish healing",
+                            SwarmTrial.RAFT,
+                            () -> first.host().read("state/lineage.json").matches("(?s).*\"epoch\" ?: ?1.*"));
+                    trial.agent(first).process().kill();
+                    first.kill();
+                    QuorumLoss.awaitHealed(trial, second, second.host().link().mend());
+                    trial.powerOn(List.of(first));
+                    SwarmCluster.awaitLeader(List.of(first), SwarmTrial.RAFT);
+                    Instant both = Instant.now();
+                    trial.assertKept(trial.cluster().awaitWhole(SwarmTrial.REUNION.plus(SwarmTrial.RAFT)));
+                    trial.took("whole", both);
+                    trial.assertForces(2);
+                });
+    }
+
     private static void trackSwarm(SwarmTrial trial) {
         for (Dockerd engine : trial.managers()) {
             trial.agent(engine)
@@ -200,12 +276,7 @@ class SwarmMatrixSoakTest {
         SwarmTrial.run(
                 "a port in host mode is not on the MASTER", lab, Setup.of(1).withWorkers(1), trial -> {
                     Dockerd master = trial.manager(1);
-                    master.docker(
-                            "node",
-                            "update",
-                            "--availability",
-                            "pause",
-                            master.host().name());
+                    setAvailability(master, master, "pause");
                     master.docker(
                             "service",
                             "create",
@@ -219,12 +290,7 @@ class SwarmMatrixSoakTest {
                             "/bin/busybox",
                             "httpd",
                             "-f");
-                    master.docker(
-                            "node",
-                            "update",
-                            "--availability",
-                            "active",
-                            master.host().name());
+                    setAvailability(master, master, "active");
                     AgentProcess agent = trial.agent(master);
                     Await.until(
                             "a warning",

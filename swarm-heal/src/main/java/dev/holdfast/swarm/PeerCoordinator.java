@@ -161,6 +161,7 @@ final class PeerCoordinator {
                 ? null
                 : Optional.ofNullable(objectionOfNewestCopy(config, requestHeal && leaderless))
                         .or(() -> stoppedWithNewerCopy(reports, epochsBefore))
+                        .or(() -> awayWithNewerCopy(reports, config.patience()))
                         .orElse(null);
         latest = new PeerEvidence(
                 dependencies.peers().configured(),
@@ -211,6 +212,45 @@ final class PeerCoordinator {
                         hasJustForced(report, epochsBefore.get(report.nodeId())) || hasMoreChanges(report, own))
                 .findFirst()
                 .map(report -> leaveTo(report, START_DOCKER));
+    }
+
+    /** Finds signs that a host healed the Swarm and was lost after that. A force here would fork the Swarm, so that host gets time to return. */
+    private Optional<Plan> awayWithNewerCopy(List<AgentReport> reports, Duration patience) {
+        long until = engine.waitingSince() + patience.toNanos();
+        if (until - dependencies.clock().nanos() <= 0) {
+            return Optional.empty();
+        }
+        Stream<String> healers = dependencies.peers().heard().stream()
+                .filter(heard -> heard.atNanos() - engine.leaderlessSince() > SwarmSnapshot.MAX_AGE.toNanos())
+                .map(Peers.Heard::report)
+                .filter(report -> engine.isSameCluster(report)
+                        && report.lineage().epoch() > versions.stateVersion().epoch())
+                .map(report -> report.agent() + " has healed it and is silent now");
+        Stream<String> followers = reports.stream()
+                .filter(this::hasDroppedItsCopy)
+                .map(report -> "a newer leader has made " + report.agent() + " drop its copy");
+        return Stream.concat(healers, followers)
+                .findFirst()
+                .map(sign -> new Plan.Wait(Reason.NEWER_COPY_AWAY, sign, until));
+    }
+
+    /** Only a leader makes a worker of a manager. A node that then can't join again is broken, and may forget its id. */
+    private boolean hasDroppedItsCopy(AgentReport report) {
+        boolean hasNoCopy = report.state() == SwarmState.WORKER
+                || (report.state() == SwarmState.BROKEN
+                        && !report.clusterId().isEmpty()
+                        && report.lineage().equals(StateVersion.NONE));
+        return hasNoCopy
+                && engine.membership().views().stream()
+                        .allMatch(view -> view.stream().anyMatch(manager -> isAgentOf(manager, report)))
+                && !engine.membership().others().isEmpty();
+    }
+
+    private boolean isAgentOf(Manager manager, AgentReport report) {
+        Endpoint endpoint = manager.endpoint();
+        return report.nodeId().isEmpty()
+                ? endpoint != null && dependencies.peers().agentAt(endpoint).equals(report.agent())
+                : manager.id().equals(report.nodeId());
     }
 
     /**

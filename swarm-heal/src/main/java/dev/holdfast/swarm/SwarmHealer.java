@@ -517,7 +517,7 @@ public final class SwarmHealer implements AutoCloseable {
      * {@return whether this host, which has no leader, should leave the addresses with their MASTER} It may be returning after a heal, with no tasks
      * or old ones. It need not heal if a MASTER sees a leader, and it can't while it is cut off. Blocks for two seconds at most.
      */
-    public boolean shouldNotPreempt() {
+    public boolean isInDoubt() {
         return term == null
                 && (cycle.isCutOff()
                         || peers.anyAgent(report -> report.master() && report.state() == SwarmState.HAS_LEADER));

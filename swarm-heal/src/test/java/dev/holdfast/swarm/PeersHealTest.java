@@ -5,7 +5,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.holdfast.swarm.api.ApiReply;
 import dev.holdfast.swarm.api.EngineReplies;
 import dev.holdfast.swarm.cluster.SwarmNode;
+import dev.holdfast.swarm.cluster.SwarmService;
 import dev.holdfast.swarm.cluster.SwarmState;
+import dev.holdfast.swarm.cluster.SwarmTask;
+import dev.holdfast.swarm.cluster.TaskContainer;
 import dev.holdfast.swarm.config.HealMode;
 import dev.holdfast.swarm.journal.Journal;
 import dev.holdfast.swarm.peer.AgentReport;
@@ -13,9 +16,11 @@ import dev.holdfast.swarm.peer.PeerRequest;
 import dev.holdfast.swarm.peer.StateVersion;
 import dev.holdfast.swarm.probe.WitnessProbe;
 import dev.holdfast.swarm.promise.PromiseStore;
+import dev.holdfast.swarm.services.FakeServices;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.List;
 import java.util.Set;
 import java.util.function.BooleanSupplier;
@@ -41,6 +46,35 @@ class PeersHealTest {
     private Agents agents(int count, HealMode mode) {
         Agents agents = new Agents(stateDir, count, mode);
         agents.allShow(Swarms.hasLeader(count, count));
+        agents.runSeconds(30);
+        agents.rig(1).healer.masterSince(agents.clock.nanos());
+        return agents;
+    }
+
+    /** No service runs, so patience alone delays no force. */
+    private Agents patientAgents() {
+        Agents agents = new Agents(stateDir, 3, HealMode.GUARDED);
+        for (Rig rig : agents.rigs) {
+            rig.services = new FakeServices() {
+                @Override
+                public ApiReply<List<TaskContainer>> containers() {
+                    return new ApiReply.Ok<>(List.of());
+                }
+
+                @Override
+                public ApiReply<List<SwarmService>> services() {
+                    return new ApiReply.Ok<>(List.of());
+                }
+
+                @Override
+                public ApiReply<List<SwarmTask>> tasks() {
+                    return new ApiReply.Ok<>(List.of());
+                }
+            };
+            rig.newHealer(HealMode.GUARDED)
+                    .reconfigure(Rig.config(HealMode.GUARDED, Duration.ofMinutes(10), List.of()));
+        }
+        agents.allShow(Swarms.hasLeader(3, 3));
         agents.runSeconds(30);
         agents.rig(1).healer.masterSince(agents.clock.nanos());
         return agents;
@@ -152,6 +186,60 @@ class PeersHealTest {
         assertThat(agents.rig(1).forced).hasSize(1);
     }
 
+    /** m3 has healed the Swarm and is lost. m2 dropped its copy to join m3, and may have failed since. */
+    @ParameterizedTest
+    @CsvSource({"active, true", "error, true", "error, false"})
+    void aManagerThatDroppedItsCopyShowsThatTheSwarmWentOn(String state, boolean wasWorker) {
+        Agents agents = patientAgents();
+        agents.allShow(hasLeader(3, 3, 50));
+        agents.runSeconds(15);
+        agents.cutOff.add(agents.rig(1));
+        agents.rig(1).witness = WitnessProbe.Outcome.SILENT;
+        agents.shows(1, Swarms.noLeader(3));
+        lose(agents, 3);
+        if (wasWorker) {
+            agents.shows(2, withoutCopy("active"));
+            agents.runSeconds(15);
+        }
+        agents.shows(2, withoutCopy(state));
+        agents.runSeconds(15);
+        agents.cutOff.remove(agents.rig(1));
+        agents.rig(1).witness = WitnessProbe.Outcome.ANSWERED;
+        agents.runSeconds(9 * 60);
+        if (wasWorker) {
+            assertThat(agents.forces()).isZero();
+            assertThat(agents.rig(1).healer.status().plan().reasonLabel()).isEqualTo("newer-copy-away");
+            agents.runSeconds(2 * 60);
+        }
+        assertThat(agents.rig(1).forced).isNotEmpty();
+    }
+
+    private static EngineReplies withoutCopy(String state) {
+        String error = state.equals("error") ? "manager stopped: can't initialize raft node" : "";
+        var info = new EngineReplies.EngineInfo(state, false, "m1", "", error, List.of(), null);
+        return new EngineReplies(new ApiReply.Ok<>(info), new ApiReply.NotAsked<>());
+    }
+
+    @Test
+    void anAgentThatHealedAndIsLostIsWaitedFor() {
+        Agents agents = patientAgents();
+        lose(agents, 3);
+        agents.allShow(Swarms.noLeader(3));
+        agents.rig(1).onForce = _ -> {
+            agents.shows(1, hasLeader(1, 1, 60));
+            return new ApiReply.Ok<>("m1");
+        };
+        agents.runSeconds(80);
+        assertThat(agents.rig(1).forced).hasSize(1);
+        lose(agents, 1);
+        agents.rig(2).healer.masterSince(agents.clock.nanos());
+        agents.runSeconds(9 * 60);
+        assertThat(agents.rig(2).forced).isEmpty();
+        assertThat(agents.rig(2).healer.status().plan().explanation()).contains("agent1 has healed");
+        agents.runSeconds(2 * 60);
+        assertThat(agents.rig(2).forced).isNotEmpty();
+    }
+
     /** The others went on without this host, and then their engines were stopped, as in an upgrade. */
     @ParameterizedTest
     @CsvSource({"120, false, 0", "120, true, 0", "0, false, 1", "0, true, 1"})
@@ -225,16 +313,16 @@ class PeersHealTest {
         SwarmHealer second = agents.rig(2).healer;
         agents.shows(2, Swarms.noLeader(5));
         agents.runSeconds(12);
-        assertThat(second.shouldNotPreempt()).isTrue();
+        assertThat(second.isInDoubt()).isTrue();
         agents.rig(2).master();
-        assertThat(second.shouldNotPreempt()).as("a MASTER keeps its address").isFalse();
+        assertThat(second.isInDoubt()).as("a MASTER keeps its address").isFalse();
         second.notMaster();
         agents.shows(1, Swarms.noLeader(5));
         agents.runSeconds(12);
-        assertThat(second.shouldNotPreempt()).as("only BACKUPs have a leader").isFalse();
+        assertThat(second.isInDoubt()).as("only BACKUPs have a leader").isFalse();
         agents.rig(2).witness = WitnessProbe.Outcome.SILENT;
         agents.runSeconds(12);
-        assertThat(second.shouldNotPreempt()).as("cut off").isTrue();
+        assertThat(second.isInDoubt()).as("cut off").isTrue();
     }
 
     /** Only the MASTER hears the adverts that show a one-way cut. */

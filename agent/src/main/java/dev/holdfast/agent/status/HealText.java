@@ -102,7 +102,7 @@ public final class HealText {
                         "if there is still no leader" + when
                                 + ", the agent checks the other conditions: the managers, the witnesses, the advertise address."
                                 + " It waits longer while every service still runs";
-                    case "services-run", "expected-back" ->
+                    case "services-run", "expected-back", "newer-copy-away" ->
                         "if the others are not back" + when
                                 + (swarm.path("policy").asText().equals("observe")
                                         ? ", this host would force a new cluster, but the policy is observe"
@@ -136,8 +136,8 @@ public final class HealText {
                 "the agent checks every 2 s: open the HTTP port (usually 9651) of that host to this one, or set up the channel between "
                         + "the agents. If no agent runs there: holdfast heal now";
             case "manager-hidden" ->
-                "the agent checks every 2 s: open port 2377 (TCP) between the hosts, also in this host's own "
-                        + "firewall. If their engines are dead: holdfast heal now";
+                "the agent checks every 2 s: ping those hosts in both directions, and open port 2377 (TCP), also in "
+                        + "this host's own firewall. If their engines are dead: holdfast heal now";
             case "witness-elsewhere" ->
                 "nothing, until swarm.heal.witnesses names a host on the network of the Swarm (reload after the "
                         + "change). If you know that this host is not cut off: holdfast heal now";

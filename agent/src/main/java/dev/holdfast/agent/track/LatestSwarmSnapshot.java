@@ -8,7 +8,7 @@ import org.jspecify.annotations.Nullable;
 /** Shares the healer's latest Swarm snapshot, so that trackers do not poll Docker again. */
 public final class LatestSwarmSnapshot {
     private final BooleanSupplier othersLeadOrCanHeal;
-    private final BooleanSupplier shouldNotPreempt;
+    private final BooleanSupplier isInDoubt;
     private @Nullable Poll latest;
     private boolean bootstrap;
 
@@ -17,18 +17,18 @@ public final class LatestSwarmSnapshot {
      *
      * @param beforeFirstSwarm whether bootstrap is on and this host has not been in a Swarm yet
      * @param othersLeadOrCanHeal whether another agent sees a leader, or is MASTER and can heal; blocks for some seconds
-     * @param shouldNotPreempt whether this host would be of no use as MASTER while it has no leader; blocks too
+     * @param isInDoubt whether this host would be of no use as MASTER while it has no leader; blocks too
      */
     record Poll(
             SwarmSnapshot snapshot,
             boolean beforeFirstSwarm,
             BooleanSupplier othersLeadOrCanHeal,
-            BooleanSupplier shouldNotPreempt) {}
+            BooleanSupplier isInDoubt) {}
 
     /** Both questions are described at {@link Poll}. */
-    public LatestSwarmSnapshot(BooleanSupplier othersLeadOrCanHeal, BooleanSupplier shouldNotPreempt) {
+    public LatestSwarmSnapshot(BooleanSupplier othersLeadOrCanHeal, BooleanSupplier isInDoubt) {
         this.othersLeadOrCanHeal = othersLeadOrCanHeal;
-        this.shouldNotPreempt = shouldNotPreempt;
+        this.isInDoubt = isInDoubt;
     }
 
     /** Whether {@code swarm.bootstrap} is on. */
@@ -43,10 +43,7 @@ public final class LatestSwarmSnapshot {
      */
     public synchronized void polled(SwarmSnapshot snapshot, boolean everInSwarm) {
         latest = new Poll(
-                snapshot,
-                bootstrap && !everInSwarm && snapshot.isCleanlyInactive(),
-                othersLeadOrCanHeal,
-                shouldNotPreempt);
+                snapshot, bootstrap && !everInSwarm && snapshot.isCleanlyInactive(), othersLeadOrCanHeal, isInDoubt);
         notifyAll();
     }
 

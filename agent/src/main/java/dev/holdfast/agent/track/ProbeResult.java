@@ -5,7 +5,7 @@ package dev.holdfast.agent.track;
  *
  * @param counts whether the result is usable; if not, the tracker returns to UNKNOWN and has no effect
  * @param success whether the check passed
- * @param value a file's number, or {@link SwarmProbe#NO_PREEMPTION}; otherwise 0
+ * @param value a file's number, or {@link SwarmProbe#IN_DOUBT}; otherwise 0
  * @param detail the result in a few words, without secrets
  * @param log the text for the log, which fewer users can read
  */

@@ -35,8 +35,8 @@ import org.jspecify.annotations.Nullable;
  * process may not use.
  */
 final class SwarmProbe implements Probe {
-    /** The value of a result that suspends preemption. */
-    static final int NO_PREEMPTION = 1;
+    /** The value of a result that is healthy, but should not preempt. */
+    static final int IN_DOUBT = 1;
 
     private static final int CONNECT_TIMEOUT_MILLIS = 1000;
 
@@ -146,9 +146,9 @@ final class SwarmProbe implements Probe {
                 .filter(result ->
                         !result.success() && poll.othersLeadOrCanHeal().getAsBoolean())
                 .or(() -> tracking.require().contains(Condition.READY)
-                                && poll.shouldNotPreempt().getAsBoolean()
-                        ? Optional.of(new ProbeResult(
-                                true, NO_PREEMPTION, "no leader: it takes the address from no other MASTER"))
+                                && poll.isInDoubt().getAsBoolean()
+                        ? Optional.of(
+                                new ProbeResult(true, IN_DOUBT, "no leader: it takes the address from no other MASTER"))
                         : good("no leader: only Docker itself counts"));
     }
 

@@ -177,11 +177,11 @@ public final class Trackers implements AutoCloseable {
     private EffectivePriority effective(InstanceConfig instance) {
         List<TrackerState> states = new ArrayList<>();
         boolean complete = true;
-        boolean preempts = true;
+        boolean inDoubt = false;
         for (TrackerKind kind : TrackerKind.values()) {
             for (TrackerReference tracked : instance.track().of(kind)) {
                 TrackerStatus status = tracker(probe(instance, kind, tracked)).status();
-                preempts &= kind != TrackerKind.SWARM || status.value() != SwarmProbe.NO_PREEMPTION;
+                inDoubt |= kind == TrackerKind.SWARM && status.value() == SwarmProbe.IN_DOUBT;
                 if (status.state() == RiseFall.State.UNKNOWN) {
                     // Do not wait for a tracker that has run and is ignored.
                     complete &= !status.detail().isEmpty();
@@ -195,7 +195,7 @@ public final class Trackers implements AutoCloseable {
             awaitingFirstResults.remove(instance.name());
         }
         return new EffectivePriority(
-                known.priority(), known.faults(), preempts && !awaitingFirstResults.contains(instance.name()));
+                known.priority(), known.faults(), inDoubt || awaitingFirstResults.contains(instance.name()));
     }
 
     private void startFirstResultsTimer(String instance) {

@@ -212,8 +212,8 @@ class SwarmProbeTest {
 
     /** An instance of priority 100 that follows a Swarm. */
     private static final class Followed implements AutoCloseable {
-        private volatile boolean shouldNotPreempt;
-        private final LatestSwarmSnapshot polls = new LatestSwarmSnapshot(() -> false, () -> shouldNotPreempt);
+        private volatile boolean isInDoubt;
+        private final LatestSwarmSnapshot polls = new LatestSwarmSnapshot(() -> false, () -> isInDoubt);
         private final Trackers trackers = new Trackers((_, _) -> {}, polls);
         private long nanos;
 
@@ -264,8 +264,8 @@ class SwarmProbeTest {
     void aHostThatReturnsAfterAHealDoesNotPreemptUntilItIsInTheSwarm() {
         try (Followed host = new Followed(SwarmTracking.ON)) {
             host.seeUntil(priority(100), SwarmState.NO_LEADER);
-            host.shouldNotPreempt = true;
-            host.seeUntil(new EffectivePriority(100, List.of(), false), SwarmState.NO_LEADER);
+            host.isInDoubt = true;
+            host.seeUntil(new EffectivePriority(100, List.of(), true), SwarmState.NO_LEADER);
             host.seeUntil(priority(100), SwarmState.WORKER);
         }
     }

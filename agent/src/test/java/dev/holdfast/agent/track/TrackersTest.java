@@ -74,7 +74,7 @@ class TrackersTest {
     }
 
     @Test
-    void aHostThatDoesNotKnowItsHealthYetIsNotSettled() {
+    void aHostThatDoesNotKnowItsHealthYetIsInDoubt() {
         ScriptConfig endless = ConfigFixtures.script(
                 "endless",
                 sh("sleep 600"),
@@ -87,7 +87,7 @@ class TrackersTest {
                 ScriptConfig.Init.UNKNOWN,
                 Optional.empty());
         trackers.apply(config(endless, new TrackerReference("endless", 0, false)));
-        awaitOutcome(new EffectivePriority(100, List.of(), false));
+        awaitOutcome(new EffectivePriority(100, List.of(), true));
         assertThat(statuses("VI_1"))
                 .containsExactly(new TrackerStatus("endless", TrackerKind.SCRIPT, RiseFall.State.UNKNOWN, 0, ""));
     }

@@ -92,12 +92,21 @@ final class LeaderSearch {
                             && cluster.equals(own.clusterId())
                     ? status
                     : null;
+            var survivor = new RejoinPolicy.Survivor(report, nodeStatus, hasSeveralManagers(report));
             if (nodeStatus != null && nodeStatus.belongs()) {
-                return List.of(new RejoinPolicy.Survivor(report, nodeStatus));
+                return List.of(survivor);
             }
-            all.add(new RejoinPolicy.Survivor(report, nodeStatus));
+            all.add(survivor);
         }
         return List.copyOf(all);
+    }
+
+    /** {@return whether several agents see the leader of that copy} */
+    boolean hasSeveralManagers(AgentReport copy) {
+        return members(copy.clusterId()).stream()
+                        .filter(other -> other.leaderId().equals(copy.leaderId()))
+                        .count()
+                > 1;
     }
 
     /**

@@ -396,10 +396,8 @@ final class RejoinKeeper implements Keeper {
             return new JoinAccess.Closed(new Plan.Refuse(Reason.ADVERTISE_ADDRESS_UNKNOWN, join.address()));
         }
         boolean late = pending != null && repairs.nanos() - leftNanos > NEWEST_COPY_ONLY_TIME.toNanos();
-        List<AgentReport> members = leaderSearch.members(join.clusterId());
-        List<AgentReport> newEnough = members.stream()
-                .filter(report ->
-                        report.lineage().epoch() >= join.epoch() || (late && hasSeveralManagers(report, members)))
+        List<AgentReport> newEnough = leaderSearch.members(join.clusterId()).stream()
+                .filter(report -> report.lineage().epoch() >= join.epoch() || (late && hasSeveralManagers(report)))
                 .collect(Collectors.toCollection(ArrayList::new));
         if (late) {
             // Each agent gets its turn, so that one with wrong answers can't keep this node out.
@@ -410,12 +408,8 @@ final class RejoinKeeper implements Keeper {
     }
 
     /** Whether several managers share that copy. An old copy with one manager will be discarded, unless a second one joins it. */
-    private boolean hasSeveralManagers(AgentReport copy, List<AgentReport> members) {
-        return copy.lineage().epoch() >= own.epoch()
-                && members.stream()
-                                .filter(other -> other.leaderId().equals(copy.leaderId()))
-                                .count()
-                        > 1;
+    private boolean hasSeveralManagers(AgentReport copy) {
+        return copy.lineage().epoch() >= own.epoch() && leaderSearch.hasSeveralManagers(copy);
     }
 
     /**

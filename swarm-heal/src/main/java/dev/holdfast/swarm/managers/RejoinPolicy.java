@@ -32,7 +32,8 @@ import org.jspecify.annotations.Nullable;
  *
  * <p><b>A fork</b> is a copy of the cluster that a force left behind, so its epoch is lower. It is discarded only if it
  * has one manager and the other swarm has all of its objects. A fork with several managers is a working quorum, and a
- * copy without a leader can't list its objects: both are kept.
+ * copy without a leader can't list its objects: both are kept. Two forces in turn give two forks with the same epoch.
+ * Then {@link #yieldsToEqualFork} picks the one to discard.
  *
  * <p><b>Other agents may lie.</b> So before a node leaves, {@link JoinAccess} verifies that it will join the same
  * cluster.
@@ -85,8 +86,9 @@ final class RejoinPolicy {
      * An agent whose engine has a leader of this node's cluster, and what that leader says of this node.
      *
      * @param standing null if it did not answer
+     * @param shared whether several agents see that leader, so that its copy has several managers
      */
-    record Survivor(AgentReport report, @Nullable NodeStatus standing) {}
+    record Survivor(AgentReport report, @Nullable NodeStatus standing, boolean shared) {}
 
     /** {@return why this node should rejoin, or null} */
     static @Nullable Reason rejoinReason(Inputs in) {
@@ -175,6 +177,9 @@ final class RejoinPolicy {
         }
         if (leads) {
             String agent = survivor.report().agent();
+            if (theirEpoch == ownEpoch && yieldsToEqualFork(in, survivor, nodeStatus)) {
+                return leave(Reason.SECOND_FORK);
+            }
             return theirEpoch < ownEpoch
                     // The other node will rejoin.
                     ? new Plan.Nothing(Reason.AS_IT_SHOULD_BE, agent + " has an older copy")
@@ -184,6 +189,20 @@ final class RejoinPolicy {
         return in.moved() && theirEpoch == ownEpoch && !nodeStatus.belongs()
                 ? leave(Reason.ADDRESS_CHANGED)
                 : new Plan.Nothing(Reason.ENGINE_NOT_READY, seen.state().name());
+    }
+
+    /**
+     * A single manager yields to several, or to a single one with a smaller id. So both never leave. If the other raft
+     * still counts this node, the force was only here, and Docker is about to discard the other copy.
+     */
+    private static boolean yieldsToEqualFork(Inputs in, Survivor other, NodeStatus status) {
+        return in.stateVersion().epoch() > 0
+                && in.snapshot().selfIsLeader()
+                && in.snapshot().managers().size() == 1
+                && (status.kind() == NodeStatus.Kind.LIMBO
+                        || (status.kind() == NodeStatus.Kind.ABSENT && !status.demoted()))
+                && (other.shared()
+                        || other.report().leaderId().compareTo(in.snapshot().nodeId()) < 0);
     }
 
     private static Plan applyLimits(Reason cause, Inputs in) {
@@ -208,18 +227,21 @@ final class RejoinPolicy {
         if (in.advertise() instanceof AdvertiseAddress.Unusable(var reason, String detail)) {
             return new Plan.Refuse(Reason.ADVERTISE_ADDRESS_UNKNOWN, reason.text() + ": " + detail);
         }
-        if (cause != Reason.STALE_FORK || in.mode() == RejoinMode.FORCE) {
+        // Mode force discards only a copy that is known to be the older one.
+        if (cause != Reason.SECOND_FORK && (cause != Reason.STALE_FORK || in.mode() == RejoinMode.FORCE)) {
             return leave(cause);
         }
         if (in.lost() == null) {
             return new Plan.Refuse(
                     Reason.INVENTORY_UNKNOWN, "a copy has no leader, does not answer, or holds too much to compare");
         }
-        return in.lost().isEmpty()
-                ? leave(cause)
-                : new Plan.Refuse(
-                        Reason.WOULD_BE_LOST,
-                        in.lost().stream().map(SwarmObjects.Item::displayName).collect(Collectors.joining(", ")));
+        if (in.lost().isEmpty()) {
+            return leave(cause);
+        }
+        String names = in.lost().stream().map(SwarmObjects.Item::displayName).collect(Collectors.joining(", "));
+        return cause == Reason.STALE_FORK
+                ? new Plan.Refuse(Reason.WOULD_BE_LOST, names)
+                : new Plan.Refuse(Reason.FORKS_OF_EQUAL_AGE, "only this one has " + names);
     }
 
     private static @Nullable NodeStatus nodeStatus(Inputs in) {

@@ -24,6 +24,7 @@ public enum Reason implements LabelledEnum {
     RETURN_GRACE("another manager has come back; if it has a leader, this node rejoins by itself"),
     GONE_GRACE("another manager answered and is silent now; it may be joining a cluster that was healed elsewhere"),
     BETTER_CANDIDATE("another agent has the newer state and should heal"),
+    NEWER_COPY_AWAY("the swarm went on without this host; waiting for the manager with the newer copy to return"),
     SERVICES_RUN("a force would interrupt services and bring none back; waiting for the other managers"),
     EXPECTED_BACK("a manager left on purpose and is expected back"),
     NETWORK_DEAD("the overlay network of this node is dead: no name resolves, and no task starts"),
@@ -137,6 +138,7 @@ public enum Reason implements LabelledEnum {
     /** Its raft does not start. */
     ERROR("the node reports an error, and the leader does not reach it"),
     STALE_FORK("the cluster was forced elsewhere, and this copy of it is the older one"),
+    SECOND_FORK("two hosts have healed in turn, and this copy yields to the other one"),
     REJOINING("the node leaves the swarm in order to join it again"),
     MANAGER_GONE("a manager is gone, but not yet for dead-after"),
     MANAGER_DEAD("a manager has been gone for dead-after"),

@@ -42,6 +42,8 @@ class RejoinPolicyTest {
         OwnNode own = MANAGER;
         StateVersion mine = StateVersion.NONE;
         long theirEpoch;
+        String theirLeader = "n2";
+        boolean shared;
 
         @Nullable
         NodeStatus standing;
@@ -69,7 +71,7 @@ class RejoinPolicyTest {
                     "n2",
                     "10.0.0.2",
                     "c1",
-                    "n2",
+                    theirLeader,
                     new StateVersion(theirEpoch, 0),
                     true,
                     null,
@@ -80,7 +82,7 @@ class RejoinPolicyTest {
                     poll,
                     own,
                     mine,
-                    standing == null ? null : new RejoinPolicy.Survivor(report, standing),
+                    standing == null ? null : new RejoinPolicy.Survivor(report, standing, shared),
                     NOW - since.toNanos(),
                     moved,
                     lost,
@@ -223,6 +225,32 @@ class RejoinPolicyTest {
         assertThat(given.plan()).isEqualTo("refuse inventory-unknown");
         given.mode = RejoinMode.FORCE;
         assertThat(given.plan()).isEqualTo("leave stale-fork");
+    }
+
+    /** This node is n1. */
+    @ParameterizedTest
+    @CsvSource({
+        "1, n0, false, LIMBO, leave second-fork",
+        "1, n0, false, ABSENT, leave second-fork",
+        "1, n2, true, LIMBO, leave second-fork",
+        "1, n2, false, LIMBO, refuse forks-of-equal-age",
+        "1, n0, true, UNREACHABLE, refuse forks-of-equal-age",
+        "0, n0, true, LIMBO, refuse forks-of-equal-age"
+    })
+    void ofTwoForksOfEqualAgeOneYields(long epoch, String leader, boolean shared, NodeStatus.Kind kind, String plan) {
+        Given given = new Given(SwarmState.HAS_LEADER, kind);
+        given.mine = new StateVersion(epoch, 0);
+        given.theirEpoch = epoch;
+        given.theirLeader = leader;
+        given.shared = shared;
+        assertThat(given.plan()).isEqualTo(plan);
+
+        given.mode = RejoinMode.FORCE;
+        given.lost = List.of(new SwarmObjects.Item("service", "s1", "web", "", ""));
+        assertThat(given.plan()).isEqualTo("refuse forks-of-equal-age");
+        given.lost = List.of();
+        given.poll = Looks.poll(NOW, Looks.manager(1), Looks.manager(3));
+        assertThat(given.plan()).isEqualTo("refuse forks-of-equal-age");
     }
 
     @Test

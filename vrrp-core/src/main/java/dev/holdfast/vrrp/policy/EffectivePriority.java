@@ -8,16 +8,16 @@ import java.util.List;
  *
  * @param priority 1..255, what its adverts carry
  * @param faults what keeps it in FAULT, as text, such as a tracker's name; empty if there is no fault
- * @param settled false while the host may not preempt, for example until all trackers have a first result
+ * @param inDoubt whether the host may be unable to serve, for example until all trackers have a first result. It then does not preempt
  */
-public record EffectivePriority(int priority, List<String> faults, boolean settled) {
+public record EffectivePriority(int priority, List<String> faults, boolean inDoubt) {
     private static final int OWNER = 255;
     private static final int LOWEST = 1;
     private static final int HIGHEST_NON_OWNER = 254;
 
     /** All trackers have a result. */
     public EffectivePriority(int priority, List<String> faults) {
-        this(priority, faults, true);
+        this(priority, faults, false);
     }
 
     /** @throws IllegalArgumentException if the priority is not within 1..255 */

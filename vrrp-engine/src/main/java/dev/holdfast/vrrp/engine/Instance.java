@@ -218,7 +218,7 @@ final class Instance implements AdvertReceiver, Announcer.Owner {
         turn(() -> {
             if (changed.priority() != spec.priority() && trackers != null) {
                 // It was computed from the old priority. The trackers will report again.
-                trackers = new EffectivePriority(changed.priority(), trackers.faults(), trackers.settled());
+                trackers = new EffectivePriority(changed.priority(), trackers.faults(), trackers.inDoubt());
             }
             List<VipAddress> before = addresses.all();
             spec = changed;
@@ -245,7 +245,7 @@ final class Instance implements AdvertReceiver, Announcer.Owner {
         turn(() -> {
             trackers = outcome;
             router.priorityChanged(now, outcome.priority());
-            router.setInDoubt(!outcome.settled());
+            router.setInDoubt(outcome.inDoubt());
             updateFaults();
         });
     }

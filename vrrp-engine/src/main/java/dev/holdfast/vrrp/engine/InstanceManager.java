@@ -320,7 +320,7 @@ final class InstanceManager {
                 // The owner has the addresses in any case, so it must say so at once.
                 .filter(instance -> instance.spec().priority() != RouterSettings.OWNER_PRIORITY)
                 .forEach(instance ->
-                        instance.track(new EffectivePriority(instance.spec().priority(), List.of(), false)));
+                        instance.track(new EffectivePriority(instance.spec().priority(), List.of(), true)));
         boolean begun = startUpDelay.set(all.startupDelay(), EngineLoop.now());
         // Until then the instances only listen.
         fresh.forEach(begun ? Instance::start : Instance::hostChanged);
