@@ -37,13 +37,14 @@ with_apt() {
 
 with_dnf() {
   key | write /etc/pki/rpm-gpg/RPM-GPG-KEY-holdfast
-  printf '[holdfast]\nname=Holdfast\nbaseurl=%s/rpm\ngpgcheck=1\nrepo_gpgcheck=1\ngpgkey=file:///etc/pki/rpm-gpg/RPM-GPG-KEY-holdfast\n' "$url" \
+  printf '[holdfast]\nname=Holdfast\nbaseurl=%s/rpm\ngpgcheck=1\nrepo_gpgcheck=1\nskip_if_unavailable=0\ngpgkey=file:///etc/pki/rpm-gpg/RPM-GPG-KEY-holdfast\n' "$url" \
     | write /etc/yum.repos.d/holdfast.repo
   as_root dnf install -y --refresh --best holdfast
 }
 
 with_tar() {
   command -v gpgv >/dev/null || die "gpgv is needed to check the download; install GnuPG"
+  command -v curl >/dev/null || die "curl is needed for the download"
   name=holdfast-$version-linux-$arch
   cd "$work"
   curl -fsSL -O "$url/SHA256SUMS" -O "$url/SHA256SUMS.asc" -O "$url/$name.tar.gz"
@@ -61,6 +62,7 @@ main() {
     'Linux aarch64') arch=arm64 ;;
     *) die "Holdfast runs on 64-bit Linux (x86_64 or aarch64), and this is $(uname -sm)" ;;
   esac
+  [ "$(id -u)" = 0 ] || command -v sudo >/dev/null || die "run it as root, or install sudo"
   work=$(mktemp -d)
   trap 'rm -rf "$work"' EXIT
   if command -v apt-get >/dev/null; then

@@ -16,12 +16,14 @@ other_files() {
 }
 
 [ "$(id -u)" = 0 ] || die "run it with sudo"
+command -v systemctl >/dev/null || die "this host has no systemd. Copy usr/lib/holdfast from the .tar.gz with cp -a, and let your init system run bin/holdfast run -c FILE"
 if dpkg-query --search "$home/bin/holdfast" >/dev/null 2>&1 || rpm --query holdfast >/dev/null 2>&1; then
   die "Holdfast is installed as a package here; use apt or dnf"
 fi
 case ${1:-} in
   '') ;;
   --remove)
+    [ -e "$home" ] || die "Holdfast is not installed"
     "$home/lib/setup" before-remove
     systemctl --quiet disable holdfast.service || true
     other_files | while read -r file; do rm -f "/$file"; done
@@ -33,8 +35,8 @@ case ${1:-} in
   *) die "the only option is --remove" ;;
 esac
 
-if dpkg-query --search /etc/holdfast/holdfast.conf >/dev/null 2>&1; then
-  die "a removed package still owns the configuration. Save /etc/holdfast and /var/lib/holdfast, run apt purge holdfast, and put them back"
+if dpkg-query --search /etc/needrestart/conf.d/holdfast.conf >/dev/null 2>&1; then
+  die "a purge of the removed package would delete the configuration. Save /etc/holdfast and /var/lib/holdfast, run apt purge holdfast, and put them back"
 fi
 
 # Copy and try it first: a full disk or a C library that is too old must not stop a running agent.
@@ -52,6 +54,7 @@ trap '' HUP INT PIPE
 step=after-install
 if [ -x "$home/lib/setup" ]; then
   step=after-upgrade
+  systemctl daemon-reload || true
   "$home/lib/setup" before-upgrade
 fi
 rm -rf "$home"

@@ -108,6 +108,15 @@ class InstallScriptsTest {
         assertThat(root.resolve("output")).content().contains("apt purge");
     }
 
+    @Test
+    void theArchiveCopiesNothingToAHostWithoutSystemd() throws Exception {
+        write("tar/install.sh", script("tar/install.sh").replace("command -v systemctl", "false"));
+        write("tar/usr/share/page", "");
+        serviceAfter("tar/install.sh");
+        assertThat(root.resolve("output")).content().contains("no systemd");
+        assertThat(root.resolve("usr/share/page")).doesNotExist();
+    }
+
     /** Moves the script's absolute paths into the temporary folder. */
     private static String script(String name) throws IOException {
         return Files.readString(Path.of("../deploy", name))

@@ -306,6 +306,20 @@ class DebianPackageTest {
                 .isEmpty();
     }
 
+    /** Without a terminal, such a question ends the installation. */
+    @Test
+    void dpkgAsksNothingAboutAConfigurationThatDiffersFromTheTemplate(Lab lab) throws IOException {
+        Debian debian = boot(lab.host("a"), lab);
+        String config = Router.of(Mode.V3_FAST, 100).holdfast(debian.host());
+        debian.run("mkdir", "/etc/holdfast").orThrow();
+        debian.write(CONFIG, config);
+
+        install(debian, first);
+
+        assertThat(debian.run("cat", CONFIG).out()).isEqualTo(config);
+        lab.awaitSoleHolder(debian.host(), Router.VIP, SOON);
+    }
+
     @Test
     void anUpgradeStartsADisabledAgentAgainAndNamesAStoppedOne(Lab lab) throws IOException {
         Host a = lab.host("a");

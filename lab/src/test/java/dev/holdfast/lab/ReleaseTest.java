@@ -99,6 +99,9 @@ class ReleaseTest {
         Instant began = Instant.now();
         for (Debian host : hosts) {
             assertThat(on(host, INSTALL)).contains("Next: sudo holdfast init");
+            assertThat(on(host, "apt-get update -o Dir::Etc::SourceList=- 2>&1"))
+                    .contains(URL)
+                    .doesNotContain("W: ");
             on(host, "holdfast init --vip " + Router.VIP);
             assertThat(host.run("holdfast", "doctor").out()).contains("[agent-not-running]");
             on(host, "systemctl start holdfast");
@@ -157,8 +160,11 @@ class ReleaseTest {
                 cp base/RPMS/noarch/*.rpm site/base.rpm
                 """);
         on(host, "rm /usr/bin/apt-get && dnf install -y " + URL + "/base.rpm");
+        on(host, "printf '[main]\\nskip_if_unavailable=True\\n' >/etc/dnf/dnf.conf");
         shell("echo >>site/rpm/repodata/repomd.xml");
-        assertThat(host.run("sh", "-c", INSTALL).err()).contains("GPG signature verification error");
+        assertThat(host.run("sh", "-c", INSTALL).err())
+                .contains("GPG signature verification error")
+                .doesNotContain("Ignoring repositories");
         offer(OLD);
 
         installUpgradeAndRemove(lab, host, "dnf remove -y holdfast");

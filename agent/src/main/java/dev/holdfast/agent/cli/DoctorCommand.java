@@ -104,7 +104,9 @@ record DoctorCommand(Output output) implements Subcommand {
     private static String text(Doctor.Result result, boolean running, boolean verbose) {
         StringBuilder text = new StringBuilder();
         result.findings().forEach(finding -> text.append(finding.lines()));
-        if (result.findings().isEmpty()) {
+        if (!result.findings().isEmpty()) {
+            text.append("Most of these commands need a root shell: sudo -i\n");
+        } else {
             text.append("Nothing to complain about: ")
                     .append(result.checks())
                     .append(running ? " checks.\n" : " checks. But no agent is running here.\n");
@@ -112,9 +114,13 @@ record DoctorCommand(Output output) implements Subcommand {
         result.unmeasured()
                 .forEach(what -> text.append("not measured: ").append(what).append('\n'));
         if (!result.openPorts().isEmpty()) {
-            text.append(
-                            "If the hosts have a firewall, one of these lines opens it. Run it on each host. Replace NETWORK with the hosts' subnet, such as 10.0.0.0/24:\n")
-                    .append(String.join("\n", result.openPorts()).indent(4));
+            String lines = String.join("\n", result.openPorts());
+            text.append("If the hosts have a firewall, one of these lines opens it. Run it on each host")
+                    .append(
+                            lines.contains("NETWORK")
+                                    ? ". Replace NETWORK with the hosts' subnet, such as 10.0.0.0/24:\n"
+                                    : ":\n")
+                    .append(lines.indent(4));
         }
         if (verbose) {
             result.unseen()

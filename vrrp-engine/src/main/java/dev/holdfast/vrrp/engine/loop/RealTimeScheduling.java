@@ -55,7 +55,9 @@ public final class RealTimeScheduling {
             if (result == 0) {
                 return Optional.empty();
             }
-            String reason = Errno.EPERM.is(result) ? "CAP_SYS_NICE is missing" : Errno.describe(result);
+            String reason = Errno.EPERM.is(result)
+                    ? "CAP_SYS_NICE is missing, or its cgroup has no real-time budget"
+                    : Errno.describe(result);
             return Optional.of(name + " can't be scheduled " + (realTime ? "in real time" : "ordinarily") + ": "
                     + reason + "; on a busy host adverts may come late");
         }
