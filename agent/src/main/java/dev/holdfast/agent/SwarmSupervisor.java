@@ -37,6 +37,7 @@ import dev.holdfast.swarm.peer.Peers.PublicStatusProbe;
 import dev.holdfast.swarm.peer.StateVersion;
 import dev.holdfast.swarm.plan.Reason;
 import dev.holdfast.swarm.probe.ManagerProbe.TcpManagerProbe;
+import dev.holdfast.swarm.probe.OneWayCutDetector;
 import dev.holdfast.swarm.probe.WitnessProbe;
 import dev.holdfast.swarm.probe.WitnessProbe.NetworkWitnessProbe;
 import dev.holdfast.swarm.repair.DownNodeReconnector;
@@ -188,11 +189,11 @@ final class SwarmSupervisor implements AutoCloseable {
         WitnessProbe hosts = new NetworkWitnessProbe(addresses, ArpProbes::managerAnswers);
         Predicate<InetAddress> answers =
                 host -> hosts.ask(new Witness.Host(host), null).outcome() == WitnessProbe.Outcome.ANSWERED;
+        var oneWayCut = new OneWayCutDetector(rivals, answers, StateFolder.in(stateDir), HealClock.system());
         return new HealDependencies(
                 engine,
                 services,
-                // If a router that this host hears does not answer it, the cut is one-way. Silence proves nothing then.
-                new TcpManagerProbe(answers.or(_ -> !rivals.get().stream().allMatch(answers))),
+                new TcpManagerProbe(answers.or(_ -> oneWayCut.isCut())),
                 new NetworkWitnessProbe(addresses, ArpProbes::witnessAnswers),
                 addresses,
                 HealClock.system(),

@@ -96,7 +96,13 @@ final class TestCommandHandler {
                 }
             }
         } else {
-            add(checks, false, "this host", "the Swarm was not checked yet, or swarm.enabled is false");
+            add(
+                    checks,
+                    false,
+                    "this host",
+                    healer == null
+                            ? "the Swarm is not watched (swarm.enabled is false)"
+                            : "Docker has not answered yet; try again in half a minute");
         }
         Predicate<JsonNode> pending = agent -> agent.at(CHECKED_AT).equals(previousCheckTimes.get(name(agent)));
         while (others.stream().anyMatch(pending) && deadline - System.nanoTime() > 0) {

@@ -458,6 +458,33 @@ class CuresTest {
                 });
     }
 
+    /** The other agents may see neither the election nor a node that is down. */
+    @Test
+    @Tag("soak")
+    void aTaskThatARestartOfTheLeaderLeftStoppedIsReportedByAll(Lab lab) throws Exception {
+        SwarmTrial.run(
+                "a restart of the leader leaves a task stopped",
+                lab,
+                Setup.of(3).withClient(),
+                trial -> {
+                    Dockerd leader = SwarmCluster.awaitLeader(trial.managers(), SwarmTrial.RAFT);
+                    String create = "service create -d --no-resolve-image --name db --constraint node.hostname=="
+                            + leader.host().name() + " --restart-condition on-failure " + Dockerd.IMAGE + " sh -c";
+                    String server = "trap exit TERM; while /bin/busybox sleep 0.2; do :; done";
+                    leader.docker(Stream.concat(Stream.of(create.split(" ")), Stream.of(server))
+                            .toArray(String[]::new));
+                    awaitAnother(leader, "db", "");
+                    SwarmTrial.pass(Duration.ofSeconds(75));
+
+                    leader.stop();
+                    leader.restart(lab);
+
+                    for (Dockerd engine : trial.managers()) {
+                        trial.agent(engine).process().awaitLine("a service lacks tasks: db", CURE);
+                    }
+                });
+    }
+
     private static String awaitAnother(Dockerd engine, String service, String old) {
         return Await.value(
                 "a new task of " + service,

@@ -134,6 +134,10 @@ class SwarmMatrixSoakTest {
             others.reversed().forEach(engine -> trial.agent(engine).terminate());
             SwarmTrial.pass(Duration.ofMinutes(1));
             trial.assertForces(0);
+            trial.agent(master).terminate();
+            trial.agent(master).restart();
+            SwarmTrial.pass(trial.hold().plus(Duration.ofMinutes(1)));
+            trial.assertForces(0);
             others.forEach(engine -> trial.agent(engine).restart());
             trial.cluster().network().mend();
             trial.assertWholeAgain(Instant.now());
@@ -190,43 +194,48 @@ class SwarmMatrixSoakTest {
     /** m2 has dropped its copy for that of m1, which tells m3 that its own copy is old. */
     @Test
     void aHealerThatIsLostIsWaitedFor(Lab lab) throws Exception {
-        SwarmTrial.run("the healer is lost while the others return", lab, Setup.of(3), trial -> {
-            Dockerd healer = trial.manager(1);
-            Dockerd last = trial.manager(3);
-            // A service that is missing without m1 would make a force due after the hold.
-            trial.managersBut(List.of(healer)).forEach(engine -> setAvailability(healer, engine, "pause"));
-            Swarm.createService(healer, "single", 1);
-            trial.managersBut(List.of(healer)).forEach(engine -> setAvailability(healer, engine, "active"));
-            trial.giveForcesTheirTime();
-            QuorumLoss.loseForGood(trial, trial.managersBut(List.of(healer)));
-            trial.configure(last, "heal.patience = 10m");
-            Swarm.createSecret(healer, "later", "made after the force");
-            trial.manager(2).host().link().mend();
-            Await.until(
-                    "m2 to drop its copy",
-                    SwarmTrial.REUNION,
-                    () -> !trial.manager(2)
-                            .get("/info")
-                            .at("/Swarm/ControlAvailable")
-                            .asBoolean(true));
-            trial.agent(healer).process().kill();
-            healer.kill();
-            trial.agent(trial.manager(2)).awaitSwarmState("WORKER", SwarmTrial.RAFT);
-            trial.agent(trial.manager(2)).reload(withLowestPriority(trial.manager(2)));
-            last.host().link().mend();
-            Await.until(
-                    "m3 to wait for the newer copy, or to force",
-                    SwarmTrial.REUNION,
-                    () -> trial.cluster().forceCalls() > 1
-                            || trial.agent(last).command("heal", "status").contains("newer-copy-away"));
-            trial.giveForcesTheirTime();
-            trial.assertForces(1);
-            trial.powerOn(List.of(healer));
-            trial.assertWholeAgain(Instant.now());
-            assertThat(Swarm.secrets(trial.cluster().awaitWhole(SwarmTrial.RAFT)))
-                    .contains("later");
-            trial.assertForces(1);
-        });
+        SwarmTrial.run(
+                "the healer is lost while the others return", lab, Setup.of(3).withPromises(), trial -> {
+                    Dockerd healer = trial.manager(1);
+                    Dockerd last = trial.manager(3);
+                    trial.managers().forEach(engine -> trial.configure(engine, "heal.policy = guarded"));
+                    // A service that is missing without m1 would make a force due after the hold.
+                    trial.managersBut(List.of(healer)).forEach(engine -> setAvailability(healer, engine, "pause"));
+                    Swarm.createService(healer, "single", 1);
+                    trial.managersBut(List.of(healer)).forEach(engine -> setAvailability(healer, engine, "active"));
+                    trial.giveForcesTheirTime();
+                    QuorumLoss.loseForGood(trial, trial.managersBut(List.of(healer)));
+                    trial.configure(last, "heal { policy = guarded, patience = 10m }");
+                    Swarm.createSecret(healer, "later", "made after the force");
+                    trial.manager(2).host().link().mend();
+                    Await.until(
+                            "m2 to drop its copy",
+                            SwarmTrial.REUNION,
+                            () -> !trial.manager(2)
+                                    .get("/info")
+                                    .at("/Swarm/ControlAvailable")
+                                    .asBoolean(true));
+                    trial.agent(healer).process().kill();
+                    healer.kill();
+                    trial.agent(trial.manager(2)).awaitSwarmState("WORKER", SwarmTrial.RAFT);
+                    trial.agent(trial.manager(2)).reload(withLowestPriority(trial.manager(2)));
+                    last.host().link().mend();
+                    Await.until(
+                            "m3 to wait for the newer copy, or to force",
+                            SwarmTrial.REUNION,
+                            () -> trial.cluster().forceCalls() > 1
+                                    || trial.agent(last)
+                                            .command("heal", "status")
+                                            .contains("newer-copy-away"));
+                    // Meanwhile m2 may try to join m1, and break. Its agent then needs two minutes to join again.
+                    SwarmTrial.pass(Duration.ofMinutes(1));
+                    trial.assertForces(1);
+                    trial.powerOn(List.of(healer));
+                    trial.assertKept(trial.cluster().awaitWhole(SwarmTrial.REUNION.plus(SwarmTrial.REUNION)));
+                    assertThat(Swarm.secrets(trial.cluster().awaitWhole(SwarmTrial.RAFT)))
+                            .contains("later");
+                    trial.assertForces(1);
+                });
     }
 
     private static void setAvailability(Dockerd manager, Dockerd node, String availability) {
@@ -251,11 +260,27 @@ class SwarmMatrixSoakTest {
                             "m1 to finish healing",
                             SwarmTrial.RAFT,
                             () -> first.host().read("state/lineage.json").matches("(?s).*\"epoch\" ?: ?1.*"));
+                    first.docker(
+                            "node",
+                            "update",
+                            "--label-add",
+                            "disk=ssd",
+                            first.host().name());
                     trial.agent(first).process().kill();
                     first.kill();
                     QuorumLoss.awaitHealed(trial, second, second.host().link().mend());
                     trial.powerOn(List.of(first));
                     SwarmCluster.awaitLeader(List.of(first), SwarmTrial.RAFT);
+                    Await.until(
+                            "the label to keep both copies",
+                            SwarmTrial.REUNION,
+                            () -> trial.managers().stream()
+                                    .anyMatch(engine -> trial.agent(engine)
+                                            .tryCommand("heal", "status")
+                                            .out()
+                                            .contains("they differ in node")));
+                    first.docker(
+                            "node", "update", "--label-rm", "disk", first.host().name());
                     Instant both = Instant.now();
                     trial.assertKept(trial.cluster().awaitWhole(SwarmTrial.REUNION.plus(SwarmTrial.RAFT)));
                     trial.took("whole", both);

@@ -58,6 +58,7 @@ final class EngineWatcher {
     private boolean knownIsSaved = true;
     private boolean leaderSeen;
     private boolean wasLastLeader;
+    private String lastLeaderId = "";
     private long leaderlessSince;
     private long waitingSince;
     private @Nullable Long pendingSince;
@@ -128,6 +129,7 @@ final class EngineWatcher {
         if (current.state() == SwarmState.HAS_LEADER) {
             leaderSeen = true;
             wasLastLeader = current.selfIsLeader();
+            lastLeaderId = current.leader().map(Manager::id).orElse("");
             leaderlessSince = current.observedNanos();
             waitingSince = leaderlessSince;
             remember(current);
@@ -250,6 +252,11 @@ final class EngineWatcher {
     /** {@return when a leader was last seen, or the start of this run} Elections and engine hangs do not reset it. */
     long leaderlessSince() {
         return leaderlessSince;
+    }
+
+    /** {@return the leader that this run saw last; empty if none} */
+    String lastLeaderId() {
+        return lastLeaderId;
     }
 
     /** {@return {@link #leaderlessSince}, or the last {@link #restartWaiting} if that is later} */

@@ -452,7 +452,8 @@ final class HealCycle {
         if (forced && !restarted) {
             // The engine keeps the option in memory, and uses it for every start of its manager.
             detail +=
-                    "; restart Docker on this host when the other managers are back: until then, a disk error makes it force again by itself";
+                    "; restart Docker on this host when the other managers are back: until then, a disk error makes it force again by itself."
+                            + " That stops this host's tasks once more, so run holdfast test afterwards";
         }
         recorder.forced(id, result, pause, detail);
         evidence.expire();

@@ -51,6 +51,8 @@ final class PeerCoordinator {
 
     private PeerEvidence latest = PeerEvidence.NONE;
     private ReportedServices services = ReportedServices.NONE;
+    private @Nullable String signOfNewerCopy;
+    private long signsSince;
 
     PeerCoordinator(
             HealDependencies dependencies, EngineWatcher engine, StateVersionTracker versions, PromiseStore promises) {
@@ -156,12 +158,13 @@ final class PeerCoordinator {
                 .distinct()
                 .filter(engine::isSameCluster)
                 .toList();
+        rememberSignOfNewerCopy(reports);
         boolean leaderless = reports.stream().noneMatch(report -> report.state() == SwarmState.HAS_LEADER);
         Plan objection = config.mode() == HealMode.EAGER
                 ? null
                 : Optional.ofNullable(objectionOfNewestCopy(config, requestHeal && leaderless))
                         .or(() -> stoppedWithNewerCopy(reports, epochsBefore))
-                        .or(() -> awayWithNewerCopy(reports, config.patience()))
+                        .or(() -> awayWithNewerCopy(config.patience()))
                         .orElse(null);
         latest = new PeerEvidence(
                 dependencies.peers().configured(),
@@ -214,43 +217,53 @@ final class PeerCoordinator {
                 .map(report -> leaveTo(report, START_DOCKER));
     }
 
-    /** Finds signs that a host healed the Swarm and was lost after that. A force here would fork the Swarm, so that host gets time to return. */
-    private Optional<Plan> awayWithNewerCopy(List<AgentReport> reports, Duration patience) {
+    /** Another host may have healed the Swarm and been lost after that. A force here would fork the Swarm, so that host gets time to return. */
+    private Optional<Plan> awayWithNewerCopy(Duration patience) {
         long until = engine.waitingSince() + patience.toNanos();
-        if (until - dependencies.clock().nanos() <= 0) {
-            return Optional.empty();
-        }
-        Stream<String> healers = dependencies.peers().heard().stream()
-                .filter(heard -> heard.atNanos() - engine.leaderlessSince() > SwarmSnapshot.MAX_AGE.toNanos())
-                .map(Peers.Heard::report)
-                .filter(report -> engine.isSameCluster(report)
-                        && report.lineage().epoch() > versions.stateVersion().epoch())
-                .map(report -> report.agent() + " has healed it and is silent now");
-        Stream<String> followers = reports.stream()
-                .filter(this::hasDroppedItsCopy)
-                .map(report -> "a newer leader has made " + report.agent() + " drop its copy");
-        return Stream.concat(healers, followers)
-                .findFirst()
+        return Optional.ofNullable(signOfNewerCopy)
+                .filter(_ -> until - dependencies.clock().nanos() > 0)
                 .map(sign -> new Plan.Wait(Reason.NEWER_COPY_AWAY, sign, until));
     }
 
-    /** Only a leader makes a worker of a manager. A node that then can't join again is broken, and may forget its id. */
-    private boolean hasDroppedItsCopy(AgentReport report) {
-        boolean hasNoCopy = report.state() == SwarmState.WORKER
-                || (report.state() == SwarmState.BROKEN
-                        && !report.clusterId().isEmpty()
-                        && report.lineage().equals(StateVersion.NONE));
-        return hasNoCopy
-                && engine.membership().views().stream()
-                        .allMatch(view -> view.stream().anyMatch(manager -> isAgentOf(manager, report)))
-                && !engine.membership().others().isEmpty();
+    /** A sign counts until this node has a leader again, because the agent that gave it may fall silent. */
+    private void rememberSignOfNewerCopy(List<AgentReport> reports) {
+        if (signsSince != engine.leaderlessSince()) {
+            signsSince = engine.leaderlessSince();
+            signOfNewerCopy = null;
+        }
+        Stream<String> healers = dependencies.peers().heard().stream()
+                .filter(this::isOfAnotherCopy)
+                .map(Peers.Heard::report)
+                .filter(report -> engine.isSameCluster(report)
+                        && report.lineage().epoch() > versions.stateVersion().epoch())
+                .map(report -> report.agent() + " has healed it");
+        Stream<String> followers = reports.stream()
+                .filter(this::hasDroppedItsCopy)
+                .map(report -> "a newer leader has made " + report.agent() + " drop its copy");
+        Stream.concat(healers, followers).findFirst().ifPresent(sign -> signOfNewerCopy = sign);
     }
 
-    private boolean isAgentOf(Manager manager, AgentReport report) {
-        Endpoint endpoint = manager.endpoint();
-        return report.nodeId().isEmpty()
-                ? endpoint != null && dependencies.peers().agentAt(endpoint).equals(report.agent())
-                : manager.id().equals(report.nodeId());
+    /** An agent under the same leader may only have learned the epoch sooner than this one. */
+    private boolean isOfAnotherCopy(Peers.Heard heard) {
+        String leader = heard.report().leaderId();
+        return heard.atNanos() - signsSince > SwarmSnapshot.MAX_AGE.toNanos()
+                || (!leader.isEmpty() && !leader.equals(engine.lastLeaderId()));
+    }
+
+    /** Only a leader makes a worker of a manager. Such a node has no version until it has a leader again, whatever its state is meanwhile. */
+    private boolean hasDroppedItsCopy(AgentReport report) {
+        List<List<Manager>> views = engine.membership().views();
+        boolean hasNoCopy = report.state() == SwarmState.WORKER
+                || (report.state() != SwarmState.HAS_LEADER
+                        && !report.clusterId().isEmpty()
+                        && report.lineage().equals(StateVersion.NONE));
+        // An engine that fails to join again forgets its node id.
+        boolean wasManager = report.nodeId().isEmpty()
+                ? report.state() == SwarmState.BROKEN
+                : !views.isEmpty()
+                        && views.stream()
+                                .allMatch(view -> view.stream().map(Manager::id).anyMatch(report.nodeId()::equals));
+        return hasNoCopy && wasManager;
     }
 
     /**

@@ -205,7 +205,9 @@ class PeersHealTest {
         agents.runSeconds(15);
         agents.cutOff.remove(agents.rig(1));
         agents.rig(1).witness = WitnessProbe.Outcome.ANSWERED;
-        agents.runSeconds(9 * 60);
+        agents.runSeconds(60);
+        lose(agents, 2);
+        agents.runSeconds(8 * 60);
         if (wasWorker) {
             assertThat(agents.forces()).isZero();
             assertThat(agents.rig(1).healer.status().plan().reasonLabel()).isEqualTo("newer-copy-away");
@@ -216,7 +218,7 @@ class PeersHealTest {
 
     private static EngineReplies withoutCopy(String state) {
         String error = state.equals("error") ? "manager stopped: can't initialize raft node" : "";
-        var info = new EngineReplies.EngineInfo(state, false, "m1", "", error, List.of(), null);
+        var info = new EngineReplies.EngineInfo(state, false, error.isEmpty() ? "m1" : "", "", error, List.of(), null);
         return new EngineReplies(new ApiReply.Ok<>(info), new ApiReply.NotAsked<>());
     }
 
@@ -238,6 +240,28 @@ class PeersHealTest {
         assertThat(agents.rig(2).healer.status().plan().explanation()).contains("agent1 has healed");
         agents.runSeconds(2 * 60);
         assertThat(agents.rig(2).forced).isNotEmpty();
+    }
+
+    /** m2 leads an older copy with m3. It hears of the newer one until its own leader is gone too. */
+    @Test
+    void aNewerCopyThatWasKnownBeforeTheLossIsWaitedFor() {
+        Agents agents = patientAgents();
+        lose(agents, 2, 3);
+        agents.shows(1, Swarms.noLeader(3));
+        agents.shows(2, hasLeader(3, 3, 50));
+        agents.rig(1).onForce = _ -> {
+            agents.shows(1, hasLeader(1, 1, 60));
+            return new ApiReply.Ok<>("m1");
+        };
+        agents.runSeconds(80);
+        agents.cutOff.remove(agents.rig(2));
+        agents.runSeconds(30);
+        lose(agents, 1);
+        agents.shows(2, Swarms.noLeader(3));
+        agents.rig(2).healer.masterSince(agents.clock.nanos());
+        agents.runSeconds(9 * 60);
+        assertThat(agents.rig(2).forced).isEmpty();
+        assertThat(agents.rig(2).healer.status().plan().explanation()).contains("agent1 has healed");
     }
 
     /** The others went on without this host, and then their engines were stopped, as in an upgrade. */

@@ -239,9 +239,50 @@ class StoppedTasksTest {
         assertThat(missing()).hasSize(reported);
     }
 
+    /** An election can pass between two polls. */
+    @Test
+    void oneThatEndsWithAQuickRestartOfTheLeaderIsReported() {
+        rig.engine = () -> Swarms.hasLeader(2, 1);
+        rig.runSeconds(120);
+        complete();
+        rig.engine = () -> Swarms.hasLeader(2, 2, 11);
+        rig.runSeconds(30);
+        assertThat(missing()).hasSize(1);
+    }
+
+    @Test
+    void oneWhoseNodeRegistersSomeSecondsAfterTheLeaderIsBackIsReported() {
+        rig.runSeconds(120);
+        rig.engine = () -> Swarms.noLeader(2);
+        rig.runSeconds(12);
+        rig.engine = () -> Swarms.hasLeader(2, 2);
+        rig.runSeconds(22);
+        complete();
+        rig.engine = () -> Swarms.hasLeader(2, 2, 11);
+        rig.runSeconds(30);
+        assertThat(missing()).hasSize(1);
+    }
+
+    @Test
+    void oneThatHealingHasJustStartedIsReportedAfterARestartOfDocker() {
+        rig.runSeconds(30);
+        rig.master();
+        rig.engine = () -> Swarms.noLeader(2);
+        for (int second = 0; second < 400 && started.isEmpty(); second += 5) {
+            rig.runSeconds(5);
+        }
+        rig.runSeconds(20);
+        rig.engine = () -> Swarms.noLeader(2);
+        rig.runSeconds(12);
+        tasks.set(1, task("t2", 1, "shutdown", "complete", rig.clock.now()));
+        rig.engine = () -> Swarms.hasLeader(1, 1, 11);
+        rig.runSeconds(30);
+        assertThat(missing()).hasSize(1);
+    }
+
     @Test
     void oneThatEndsAfterItsNodeGotALabelIsDone() {
-        rig.runSeconds(30);
+        rig.runSeconds(90);
         rig.engine = () -> Swarms.hasLeader(2, 2, 11);
         rig.runSeconds(20);
         complete();

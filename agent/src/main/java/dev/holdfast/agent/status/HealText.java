@@ -108,6 +108,9 @@ public final class HealText {
                                         ? ", this host would force a new cluster, but the policy is observe"
                                         : ", this host forces a new cluster")
                                 + "; to do it now: holdfast heal now";
+                    case "boot-grace", "return-grace", "gone-grace" ->
+                        "if the others are not back" + when
+                                + ", the agent checks the other conditions. If you know that they stay away: holdfast heal now";
                     case "backoff" -> "the next attempt is considered" + when;
                     case "cooldown" ->
                         "nothing is tried before" + when.replaceFirst("^ at", "")

@@ -96,7 +96,7 @@ class PeerCodecTest {
                 new PeerReply.Word(new TaskAssignments(
                         "ready", List.of("t1"), List.of(), Map.of("t2", 60_000L), Map.of("db", "db"), 5_000)),
                 new PeerReply.Inventory(
-                        "cluster", new SwarmObjects(List.of(new SwarmObjects.Item("service", "id", "web", "f", "")))),
+                        "cluster", new SwarmObjects(List.of(new SwarmObjects.Item("service", "id", "web", "f")))),
                 new PeerReply.Refused("not-a-manager", "no \"manager\""));
     }
 

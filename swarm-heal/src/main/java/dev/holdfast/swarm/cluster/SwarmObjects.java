@@ -1,14 +1,12 @@
 package dev.holdfast.swarm.cluster;
 
-import java.time.DateTimeException;
-import java.time.Instant;
 import java.util.List;
-import java.util.Map;
-import java.util.function.Function;
+import java.util.Set;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /**
- * The user-created objects of a Swarm: services, secrets, configs and networks.
+ * What people have made or set in a Swarm.
  *
  * @param items in the order of kind and name
  */
@@ -17,28 +15,15 @@ public record SwarmObjects(List<Item> items) {
     /**
      * One object. It has the same id on both sides of a fork.
      *
-     * @param kind {@code service}, {@code secret}, {@code config} or {@code network}
+     * @param kind {@code service}, {@code secret}, {@code config}, {@code network}, {@code node} (with labels, or not active) or {@code swarm}
      * @param name chosen by the user
      * @param fingerprint of its spec; the same on both sides unless one was changed since
-     * @param updatedAt when it was last changed, as the engine writes it; empty if it does not say
      */
-    public record Item(String kind, String id, String name, String fingerprint, String updatedAt) {
+    public record Item(String kind, String id, String name, String fingerprint) {
 
         /** {@return kind and name, for display} */
         public String displayName() {
             return kind + " " + name;
-        }
-
-        private boolean isNewerThan(Item other) {
-            if (fingerprint.equals(other.fingerprint)) {
-                return false;
-            }
-            try {
-                return Instant.parse(updatedAt).isAfter(Instant.parse(other.updatedAt));
-            } catch (DateTimeException e) {
-                // The order is unknown, so assume that this one is newer.
-                return true;
-            }
         }
     }
 
@@ -47,16 +32,18 @@ public record SwarmObjects(List<Item> items) {
     }
 
     /**
-     * Lists what would be lost if the other state replaced this one: objects that exist only here, or are newer here.
+     * {@return the objects that the other copy lacks, or has in another form} Nothing tells which form is newer: each new leader resets the
+     * {@code UpdatedAt} of services, and clocks differ.
      */
     public List<Item> missingFrom(SwarmObjects other) {
-        Map<String, Item> theirs =
-                other.items.stream().collect(Collectors.toMap(Item::id, Function.identity(), (one, _) -> one));
-        return items.stream()
-                .filter(item -> {
-                    Item same = theirs.get(item.id());
-                    return same == null || item.isNewerThan(same);
-                })
+        Set<Item> theirs = Set.copyOf(other.items);
+        return items.stream().filter(item -> !theirs.contains(item)).toList();
+    }
+
+    /** {@return {@link #missingFrom}, plus what only the other copy has} Somebody may have removed that here. */
+    public List<Item> differencesTo(SwarmObjects other) {
+        Set<String> own = items.stream().map(Item::id).collect(Collectors.toSet());
+        return Stream.concat(missingFrom(other).stream(), other.items.stream().filter(item -> !own.contains(item.id())))
                 .toList();
     }
 }

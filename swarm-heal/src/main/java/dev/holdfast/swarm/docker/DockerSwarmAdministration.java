@@ -18,6 +18,7 @@ import java.time.Duration;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.stream.Stream;
 
 /** The engine's administrative calls. A join answers late: the engine tries for 20 s, and goes on in the background. */
@@ -121,32 +122,48 @@ public final class DockerSwarmAdministration implements SwarmAdministration {
     @Override
     public ApiReply<SwarmObjects> inventory() {
         ApiReply<List<SwarmObjects.Item>> all = new ApiReply.Ok<>(List.of());
-        for (String kind : List.of("service", "secret", "config", "network")) {
+        for (String kind : List.of("service", "secret", "config", "network", "node")) {
             String path = "/" + kind + "s" + (kind.equals("network") ? filter("scope", "swarm") : "");
             // Stops at the first failure.
             all = all.then(before -> api.get(
                     path,
                     list -> Stream.concat(before.stream(), items(kind, list)).toList()));
         }
-        return all.then(items -> new ApiReply.Ok<>(new SwarmObjects(items)));
+        return all.then(items -> api.get("/swarm", swarm -> {
+            String settings = fingerprint(swarm.path("Spec").toString() + swarm.path("JoinTokens"));
+            var own = new SwarmObjects.Item("swarm", text(swarm, "ID"), "settings or join tokens", settings);
+            return new SwarmObjects(
+                    Stream.concat(items.stream(), Stream.of(own)).toList());
+        }));
     }
 
     private static Stream<SwarmObjects.Item> items(String kind, JsonNode list) {
-        return DockerApi.items(list, item -> item).stream()
-                // The engine creates the ingress network itself in each cluster.
-                .filter(item -> !item.path("Ingress").asBoolean(false))
-                .map(item -> {
-                    JsonNode spec = item.path("Spec");
-                    // A network has no spec: it can't be changed, only recreated under another id.
-                    boolean hasSpec = spec.isObject();
-                    return new SwarmObjects.Item(
-                            kind,
-                            text(item, hasSpec ? "ID" : "Id"),
-                            text(hasSpec ? spec : item, "Name"),
-                            hasSpec ? StateFolder.checksum(spec.toString()).substring(0, 16) : "",
-                            text(item, "UpdatedAt"));
-                })
+        return DockerApi.items(list, item -> item(kind, item)).stream()
+                .flatMap(Optional::stream)
                 .sorted(Comparator.comparing(SwarmObjects.Item::name).thenComparing(SwarmObjects.Item::id));
+    }
+
+    /** {@return the object without what engines and agents change by themselves; empty if nothing remains} */
+    private static Optional<SwarmObjects.Item> item(String kind, JsonNode item) {
+        if (!(item.path("Spec") instanceof ObjectNode spec)) {
+            // A network has no spec: it can't be changed, only recreated under another id.
+            return Optional.of(new SwarmObjects.Item(kind, text(item, "Id"), text(item, "Name"), ""))
+                    .filter(_ -> !item.path("Ingress").asBoolean(false));
+        }
+        if (spec.path("TaskTemplate") instanceof ObjectNode template) {
+            template.remove("ForceUpdate");
+        }
+        spec.remove("Role");
+        boolean node = kind.equals("node");
+        if (node && spec.path("Labels").isEmpty() && text(spec, "Availability").equals("active")) {
+            return Optional.empty();
+        }
+        String name = node ? text(item.path("Description"), "Hostname") : text(spec, "Name");
+        return Optional.of(new SwarmObjects.Item(kind, text(item, "ID"), name, fingerprint(spec.toString())));
+    }
+
+    private static String fingerprint(String text) {
+        return StateFolder.checksum(text).substring(0, 16);
     }
 
     @Override

@@ -285,10 +285,11 @@ final class RejoinKeeper implements Keeper {
         }
         PeerReply reply =
                 ports.peers().ask(survivor.report().agent(), new PeerRequest.Inventory(), LeaderSearch.REQUEST_TIMEOUT);
-        return reply instanceof PeerReply.Inventory(String cluster, SwarmObjects there)
-                        && cluster.equals(own.clusterId())
-                ? here.missingFrom(there)
-                : null;
+        if (!(reply instanceof PeerReply.Inventory(String cluster, SwarmObjects there))
+                || !cluster.equals(own.clusterId())) {
+            return null;
+        }
+        return rejoinReason == Reason.SECOND_FORK ? here.differencesTo(there) : here.missingFrom(there);
     }
 
     @Override

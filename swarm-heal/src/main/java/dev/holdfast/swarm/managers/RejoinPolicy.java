@@ -31,9 +31,9 @@ import org.jspecify.annotations.Nullable;
  * since: the forced copy may never have had it.
  *
  * <p><b>A fork</b> is a copy of the cluster that a force left behind, so its epoch is lower. It is discarded only if it
- * has one manager and the other swarm has all of its objects. A fork with several managers is a working quorum, and a
+ * has one manager and the other swarm has all of its objects, unchanged. A fork with several managers is a working quorum, and a
  * copy without a leader can't list its objects: both are kept. Two forces in turn give two forks with the same epoch.
- * Then {@link #yieldsToEqualFork} picks the one to discard.
+ * Then {@link #yieldsToEqualFork} picks the one to discard, if they do not differ.
  *
  * <p><b>Other agents may lie.</b> So before a node leaves, {@link JoinAccess} verifies that it will join the same
  * cluster.
@@ -241,7 +241,7 @@ final class RejoinPolicy {
         String names = in.lost().stream().map(SwarmObjects.Item::displayName).collect(Collectors.joining(", "));
         return cause == Reason.STALE_FORK
                 ? new Plan.Refuse(Reason.WOULD_BE_LOST, names)
-                : new Plan.Refuse(Reason.FORKS_OF_EQUAL_AGE, "only this one has " + names);
+                : new Plan.Refuse(Reason.FORKS_OF_EQUAL_AGE, "they differ in " + names);
     }
 
     private static @Nullable NodeStatus nodeStatus(Inputs in) {

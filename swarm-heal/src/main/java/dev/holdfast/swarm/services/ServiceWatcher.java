@@ -190,7 +190,7 @@ public final class ServiceWatcher {
         if (!worker) {
             lastSeenNanos.clear();
             saveTaskMap(seen, services, list.tasks());
-            stopped.polled(seen, list.tasks(), ready.isEmpty(), clock.now());
+            stopped.polled(seen, list.tasks(), ready.isEmpty(), peers.heardWithin(EVERY, now), clock.now());
         }
         List<CheckResult> checks = new ArrayList<>(list.checks());
         checkNetwork(seen).ifPresent(checks::add);

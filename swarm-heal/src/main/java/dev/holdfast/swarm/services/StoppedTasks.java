@@ -1,5 +1,6 @@
 package dev.holdfast.swarm.services;
 
+import dev.holdfast.swarm.cluster.Manager;
 import dev.holdfast.swarm.cluster.ServiceList;
 import dev.holdfast.swarm.cluster.SwarmNode;
 import dev.holdfast.swarm.cluster.SwarmService;
@@ -7,12 +8,15 @@ import dev.holdfast.swarm.cluster.SwarmSnapshot;
 import dev.holdfast.swarm.cluster.SwarmTask;
 import dev.holdfast.swarm.cluster.TaskContainer;
 import dev.holdfast.swarm.host.StateFolder;
+import dev.holdfast.swarm.peer.AgentReport;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Set;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -54,6 +58,8 @@ public final class StoppedTasks {
     private final StateFolder folder;
     private volatile Running running;
     private volatile Stopped stopped;
+    private String leaderId = "";
+    private long leaderSinceNanos;
 
     StoppedTasks(StateFolder folder) {
         this.folder = folder;
@@ -63,11 +69,23 @@ public final class StoppedTasks {
     }
 
     /**
-     * Notes the tasks whose node is away, or has changed unseen. A node changes when it registers again after a reboot.
+     * Notes the tasks whose node is away, or has changed unseen. A node changes when it registers again after a reboot. It
+     * also changes when its last task on a network ends, so a change counts only with another sign of a restart.
      *
      * @param afterGap whether this agent has just started, or has just found a leader again
+     * @param reports the latest of each other agent
      */
-    void polled(SwarmSnapshot seen, List<SwarmTask> tasks, boolean afterGap, Instant now) {
+    void polled(SwarmSnapshot seen, List<SwarmTask> tasks, boolean afterGap, List<AgentReport> reports, Instant now) {
+        String leader = seen.leader().map(Manager::id).orElse("");
+        if (afterGap || !leader.equals(leaderId)) {
+            leaderId = leader;
+            leaderSinceNanos = seen.observedNanos();
+        }
+        boolean newLeader = seen.observedNanos() - leaderSinceNanos < AROUND_REBOOT.toNanos();
+        Set<String> restarted = reports.stream()
+                .filter(report -> report.stateMillis() < AROUND_REBOOT.toMillis())
+                .map(AgentReport::nodeId)
+                .collect(Collectors.toSet());
         Map<String, Long> versions = new HashMap<>();
         Map<String, Long> interrupted = new HashMap<>();
         for (SwarmTask task : tasks) {
@@ -78,12 +96,12 @@ public final class StoppedTasks {
             Long before = running.nodeVersions().get(task.id());
             // At a shutdown, a task may end before its node goes away.
             boolean watched = before == null
-                    ? task.isRunning() && !task.at().isAfter(now.minus(MIN_RUNTIME))
+                    ? task.isRunning() && isLongRunning(task, tasks, now)
                     : task.isRunning() || task.at().isAfter(now.minus(AROUND_REBOOT));
             if (watched) {
                 versions.put(task.id(), version);
             }
-            if (before != null && before != version && (afterGap || down)) {
+            if (before != null && before != version && (newLeader || down || restarted.contains(task.nodeId()))) {
                 interrupted.put(task.id(), now.getEpochSecond());
             } else if (running.interrupted().containsKey(task.id())) {
                 interrupted.put(task.id(), running.interrupted().get(task.id()));
@@ -94,6 +112,14 @@ public final class StoppedTasks {
             running = latest;
             folder.trySave(RUNNING_FILE, latest);
         }
+    }
+
+    /** A task that replaces one that healing has stopped counts at once: the operator may restart Docker right after a force. */
+    private boolean isLongRunning(SwarmTask task, List<SwarmTask> tasks, Instant now) {
+        return !task.at().isAfter(now.minus(MIN_RUNTIME))
+                || tasks.stream()
+                        .anyMatch(other -> other.serviceId().equals(task.serviceId())
+                                && stopped.tasks().containsKey(other.id()));
     }
 
     /** Saves the tasks that are about to be stopped. {@return an undo} */

@@ -442,6 +442,10 @@ class ConditionsTest {
                         "another agent was asked in vain",
                         Reason.BETTER_CANDIDATE,
                         newerCopy(new Plan.Refuse(Reason.BETTER_CANDIDATE, "b: policy-observe"))),
+                wait(
+                        "the host that healed is lost",
+                        Reason.NEWER_COPY_AWAY,
+                        newerCopy(new Plan.Wait(Reason.NEWER_COPY_AWAY, "b has healed it", Long.MAX_VALUE))),
                 refuse(
                         "another agent has a promise",
                         Reason.PROMISE_OUTSTANDING,

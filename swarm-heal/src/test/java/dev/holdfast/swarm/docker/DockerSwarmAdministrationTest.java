@@ -234,10 +234,11 @@ class DockerSwarmAdministrationTest {
 
     @Test
     void theInventoryIsWhatPeopleMadeAndNothingOfTheEnginesOwn() {
-        answer(
-                "/services",
-                200,
-                "[{\"ID\":\"s1\",\"UpdatedAt\":\"2026-01-01T00:00:00Z\",\"Spec\":{\"Name\":\"web\"}}]");
+        answer("/services", 200, "[{\"ID\":\"s1\",\"Spec\":{\"Name\":\"web\"}}]");
+        answer("/swarm", 200, "{\"ID\":\"c1\"}");
+        answer("/nodes", 200, """
+                [{"ID":"m1","Spec":{"Labels":{},"Role":"manager","Availability":"active"}},
+                 {"ID":"m2","Spec":{"Labels":{"disk":"ssd"},"Availability":"active"},"Description":{"Hostname":"pi2"}}]""");
         answer("/secrets", 200, "[{\"ID\":\"x1\",\"Spec\":{\"Name\":\"password\"}}]");
         answer("/configs", 200, "[]");
         answer(
@@ -252,7 +253,28 @@ class DockerSwarmAdministrationTest {
                                 .containsExactly(
                                         org.assertj.core.groups.Tuple.tuple("service web", "s1"),
                                         org.assertj.core.groups.Tuple.tuple("secret password", "x1"),
-                                        org.assertj.core.groups.Tuple.tuple("network back", "n1")));
+                                        org.assertj.core.groups.Tuple.tuple("network back", "n1"),
+                                        org.assertj.core.groups.Tuple.tuple("node pi2", "m2"),
+                                        org.assertj.core.groups.Tuple.tuple("swarm settings or join tokens", "c1")));
+    }
+
+    @Test
+    void aNewTokenChangesTheInventoryAndARestartOfTasksDoesNot() {
+        List.of("/secrets", "/configs", "/networks", "/nodes").forEach(path -> answer(path, 200, "[]"));
+        ApiReply<SwarmObjects> before = inventoryWith(0, "SWMTKN-old");
+        assertThat(inventoryWith(1, "SWMTKN-old")).isEqualTo(before);
+        assertThat(inventoryWith(0, "SWMTKN-new"))
+                .isNotEqualTo(before)
+                .asString()
+                .doesNotContain("SWMTKN");
+    }
+
+    private ApiReply<SwarmObjects> inventoryWith(int restarts, String token) {
+        answer("/services", 200, "[{\"ID\":\"s1\",\"Spec\":{\"TaskTemplate\":{\"ForceUpdate\":" + restarts + "}}}]");
+        answer("/swarm", 200, "{\"ID\":\"c1\",\"JoinTokens\":{\"Worker\":\"" + token + "\"}}");
+        ApiReply<SwarmObjects> inventory = administration.inventory();
+        List.of("/services", "/swarm").forEach(server::removeContext);
+        return inventory;
     }
 
     @Test

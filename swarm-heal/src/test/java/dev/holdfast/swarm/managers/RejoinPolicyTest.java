@@ -219,7 +219,7 @@ class RejoinPolicyTest {
     void aForkThatHoldsSomethingIsKeptUnlessToldOtherwise() {
         Given given = new Given(SwarmState.HAS_LEADER, NodeStatus.Kind.UNREACHABLE);
         given.theirEpoch = 1;
-        given.lost = List.of(new SwarmObjects.Item("service", "s1", "web", "", ""));
+        given.lost = List.of(new SwarmObjects.Item("service", "s1", "web", ""));
         assertThat(given.plan()).isEqualTo("refuse would-be-lost");
         given.lost = null;
         assertThat(given.plan()).isEqualTo("refuse inventory-unknown");
@@ -246,7 +246,7 @@ class RejoinPolicyTest {
         assertThat(given.plan()).isEqualTo(plan);
 
         given.mode = RejoinMode.FORCE;
-        given.lost = List.of(new SwarmObjects.Item("service", "s1", "web", "", ""));
+        given.lost = List.of(new SwarmObjects.Item("service", "s1", "web", ""));
         assertThat(given.plan()).isEqualTo("refuse forks-of-equal-age");
         given.lost = List.of();
         given.poll = Looks.poll(NOW, Looks.manager(1), Looks.manager(3));
