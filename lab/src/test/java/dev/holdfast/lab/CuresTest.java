@@ -473,9 +473,15 @@ class CuresTest {
                     String server = "trap exit TERM; while /bin/busybox sleep 0.2; do :; done";
                     leader.docker(Stream.concat(Stream.of(create.split(" ")), Stream.of(server))
                             .toArray(String[]::new));
-                    awaitAnother(leader, "db", "");
+                    String task = awaitAnother(leader, "db", "");
                     SwarmTrial.pass(Duration.ofSeconds(75));
 
+                    // An engine that stops reports the end of its tasks only sometimes.
+                    leader.docker("stop", task);
+                    Await.until(
+                            "the task to complete",
+                            SwarmTrial.SOON,
+                            () -> leader.docker("service", "ps", "db").contains("Complete"));
                     leader.stop();
                     leader.restart(lab);
 
