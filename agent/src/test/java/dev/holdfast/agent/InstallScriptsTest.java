@@ -66,11 +66,19 @@ class InstallScriptsTest {
         write("backup", "");
         write("etc/holdfast/holdfast.conf", "bad");
         assertThat(serviceAfter(UPGRADE)).isEqualTo("failed");
-        assertThat(root.resolve("output")).content().contains("is not running");
+        assertThat(root.resolve("output")).content().contains("is not running", "cannot use");
         write("etc/holdfast/holdfast.conf", "good");
         assertThat(serviceAfter(UPGRADE)).isEqualTo("new");
         write("service", "stopped");
         assertThat(serviceAfter(UPGRADE)).isEqualTo("stopped");
+    }
+
+    @Test
+    void aConfigurationThatRpmHasSavedIsNamed() throws Exception {
+        write("etc/holdfast/holdfast.conf", "# nothing yet");
+        write("etc/holdfast/holdfast.conf.rpmsave", "good");
+        serviceAfter(SETUP + " after-install");
+        assertThat(root.resolve("output")).content().contains("holdfast.conf.rpmsave");
     }
 
     @Test
