@@ -453,7 +453,7 @@ final class HealCycle {
             // The engine keeps the option in memory, and uses it for every start of its manager.
             detail +=
                     "; restart Docker on this host when the other managers are back: until then, a disk error makes it force again by itself."
-                            + " That stops this host's tasks once more, so run holdfast test afterwards";
+                            + " That stops this host's tasks once more: run holdfast handover before it, and holdfast test after it";
         }
         recorder.forced(id, result, pause, detail);
         evidence.expire();

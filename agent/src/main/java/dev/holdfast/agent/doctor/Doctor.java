@@ -85,7 +85,7 @@ public final class Doctor {
     public static Result ofMissingConfig(Path file) {
         Path keepalived = Path.of("/etc/keepalived/keepalived.conf");
         String remedy = Files.exists(keepalived)
-                ? "holdfast import " + keepalived + " > " + file
+                ? "(umask 077; holdfast import " + keepalived + " > " + file + ")"
                 : "holdfast init   # asks, and writes it";
         return new Result(
                 1,

@@ -246,7 +246,7 @@ public final class HostProblems {
                     status.node(),
                     "Docker does not answer on " + status.node()
                             + (swarm.master()
-                                    ? ", which is MASTER: no other host heals the Swarm meanwhile. With track.swarm = on, the address would leave"
+                                    ? ", which is MASTER: no other host heals the Swarm meanwhile. The address leaves only if its instance has track.swarm"
                                     : ""),
                     "systemctl status docker"
                             + (swarm.master() ? "   # to move the address now: sudo holdfast handover" : ""));

@@ -1,7 +1,9 @@
 package dev.holdfast.agent.track;
 
 import dev.holdfast.swarm.cluster.SwarmSnapshot;
+import java.time.Duration;
 import java.util.Optional;
+import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
@@ -52,15 +54,15 @@ public final class LatestSwarmSnapshot {
         return Optional.ofNullable(latest).map(Poll::snapshot);
     }
 
-    /** Waits for a result that is newer than the given one. */
-    synchronized Poll awaitNewer(@Nullable Poll previous) throws InterruptedException {
-        Poll now = latest;
-        while (now == null
-                || (previous != null
-                        && now.snapshot().observedNanos() == previous.snapshot().observedNanos())) {
+    /** {@return a result that is newer than the given one, or that one after the time limit} Waits for the first without a limit. */
+    synchronized Poll awaitNewer(@Nullable Poll previous, Duration limit) throws InterruptedException {
+        long deadline = System.nanoTime() + limit.toNanos();
+        while (latest == null) {
             wait();
-            now = latest;
         }
-        return now;
+        while (latest.equals(previous) && deadline - System.nanoTime() > 0) {
+            TimeUnit.NANOSECONDS.timedWait(this, deadline - System.nanoTime());
+        }
+        return latest;
     }
 }

@@ -23,7 +23,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Checks whether this Swarm node is healthy, or whether it is the leader. Each check waits for the healer's next
- * snapshot.
+ * snapshot, unless that is overdue.
  *
  * <p><b>It never blocks healing.</b> Only a MASTER heals, so the effects of a lost quorum must not put all hosts into
  * FAULT. Examples are a node that the last leader marked as down, and a port whose service can't be moved. So while the
@@ -39,6 +39,9 @@ final class SwarmProbe implements Probe {
     static final int IN_DOUBT = 1;
 
     private static final int CONNECT_TIMEOUT_MILLIS = 1000;
+
+    /** The healer polls every 2 s. */
+    private static final Duration POLL_OVERDUE = Duration.ofSeconds(3);
 
     private final String name;
     private final SwarmTracking tracking;
@@ -81,13 +84,36 @@ final class SwarmProbe implements Probe {
 
     @Override
     public void check(Consumer<ProbeResult> outcome) throws InterruptedException {
-        LatestSwarmSnapshot.Poll seen = polls.awaitNewer(last);
+        LatestSwarmSnapshot.Poll seen = polls.awaitNewer(last, POLL_OVERDUE);
+        if (seen.equals(last)) {
+            if (name.equals(SwarmTracking.HEALTH)) {
+                whileWaiting(seen, tracking, SwarmProbe::answers).ifPresent(outcome);
+            }
+            return;
+        }
         last = seen;
         Optional<ProbeResult> reading = name.equals(SwarmTracking.LEADER)
                 ? leader(seen.snapshot())
                 : lostAddress(seen, tracking, vips, LocalAddresses.ofThisHost())
                         .or(() -> health(seen, tracking, SwarmProbe::answers));
         reading.ifPresent(outcome);
+    }
+
+    /** {@return what is known to be bad while the engine owes an answer} One that restarts keeps a request waiting for ten seconds or more. */
+    static Optional<ProbeResult> whileWaiting(
+            LatestSwarmSnapshot.Poll last, SwarmTracking tracking, IntPredicate answers) {
+        if (last.snapshot().fault() == ConnectionFault.NOT_RUNNING
+                && tracking.require().contains(Condition.DOCKER)) {
+            return bad(last.snapshot().detail());
+        }
+        return closedPortIfOthersCanServe(last, tracking, answers);
+    }
+
+    private static Optional<ProbeResult> closedPortIfOthersCanServe(
+            LatestSwarmSnapshot.Poll poll, SwarmTracking tracking, IntPredicate answers) {
+        return ports(tracking, answers, "")
+                .filter(result ->
+                        !result.success() && poll.othersLeadOrCanHeal().getAsBoolean());
     }
 
     /**
@@ -142,9 +168,7 @@ final class SwarmProbe implements Probe {
         if (tracking.require().contains(Condition.MANAGER)) {
             return bad("the Swarm has no leader");
         }
-        return ports(tracking, answers, "no leader")
-                .filter(result ->
-                        !result.success() && poll.othersLeadOrCanHeal().getAsBoolean())
+        return closedPortIfOthersCanServe(poll, tracking, answers)
                 .or(() -> tracking.require().contains(Condition.READY)
                                 && poll.isInDoubt().getAsBoolean()
                         ? Optional.of(

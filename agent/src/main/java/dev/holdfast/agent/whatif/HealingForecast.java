@@ -34,7 +34,7 @@ record HealingForecast(String host, String plan, String reason, long afterSecond
                         "nothing-to-do",
                         Reason.NOT_MASTER.label(),
                         0,
-                        "Nobody heals it: only a host that holds a virtual address does."));
+                        "Nobody heals it: only a host where Holdfast holds a virtual address does."));
     }
 
     private static HealingForecast of(SimulatedOutage outage, JsonNode status) {

@@ -18,6 +18,7 @@ import dev.holdfast.swarm.cluster.SwarmState;
 import dev.holdfast.swarm.host.LocalAddresses;
 import dev.holdfast.vrrp.policy.EffectivePriority;
 import java.net.InetAddress;
+import java.time.Duration;
 import java.util.EnumSet;
 import java.util.List;
 import java.util.Optional;
@@ -268,6 +269,27 @@ class SwarmProbeTest {
             host.seeUntil(new EffectivePriority(100, List.of(), true), SwarmState.NO_LEADER);
             host.seeUntil(priority(100), SwarmState.WORKER);
         }
+    }
+
+    /** An engine that starts accepts a request, and answers it ten seconds later. */
+    @Test
+    void anEngineThatRestartsIsDownWithoutAnotherAnswer() {
+        try (Followed host = new Followed(SwarmTracking.ON)) {
+            host.seeUntil(priority(100), SwarmState.HAS_LEADER, me("ready", "active", true));
+            host.polls.polled(poll(++host.nanos, SwarmState.DOCKER_DOWN, ConnectionFault.NOT_RUNNING), true);
+            await().atMost(Duration.ofSeconds(30))
+                    .until(() -> host.trackers.effective("VI_1", 100).equals(fault()));
+        }
+    }
+
+    /** A MASTER's own force closes its ports too, and keeps the agent from polling. */
+    @ParameterizedTest
+    @CsvSource({"true, false, ill", "true, true, unknown", "false, false, unknown"})
+    void aClosedPortCountsWhileTheEngineIsBusyIfOthersCanServe(boolean elsewhere, boolean open, String wanted) {
+        var poll =
+                new LatestSwarmSnapshot.Poll(poll(1, SwarmState.HAS_LEADER, null), false, () -> elsewhere, () -> false);
+        assertThat(verdict(SwarmProbe.whileWaiting(poll, tracking(Set.of(Condition.DOCKER), 0, 0, 80), _ -> open)))
+                .isEqualTo(wanted);
     }
 
     @Test

@@ -10,7 +10,7 @@ final class AgentsCanPromise implements OverridableCondition {
 
     @Override
     public String sentence() {
-        return "Under policy quorum, most agents can be asked for their promise.";
+        return "The policy is not quorum, or other agents can be asked for their promise.";
     }
 
     @Override

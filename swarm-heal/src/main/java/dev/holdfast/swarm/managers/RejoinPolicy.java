@@ -238,7 +238,10 @@ final class RejoinPolicy {
         if (in.lost().isEmpty()) {
             return leave(cause);
         }
-        String names = in.lost().stream().map(SwarmObjects.Item::displayName).collect(Collectors.joining(", "));
+        String names = in.lost().stream()
+                .map(SwarmObjects.Item::displayName)
+                .distinct()
+                .collect(Collectors.joining(", "));
         return cause == Reason.STALE_FORK
                 ? new Plan.Refuse(Reason.WOULD_BE_LOST, names)
                 : new Plan.Refuse(Reason.FORKS_OF_EQUAL_AGE, "they differ in " + names);

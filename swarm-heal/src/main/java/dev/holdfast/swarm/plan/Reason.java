@@ -138,7 +138,7 @@ public enum Reason implements LabelledEnum {
     /** Its raft does not start. */
     ERROR("the node reports an error, and the leader does not reach it"),
     STALE_FORK("the cluster was forced elsewhere, and this copy of it is the older one"),
-    SECOND_FORK("two hosts have healed in turn, and this copy yields to the other one"),
+    SECOND_FORK("two hosts have healed in turn, and this copy yields to the other one if they do not differ"),
     REJOINING("the node leaves the swarm in order to join it again"),
     MANAGER_GONE("a manager is gone, but not yet for dead-after"),
     MANAGER_DEAD("a manager has been gone for dead-after"),
@@ -167,7 +167,8 @@ public enum Reason implements LabelledEnum {
     ZOMBIE("the engine has no node id, and no other agent sees a leader to join again"),
     FORKS_OF_EQUAL_AGE("two leaders of this cluster, and neither copy is the newer one"),
     FORK_IS_A_QUORUM("this fork has several managers that agree on a leader; swarm.heal.rejoin = force discards it"),
-    WOULD_BE_LOST("this fork holds what the other swarm lacks; swarm.heal.rejoin = force discards it"),
+    WOULD_BE_LOST(
+            "this fork holds what the other swarm lacks or has in another form; swarm.heal.rejoin = force discards it"),
     INVENTORY_UNKNOWN("it is not known what would be lost"),
     TOO_MANY_REPAIRS("this node was repaired three times within an hour; check it"),
     NO_TOKEN("the other agent gives no token"),
