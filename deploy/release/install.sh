@@ -51,8 +51,15 @@ with_tar() {
   key | grep -v '^[-=]' | base64 -d >key.gpg
   gpgv --quiet --keyring ./key.gpg SHA256SUMS.asc SHA256SUMS || die "the signature is wrong; nothing was installed"
   grep -qxF "$(sha256sum "$name.tar.gz")" SHA256SUMS || die "the checksum is wrong; nothing was installed"
+  # Like apt and dnf, don't restart the agent for nothing.
+  installed=/usr/lib/holdfast/lib/archive.sha256
+  if [ "$(cat $installed 2>/dev/null)" = "$(sha256sum "$name.tar.gz")" ]; then
+    echo "Holdfast $version is installed already."
+    return
+  fi
   tar -xzpf "$name.tar.gz"
   as_root sh "$name/install.sh"
+  sha256sum "$name.tar.gz" | write $installed
 }
 
 # Nothing runs before the last line, so a download that is cut off does nothing.

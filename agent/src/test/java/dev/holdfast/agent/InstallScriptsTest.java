@@ -74,6 +74,11 @@ class InstallScriptsTest {
     }
 
     @Test
+    void anUpgradeThatIsFinishedAfterARebootReplacesTheOldAgent() throws Exception {
+        assertThat(serviceAfter(SETUP + " after-upgrade")).isEqualTo("new");
+    }
+
+    @Test
     void aConfigurationThatRpmHasSavedIsNamed() throws Exception {
         write("etc/holdfast/holdfast.conf", "# nothing yet");
         write("etc/holdfast/holdfast.conf.rpmsave", "good");

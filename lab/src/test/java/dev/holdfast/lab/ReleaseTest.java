@@ -220,6 +220,9 @@ class ReleaseTest {
         lab.awaitSoleHolder(host.host(), Router.VIP, SOON);
         String process = host.property("holdfast", "MainPID");
 
+        on(host, INSTALL);
+        assertThat(host.property("holdfast", "MainPID")).as("nothing is new").isEqualTo(process);
+
         offer(NEW);
         on(host, INSTALL);
 
