@@ -92,7 +92,10 @@ final class TestCommandHandler {
                     own.stream()
                             .filter(check -> !check.good() || !ONLY_IF_FAILED.contains(check.kind()))
                             .forEach(check -> add(checks, check.good(), "this host", check.text())
-                                    .put("checked", check.kind() != CheckResult.Kind.NOT_CHECKED));
+                                    .put(
+                                            "checked",
+                                            check.kind() != CheckResult.Kind.NOT_CHECKED
+                                                    && !check.text().contains(CheckResult.NOT_KNOWN_YET)));
                 }
             }
         } else {
@@ -219,6 +222,7 @@ final class TestCommandHandler {
             case HAS_LEADER -> "the engine does not list the services";
             case WORKER ->
                 "no manager's agent lists the services for this worker; that needs a leader, the channel between the agents, and at most about 200 tasks";
+            case NO_LEADER -> "the Swarm has no leader";
             default -> "the Swarm is " + snapshot.state() + ": " + snapshot.detail();
         };
     }
@@ -245,8 +249,11 @@ final class TestCommandHandler {
                                     + services.path("text").asText())
                     .put(
                             "checked",
-                            services.path("notChecked").isEmpty()
-                                    || !services.path("faults").isEmpty());
+                            services.path("faults").isEmpty()
+                                    ? services.path("notChecked").isEmpty()
+                                    : !CheckResult.areNotKnownYet(services.path("faults")
+                                            .valueStream()
+                                            .map(JsonNode::asText)));
         } else {
             add(checks, true, status.path("node").asText(), "not checked: its agent reports nothing about services")
                     .put("checked", false);

@@ -32,13 +32,14 @@ class TestCommandHandlerTest {
                  {"status":{"node":"b","swarm":{}}},
                  {"status":{"node":"c","swarm":{"services":{"faults":[],"notChecked":["names"]}}}},
                  {"status":{"node":"e","swarm":{"services":{"faults":["web 2/3"],"notChecked":["names"]}}}},
+                 {"status":{"node":"f","swarm":{"services":{"faults":["web, not known yet: why"]}}}},
                  {"status":{"node":"d","swarm":{"services":{"faults":[]}}}}]}""");
         ObjectNode answer = TestCommandHandler.run(() -> all, Optional.empty(), NO_ENGINE, null, null);
         assertThat(answer.path("checks")
                         .valueStream()
                         .filter(check -> !check.path("checked").asBoolean())
                         .map(check -> check.path("from").asText()))
-                .containsExactly("b", "c, at its last check");
+                .containsExactly("b", "c, at its last check", "f, at its last check");
     }
 
     @Test

@@ -3,6 +3,7 @@ package dev.holdfast.agent.cli;
 import com.fasterxml.jackson.databind.JsonNode;
 import dev.holdfast.agent.control.ControlClient;
 import dev.holdfast.agent.control.ControlException;
+import dev.holdfast.swarm.cluster.CheckResult;
 import java.time.Duration;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.ParseResult;
@@ -39,7 +40,9 @@ record TestCommand(Output output) implements Subcommand {
 
     private static String mark(JsonNode check) {
         if (!check.path("good").asBoolean()) {
-            return "FAULT ";
+            boolean open = !check.path("checked").asBoolean()
+                    && check.path("text").asText().contains(CheckResult.NOT_KNOWN_YET);
+            return open ? "?     " : "FAULT ";
         }
         return check.path("checked").asBoolean(true) ? "ok    " : "?     ";
     }
@@ -53,7 +56,7 @@ record TestCommand(Output output) implements Subcommand {
                             .valueStream()
                             .allMatch(check -> check.path("good").asBoolean()
                                     || !check.path("checked").asBoolean())
-                    ? "No fault was found in the services, but an agent does not answer."
+                    ? "No fault was found in the services, but an agent does not answer, or a new leader has not heard all nodes yet."
                     : "The services are not whole.";
         }
         return answer.path("complete").asBoolean(true)

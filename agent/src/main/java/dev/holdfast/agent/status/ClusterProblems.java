@@ -315,7 +315,8 @@ public final class ClusterProblems {
             int absent = shared.members().size() - 1 + silent.size();
             String why = absent == 0
                     ? "only " + hosts(masters) + " is configured for it"
-                    : absent + " of " + (absent + 1) + " hosts " + (absent == 1 ? "is" : "are") + " not available";
+                    : absent + " of " + (absent + 1) + " hosts " + (absent == 1 ? "is" : "are") + " not available"
+                            + (silent.isEmpty() ? "" : ", unless keepalived runs there");
             add(
                     ProblemKind.NOBODY_TAKES_OVER,
                     "nobody would take over ",

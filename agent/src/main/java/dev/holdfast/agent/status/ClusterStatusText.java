@@ -171,7 +171,11 @@ public final class ClusterStatusText {
                 .map(SharedAddresses::hostName)
                 .collect(Collectors.joining(" and "));
         if (silent.isEmpty()) {
-            HostStatusText.failureTolerance(text, swarm);
+            HostStatusText.failureTolerance(
+                    text,
+                    agents.stream()
+                            .map(agent -> agent.at("/status/swarm"))
+                            .filter(_ -> swarm.path("leader").isTextual()));
         } else {
             text.append("  this may be out of date: the agent of " + silent
                     + " does not respond, and Docker needs up to 45 s to notice a lost manager\n");

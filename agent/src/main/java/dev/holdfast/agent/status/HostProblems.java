@@ -1,5 +1,6 @@
 package dev.holdfast.agent.status;
 
+import dev.holdfast.agent.config.TrackerKind;
 import dev.holdfast.agent.track.TrackerEffect;
 import dev.holdfast.config.report.ConfigWarning;
 import dev.holdfast.config.report.ConfigWarning.WarningReason;
@@ -65,6 +66,7 @@ public final class HostProblems {
             ProblemKind.DOCKER_DOWN,
             ProblemKind.SWARM_NODE_SICK,
             ProblemKind.SERVICES_NOT_WHOLE,
+            ProblemKind.SERVICES_UNKNOWN,
             ProblemKind.PORT_NOT_AT_VIP,
             ProblemKind.TASK_FROZEN,
             ProblemKind.TASK_NOT_GUARDED,
@@ -246,7 +248,8 @@ public final class HostProblems {
                     status.node(),
                     "Docker does not answer on " + status.node()
                             + (swarm.master()
-                                    ? ", which is MASTER: no other host heals the Swarm meanwhile. The address leaves only if its instance has track.swarm"
+                                    ? ", which is MASTER: no other host heals the Swarm meanwhile"
+                                            + (tracksSwarm() ? "" : ". Without track.swarm the address stays here")
                                     : ""),
                     "systemctl status docker"
                             + (swarm.master() ? "   # to move the address now: sudo holdfast handover" : ""));
@@ -259,15 +262,23 @@ public final class HostProblems {
                     .collect(Collectors.groupingBy(
                             check -> check.kind() == CheckResult.Kind.TASKS || check.kind() == CheckResult.Kind.NODE,
                             LinkedHashMap::new,
-                            Collectors.mapping(CheckResult::text, Collectors.joining("; "))))
-                    .forEach((shared, text) -> add(
-                            ProblemKind.SERVICES_NOT_WHOLE,
+                            Collectors.mapping(CheckResult::text, Collectors.toList())))
+                    .forEach((shared, texts) -> add(
+                            CheckResult.areNotKnownYet(texts.stream())
+                                    ? ProblemKind.SERVICES_UNKNOWN
+                                    : ProblemKind.SERVICES_NOT_WHOLE,
                             shared ? "swarm" : status.node(),
-                            shared ? text : "seen from " + status.node() + ": " + text,
+                            (shared ? "" : "seen from " + status.node() + ": ") + String.join("; ", texts),
                             "sudo holdfast test"));
             checkHostPorts(services.portsElsewhere());
         }
         checkManagers(swarm);
+    }
+
+    private boolean tracksSwarm() {
+        return status.instances().stream()
+                .flatMap(instance -> instance.trackers().stream())
+                .anyMatch(effect -> effect.tracker().kind() == TrackerKind.SWARM);
     }
 
     /** If another host holds one of the addresses, the ports may belong to that one. */

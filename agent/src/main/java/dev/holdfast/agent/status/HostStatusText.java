@@ -1,6 +1,7 @@
 package dev.holdfast.agent.status;
 
 import com.fasterxml.jackson.databind.JsonNode;
+import dev.holdfast.swarm.cluster.CheckResult;
 import java.time.Clock;
 import java.time.DateTimeException;
 import java.time.Duration;
@@ -13,6 +14,7 @@ import java.time.temporal.ChronoUnit;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /** One host's status as text: a table of the instances, what is wrong with them, and the Swarm. */
 public final class HostStatusText {
@@ -89,7 +91,7 @@ public final class HostStatusText {
         String name = instance.path("name").asText();
         text.append('\n')
                 .append(name)
-                .append(": ")
+                .append(", last change: ")
                 .append(instance.path("reason").asText())
                 .append('\n');
         instance.path("faults")
@@ -225,31 +227,37 @@ public final class HostStatusText {
                     .append(suffix(manager.path("reachability").asText()))
                     .append('\n');
         });
-        failureTolerance(text, swarm);
+        failureTolerance(text, Stream.of(swarm));
     }
 
-    /** How many managers may still fail; a majority of them must stay up. */
-    static void failureTolerance(StringBuilder text, JsonNode swarm) {
-        JsonNode managers = swarm.path("managers");
-        if (!swarm.path("leader").isTextual() || managers.isEmpty()) {
-            return;
-        }
-        long reached = managers.valueStream()
+    /** How many managers may still fail; a majority of them must stay up. The worst view counts, because another one may be old. */
+    static void failureTolerance(StringBuilder text, Stream<JsonNode> views) {
+        views.filter(swarm -> swarm.path("leader").isTextual())
+                .map(swarm -> swarm.path("managers"))
+                .filter(managers -> !managers.isEmpty())
+                .mapToLong(managers -> countReachable(managers) - managers.size() / 2 - 1)
+                .min()
+                .ifPresent(mayFail -> text.append(
+                        mayFail > 0
+                                ? "  managers that may fail: " + mayFail + "\n"
+                                : "  no manager may fail: the next loss stops the Swarm\n"));
+    }
+
+    private static long countReachable(JsonNode managers) {
+        return managers.valueStream()
                 .filter(manager -> manager.path("reachability").asText().equals("reachable"))
                 .count();
-        long mayFail = reached - managers.size() / 2 - 1;
-        text.append(
-                mayFail > 0
-                        ? "  managers that may fail: " + mayFail + "\n"
-                        : "  no manager may fail: the next loss stops the Swarm\n");
     }
 
     /** The health of the services, and the planned repair. */
     static void services(StringBuilder text, JsonNode services, String title) {
         if (services.isObject()) {
             JsonNode faults = services.path("faults");
+            String verdict = CheckResult.areNotKnownYet(faults.valueStream().map(JsonNode::asText))
+                    ? "not known yet"
+                    : "not whole";
             text.append(title)
-                    .append(faults.isEmpty() ? services.path("text").asText() : "not whole")
+                    .append(faults.isEmpty() ? services.path("text").asText() : verdict)
                     .append('\n');
             faults.forEach(fault -> text.append("    ").append(fault.asText()).append('\n'));
             if (services.has("cure")) {

@@ -46,11 +46,13 @@ public enum ProblemKind {
     /** Two managers lead the same Swarm. */
     TWO_LEADERS(Severity.ERROR),
     /** Docker does not run or can't be asked. */
-    DOCKER_DOWN(Severity.WARNING),
+    DOCKER_DOWN(Severity.ERROR),
     /** A Swarm node has a problem that it can't fix by itself. */
     SWARM_NODE_SICK(Severity.ERROR),
     /** Services lack tasks, or clients can't reach them. */
     SERVICES_NOT_WHOLE(Severity.ERROR),
+    /** A new leader has not heard all nodes yet, so it does not know whether their tasks run. */
+    SERVICES_UNKNOWN(Severity.WARNING),
     /** A port in host mode does not answer on the host that holds the virtual addresses. */
     PORT_NOT_AT_VIP(Severity.WARNING),
     /** A task that must not run twice is frozen, so its clients get no answer. */

@@ -119,7 +119,9 @@ final class TrackerThread implements AutoCloseable {
             return;
         }
         boolean isNew = riseFall.record(result.success());
-        status = new TrackerStatus(probe.name(), probe.kind(), riseFall.state(), result.value(), result.detail());
+        boolean falling = !result.success() && riseFall.state() == RiseFall.State.UP;
+        String detail = result.detail() + (falling ? "; DOWN after " + probe.fall() + " failures in a row" : "");
+        status = new TrackerStatus(probe.name(), probe.kind(), riseFall.state(), result.value(), detail);
         if (isNew || before.value() != result.value()) {
             LOG.info("{} {} is {}: {}", title(probe.kind()), probe.name(), riseFall.state(), result.log());
             changed.run();

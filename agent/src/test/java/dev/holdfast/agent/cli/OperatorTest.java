@@ -276,7 +276,7 @@ class OperatorTest {
         for (String host : List.of("b", "10.0.0.2")) {
             out.getBuffer().setLength(0);
             assertThat(run(Terminal.NONE, "status", host)).isEqualTo(ExitCode.DONE);
-            assertThat(out.toString()).startsWith("b: holdfast 1\n").contains("VI_1: r\n");
+            assertThat(out.toString()).startsWith("b: holdfast 1\n").contains("VI_1, last change: r\n");
         }
         assertThat(asked).containsOnly("status-all");
         assertThat(run(Terminal.NONE, "status", "localhost")).isEqualTo(ExitCode.DONE);

@@ -118,7 +118,8 @@ class ClusterProblemsTest {
         assertThat(ClusterProblems.between(all, NOW))
                 .extracting(Problem::text)
                 .anyMatch(text -> text.startsWith("b is not responding for 2 min:"))
-                .contains("nobody would take over 10.0.0.70 and 1 more: 2 of 3 hosts are not available");
+                .contains(
+                        "nobody would take over 10.0.0.70 and 1 more: 2 of 3 hosts are not available, unless keepalived runs there");
     }
 
     /** Another id for the same address: each host hears adverts, and obeys none. */
@@ -203,6 +204,20 @@ class ClusterProblemsTest {
         assertThat(ClusterStatusText.of(all, Clock.systemUTC()))
                 .contains("b has no contact with the Swarm's leader, which a sees", "Swarm, as b sees it: NO_LEADER")
                 .doesNotContain("the Swarm has no leader");
+    }
+
+    /** A MASTER whose engine hangs still has its old list. */
+    @Test
+    void theWorstViewDecidesHowManyManagersMayFail() throws Exception {
+        String view = """
+                {"enabled": true, "master": %s, "leader": "b",
+                 "managers": [{"reachability": "%s"}, {"reachability": "reachable"}, {"reachability": "reachable"}]}""";
+        ObjectNode all = swarm(
+                view.formatted(true, "reachable"),
+                "{\"status\": {\"node\": \"b\", \"swarm\": " + view.formatted(false, "unreachable") + "}}");
+        assertThat(ClusterStatusText.of(all, Clock.systemUTC()))
+                .contains("no manager may fail")
+                .doesNotContain("managers that may fail");
     }
 
     @Test

@@ -7,6 +7,7 @@ import dev.holdfast.config.report.ConfigWarning;
 import dev.holdfast.config.report.ConfigWarning.WarningReason;
 import dev.holdfast.config.report.Position;
 import dev.holdfast.swarm.HealStatus;
+import dev.holdfast.swarm.cluster.CheckResult;
 import dev.holdfast.swarm.cluster.ConnectionFault;
 import dev.holdfast.swarm.cluster.SwarmState;
 import dev.holdfast.swarm.config.HealMode;
@@ -14,6 +15,7 @@ import dev.holdfast.swarm.managers.ManagersConfig;
 import dev.holdfast.swarm.managers.ManagersStatus;
 import dev.holdfast.swarm.peer.StateVersion;
 import dev.holdfast.swarm.plan.Plan;
+import dev.holdfast.swarm.services.ServiceHealth;
 import dev.holdfast.vrrp.engine.status.EngineStatus;
 import java.time.Instant;
 import java.util.List;
@@ -105,6 +107,24 @@ class HostProblemsTest {
     })
     void anEngineThatSaysNothingOfTheSwarmIsNotWell(
             SwarmState state, ConnectionFault fault, int seconds, String problem) {
+        assertThat(problems(state, fault, seconds, null)).isEqualTo(problem);
+    }
+
+    @ParameterizedTest
+    @CsvSource(delimiter = '|', textBlock = """
+            web, not known yet: the leader has not heard h1 | services-unknown
+            web 0/1                                         | services-not-whole
+            """)
+    void whatANewLeaderDoesNotKnowYetIsNoError(String text, String problem) {
+        List<ServiceHealth.Fault> faults = Stream.of("db, not known yet: the leader has not heard h1", text)
+                .map(each ->
+                        new ServiceHealth.Fault(CheckResult.of(CheckResult.Kind.TASKS, "", false, each), 0, 0, true))
+                .toList();
+        assertThat(problems(SwarmState.HAS_LEADER, null, 0, new ServiceHealth(2, faults)))
+                .isEqualTo(problem);
+    }
+
+    private static String problems(SwarmState state, ConnectionFault fault, int seconds, ServiceHealth services) {
         HealStatus swarm = new HealStatus(
                 state,
                 "",
@@ -127,16 +147,15 @@ class HostProblemsTest {
                 null,
                 StateVersion.NONE,
                 null,
-                null,
+                services,
                 Plan.allWell(),
                 Map.of(),
                 null,
                 List.of(),
                 null);
         var file = new AgentStatus.Configuration("h.conf", List.of(), Optional.empty());
-        assertThat(HostProblems.of(status(file, List.of(), true, Optional.of(swarm))).stream()
-                        .map(found -> found.kind().label())
-                        .collect(Collectors.joining()))
-                .isEqualTo(problem);
+        return HostProblems.of(status(file, List.of(), true, Optional.of(swarm))).stream()
+                .map(found -> found.kind().label())
+                .collect(Collectors.joining());
     }
 }

@@ -142,6 +142,30 @@ class TrackersTest {
     }
 
     @Test
+    void aTrackerThatIsUpAndFailsSaysWhenItGoesDown() throws Exception {
+        Path well = Files.createFile(folder.resolve("well"));
+        ScriptConfig patient = ConfigFixtures.script(
+                "s",
+                sh("test -e $1", well.toString()),
+                Duration.ofMillis(20),
+                Duration.ofSeconds(5),
+                1,
+                10_000,
+                0,
+                false,
+                ScriptConfig.Init.UNKNOWN,
+                Optional.empty());
+        trackers.apply(config(patient, new TrackerReference("s", 0, false)));
+        awaitState("s", RiseFall.State.UP);
+        Files.delete(well);
+        await().until(() -> trackers.contributions("VI_1")
+                .getFirst()
+                .tracker()
+                .detail()
+                .endsWith("; DOWN after 10000 failures in a row"));
+    }
+
+    @Test
     void aScriptOfAMissingUserIsDownWithTheReason() {
         ScriptConfig foreign = ConfigFixtures.script(
                 "s",

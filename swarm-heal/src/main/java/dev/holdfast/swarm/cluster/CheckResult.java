@@ -1,5 +1,7 @@
 package dev.holdfast.swarm.cluster;
 
+import java.util.stream.Stream;
+
 /**
  * The result of one check from a client's view.
  *
@@ -10,6 +12,9 @@ package dev.holdfast.swarm.cluster;
  * @param text a description for users
  */
 public record CheckResult(Kind kind, String subject, String target, boolean good, String text) {
+
+    /** In the text of a check that fails only because a new leader has not heard a node yet. */
+    public static final String NOT_KNOWN_YET = ", not known yet: ";
 
     /** What is checked. */
     public enum Kind {
@@ -51,6 +56,11 @@ public record CheckResult(Kind kind, String subject, String target, boolean good
 
     public static CheckResult notChecked(String text) {
         return of(Kind.NOT_CHECKED, "", true, "not checked: " + text);
+    }
+
+    /** {@return whether the texts of these faults all say {@link #NOT_KNOWN_YET}} */
+    public static boolean areNotKnownYet(Stream<String> faults) {
+        return faults.allMatch(text -> text.contains(NOT_KNOWN_YET));
     }
 
     /** {@return a key that identifies the check across rounds} */

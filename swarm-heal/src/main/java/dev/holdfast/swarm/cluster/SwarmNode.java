@@ -37,6 +37,11 @@ public record SwarmNode(
         return role.equals("manager");
     }
 
+    /** {@return whether the leader has neither heard it nor given it up} That is normal for some seconds after an election. */
+    public boolean isUnknown() {
+        return state.equals("unknown");
+    }
+
     /** {@return whether the leader receives its heartbeats} */
     public boolean isReady() {
         return state.equals("ready");

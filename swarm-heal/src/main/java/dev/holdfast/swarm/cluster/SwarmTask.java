@@ -27,6 +27,9 @@ public record SwarmTask(
         Instant at,
         Map<String, String> addresses) {
 
+    /** Begins the message of a task whose node a new leader has not heard yet. */
+    public static final String NOT_HEARD = "the leader has not heard ";
+
     public SwarmTask {
         addresses = Map.copyOf(addresses);
     }
@@ -37,8 +40,8 @@ public record SwarmTask(
                 .filter(node -> !node.isReady())
                 .collect(Collectors.toMap(
                         SwarmNode::id,
-                        node -> node.state().equals("unknown")
-                                ? "the leader has not heard " + node.hostname() + " yet"
+                        node -> node.isUnknown()
+                                ? NOT_HEARD + node.hostname()
                                 : node.hostname() + " is " + node.state()));
         return tasks.stream()
                 .map(task -> {

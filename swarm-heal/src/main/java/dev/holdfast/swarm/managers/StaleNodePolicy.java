@@ -71,7 +71,7 @@ final class StaleNodePolicy {
     }
 
     private static boolean hasNeverConnected(SwarmNode node, ManagerCountPolicy.Inputs in) {
-        return node.state().equals("unknown")
+        return node.isUnknown()
                 && node.hostname().isEmpty()
                 && node.address().isEmpty()
                 && node.manager() == null

@@ -132,7 +132,8 @@ public final class ServiceCheck {
                 .collect(Collectors.toSet());
         Map<SwarmNode, CompletableFuture<Boolean>> asked = new LinkedHashMap<>();
         seen.nodes().stream()
-                .filter(node -> !node.hostAddress().isEmpty() && !ready.contains(node.hostAddress()))
+                .filter(node ->
+                        !node.isUnknown() && !node.hostAddress().isEmpty() && !ready.contains(node.hostAddress()))
                 .forEach(node -> asked.put(
                         node,
                         CompletableFuture.supplyAsync(
@@ -141,12 +142,13 @@ public final class ServiceCheck {
         return asked.entrySet().stream()
                 .filter(each -> each.getValue().exceptionally(_ -> false).join())
                 .map(Map.Entry::getKey)
-                .map(node -> CheckResult.of(
-                        CheckResult.Kind.OVERLAY,
-                        node.id(),
-                        false,
-                        "the engine of " + node.hostname()
-                                + " runs, but the leader does not hear it; its old tasks may still get traffic"))
+                .map(
+                        node -> CheckResult.of(
+                                CheckResult.Kind.OVERLAY,
+                                node.id(),
+                                false,
+                                node.hostname()
+                                        + " is up, but the leader does not hear its engine; its old tasks may still get traffic"))
                 .toList();
     }
 
@@ -155,7 +157,13 @@ public final class ServiceCheck {
         return seen.nodes().stream()
                 .filter(node -> !node.isReady())
                 .map(node -> CheckResult.of(
-                        CheckResult.Kind.NODE, node.id(), false, "node " + node.hostname() + " is " + node.state()))
+                        CheckResult.Kind.NODE,
+                        node.id(),
+                        false,
+                        "node " + node.hostname()
+                                + (node.isUnknown()
+                                        ? CheckResult.NOT_KNOWN_YET + SwarmTask.NOT_HEARD + "it"
+                                        : " is " + node.state())))
                 .toList();
     }
 
@@ -212,6 +220,15 @@ public final class ServiceCheck {
         boolean portDead =
                 (done || unplaced) && service.wantsTasks() && !service.ports().isEmpty();
         boolean good = !failed && !portDead && (done || (running + betweenRuns >= wanted && !failing));
+        List<SwarmTask> unheard = own.stream()
+                .filter(task -> task.state().equals("unknown") && task.message().startsWith(SwarmTask.NOT_HEARD))
+                .toList();
+        if (!good && !failing && !unheard.isEmpty() && running + betweenRuns + unheard.size() >= wanted) {
+            String text = service.name()
+                    + CheckResult.NOT_KNOWN_YET
+                    + unheard.getFirst().message();
+            return CheckResult.of(CheckResult.Kind.TASKS, service.id(), false, text);
+        }
         String why = own.stream()
                 .filter(task -> !task.isRunning() && !task.message().isEmpty())
                 .filter(task -> failing || !hasRunSince(task, own))

@@ -2,12 +2,14 @@ package dev.holdfast.swarm.services;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.holdfast.swarm.cluster.SwarmNode;
 import dev.holdfast.swarm.cluster.SwarmService;
 import dev.holdfast.swarm.cluster.SwarmTask;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import org.junit.jupiter.api.Test;
 
 class ServiceCheckTest {
@@ -38,6 +40,22 @@ class ServiceCheckTest {
         task("shutdown", "failed", 10, "exit 1");
         assertThat(checked(1)).containsExactly("good: web 1/1");
         assertThat(checked(2)).containsExactly("bad: web 1/2 (last error: exit 1)");
+    }
+
+    @Test
+    void aTaskOnANodeThatANewLeaderHasNotHeardIsNeitherRunningNorMissing() {
+        task("running", "running", 100, "");
+        List<SwarmTask> running = List.copyOf(tasks);
+        tasks.set(0, onNodeThatIs("unknown", running));
+        assertThat(checked(1)).containsExactly("bad: web, not known yet: the leader has not heard h1");
+        assertThat(checked(2)).singleElement().asString().startsWith("bad: web 0/2");
+        tasks.set(0, onNodeThatIs("down", running));
+        assertThat(checked(1)).containsExactly("bad: web 0/1 (last error: h1 is down)");
+    }
+
+    private static SwarmTask onNodeThatIs(String state, List<SwarmTask> tasks) {
+        SwarmNode node = new SwarmNode("n1", "h1", "worker", "active", state, "10.0.0.1", 1, Set.of(), null);
+        return SwarmTask.markUnknownOnUnreadyNodes(tasks, List.of(node)).getFirst();
     }
 
     @Test

@@ -6,7 +6,7 @@ public enum TransitionReason {
     ADDRESS_OWNER("priority 255: this host owns the addresses"),
     MASTER_DOWN("no advertisement within Master_Down_Interval"),
     MASTER_RESIGNED("the MASTER resigned with priority 0"),
-    PREEMPTED_LOWER_PRIORITY("the MASTER's priority is lower"),
+    PREEMPTED_LOWER_PRIORITY("the previous MASTER had a lower priority"),
     HIGHER_PRIORITY("an advertisement with a higher priority"),
     HIGHER_ADDRESS("an advertisement with the same priority from a higher address"),
     HANDED_OVER("handed over on request; this host does not preempt the new MASTER"),
