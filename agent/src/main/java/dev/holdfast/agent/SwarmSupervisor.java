@@ -130,7 +130,7 @@ final class SwarmSupervisor implements AutoCloseable {
             PartitionTieBreaker tieBreaker = new PartitionTieBreaker(
                     () -> healerIfCreated.get().map(SwarmHealer::onceView).orElse(null),
                     new NetworkWitnessProbe(LocalAddresses.ofThisHost(), ArpProbes::witnessAnswers),
-                    new TcpManagerProbe(),
+                    new TcpManagerProbe(hostAnswers()),
                     journal.folder(),
                     HealClock.system());
             OnceKeeper newOnceKeeper = new OnceKeeper(
@@ -184,11 +184,15 @@ final class SwarmSupervisor implements AutoCloseable {
         }
     }
 
+    /** {@return a test whether a manager's host answers ARP or ping} */
+    private static Predicate<InetAddress> hostAnswers() {
+        WitnessProbe hosts = new NetworkWitnessProbe(LocalAddresses.ofThisHost(), ArpProbes::managerAnswers);
+        return host -> hosts.ask(new Witness.Host(host), null).outcome() == WitnessProbe.Outcome.ANSWERED;
+    }
+
     private HealDependencies dependencies(DockerSwarmGateway engine, DockerServiceGateway services) {
         LocalAddresses addresses = LocalAddresses.ofThisHost();
-        WitnessProbe hosts = new NetworkWitnessProbe(addresses, ArpProbes::managerAnswers);
-        Predicate<InetAddress> answers =
-                host -> hosts.ask(new Witness.Host(host), null).outcome() == WitnessProbe.Outcome.ANSWERED;
+        Predicate<InetAddress> answers = hostAnswers();
         var oneWayCut = new OneWayCutDetector(rivals, answers, StateFolder.in(stateDir), HealClock.system());
         return new HealDependencies(
                 engine,

@@ -303,7 +303,14 @@ class OnceTest {
                 SOON,
                 () -> scene.stretches().getLast().last() > first + 100);
         assertThat(scene.stretches().size()).as("changes of the writer").isEqualTo(2);
+        // Like a link that loses so much that no connection succeeds.
+        alone.host().exec("iptables", "-I", "INPUT", "-i", "eth0", "-p", "tcp", "-j", "DROP");
         network.mend();
+        Await.holdsFor(
+                "the old task to stay frozen",
+                Duration.ofSeconds(50),
+                () -> scene.stretches().size() == 2);
+        alone.host().exec("iptables", "-D", "INPUT", "1");
         Await.until(
                 "no task to be left on " + scene.home.host(),
                 REPLACED.multipliedBy(3),

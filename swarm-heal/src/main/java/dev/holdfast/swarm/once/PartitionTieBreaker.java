@@ -40,8 +40,11 @@ public final class PartitionTieBreaker {
     /** Longer than a few lost packets. A force and the start of its tasks take over a minute. */
     private static final Duration WITNESS_LOST_AFTER = Duration.ofSeconds(8);
 
-    /** Longer than a force keeps a manager's port closed. */
-    private static final Duration MANAGER_GONE_AFTER = Duration.ofSeconds(15);
+    /** Longer than a force keeps a manager's port closed, and long enough for one answer over a bad link. */
+    private static final Duration MANAGER_GONE_AFTER = Duration.ofSeconds(30);
+
+    /** The same for a manager that has answered since the witness is back. A bad link is then more likely than a dead host. */
+    private static final Duration LIVE_MANAGER_GONE_AFTER = Duration.ofMinutes(2);
 
     /**
      * What the healer knows.
@@ -75,8 +78,8 @@ public final class PartitionTieBreaker {
     private final StateFolder folder;
     private final HealClock clock;
 
-    /** When each rival last answered, or could not be judged. */
-    private final Map<Endpoint, Long> suspectedAt = new HashMap<>();
+    /** When each rival counts as off, if it stays silent and the witness answers. */
+    private final Map<Endpoint, Long> suspectedUntil = new HashMap<>();
 
     private volatile Saved saved;
 
@@ -99,7 +102,7 @@ public final class PartitionTieBreaker {
                 Objects.requireNonNullElse(folder.loadOrNull(FILE, Saved.class), new Saved(Place.NONE, "", Set.of()));
         // No grace after a start: the network may have split long ago.
         this.witnessLostAt = saved.witnesses().isEmpty() ? null : clock.nanos();
-        saved.rivals().forEach(rival -> suspectedAt.put(rival, clock.nanos()));
+        saved.rivals().forEach(rival -> suspect(rival, MANAGER_GONE_AFTER));
     }
 
     /** {@return whether a manager may have forced out of this host's sight} May be called from any thread. */
@@ -121,28 +124,28 @@ public final class PartitionTieBreaker {
         Place place = place(view.snapshot());
         String proven = saved.witnesses();
         if (!place.cluster().equals(saved.place().cluster())) {
-            suspectedAt.clear();
+            suspectedUntil.clear();
             proven = "";
         }
         // An operator has decided: by a force here, or by demoting it.
-        suspectedAt.keySet().retainAll(place.others());
+        suspectedUntil.keySet().retainAll(place.others());
         String configured = view.config().effectiveWitnesses().toString();
         InetAddress own = AdvertiseAddress.literal(place.address());
         // A rival may have forced already. No later change of the configuration undoes that.
-        boolean hasRival = !suspectedAt.isEmpty();
+        boolean hasRival = !suspectedUntil.isEmpty();
         if (own == null || (view.config().mode() != HealMode.GUARDED && !hasRival)) {
             witnessLostAt = null;
-            suspectedAt.clear();
+            suspectedUntil.clear();
         } else if (anyWitnessAnswers(view.config(), own, hasRival ? proven : configured)) {
             proven = hasRival ? proven : configured;
             witnessLostAt = null;
-            List.copyOf(suspectedAt.keySet()).forEach(rival -> clearIfHarmless(rival, view.snapshot()));
+            List.copyOf(suspectedUntil.keySet()).forEach(rival -> clearIfHarmless(rival, view.snapshot()));
         } else if (hasRival || proven.equals(configured)) {
             suspectSilentManagers(place, view.snapshot());
         } else {
             witnessLostAt = null;
         }
-        save(new Saved(place, proven, Set.copyOf(suspectedAt.keySet())));
+        save(new Saved(place, proven, Set.copyOf(suspectedUntil.keySet())));
     }
 
     private Place place(@Nullable SwarmSnapshot snapshot) {
@@ -177,24 +180,27 @@ public final class PartitionTieBreaker {
         long lostAt = Objects.requireNonNullElse(witnessLostAt, clock.nanos() + WITNESS_LOST_AFTER.toNanos());
         witnessLostAt = lostAt;
         for (Endpoint other : place.others()) {
-            if (clock.nanos() - lostAt >= 0 && !suspectedAt.containsKey(other) && !managers.answers(other)) {
-                suspectedAt.put(other, clock.nanos());
+            if (clock.nanos() - lostAt >= 0 && !suspectedUntil.containsKey(other) && !managers.answers(other)) {
+                suspect(other, MANAGER_GONE_AFTER);
             }
         }
         // Just after a cut, the leader still lists a manager as reachable.
-        suspectedAt.keySet().removeIf(rival -> isReached(rival, snapshot) && managers.answers(rival));
-        suspectedAt.replaceAll((_, _) -> clock.nanos());
+        suspectedUntil.keySet().removeIf(rival -> isReached(rival, snapshot) && managers.answers(rival));
+        List.copyOf(suspectedUntil.keySet()).forEach(rival -> suspect(rival, MANAGER_GONE_AFTER));
+    }
+
+    private void suspect(Endpoint rival, Duration atLeast) {
+        suspectedUntil.merge(rival, clock.nanos() + atLeast.toNanos(), (old, now) -> old - now > 0 ? old : now);
     }
 
     /** A rival is harmless if it follows this leader, or if it stays silent although the witness is back. */
     private void clearIfHarmless(Endpoint rival, @Nullable SwarmSnapshot snapshot) {
         if (isReached(rival, snapshot)) {
-            suspectedAt.remove(rival);
-        } else if (managers.answers(rival)) {
-            suspectedAt.put(rival, clock.nanos());
+            suspectedUntil.remove(rival);
+        } else if (managers.ask(rival) != ManagerProbe.Outcome.SILENT) {
+            suspect(rival, LIVE_MANAGER_GONE_AFTER);
         } else {
-            suspectedAt.computeIfPresent(
-                    rival, (_, at) -> clock.nanos() - at < MANAGER_GONE_AFTER.toNanos() ? at : null);
+            suspectedUntil.computeIfPresent(rival, (_, until) -> until - clock.nanos() > 0 ? until : null);
         }
     }
 

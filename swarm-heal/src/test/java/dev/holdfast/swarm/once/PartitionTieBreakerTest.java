@@ -13,6 +13,7 @@ import dev.holdfast.swarm.config.HealConfig;
 import dev.holdfast.swarm.config.HealMode;
 import dev.holdfast.swarm.config.Witness;
 import dev.holdfast.swarm.host.StateFolder;
+import dev.holdfast.swarm.probe.ManagerProbe;
 import dev.holdfast.swarm.probe.WitnessProbe;
 import java.net.InetAddress;
 import java.time.Duration;
@@ -34,6 +35,7 @@ class PartitionTieBreakerTest {
     private List<Witness> witnesses = List.of(GATEWAY);
     private HealMode mode = HealMode.GUARDED;
     private boolean portOpen = true;
+    private boolean hostAnswers;
     private boolean followsLeader = true;
     private boolean engineRuns = true;
     private boolean isManager = true;
@@ -57,7 +59,17 @@ class PartitionTieBreakerTest {
                         witness,
                         answering.contains(witness) ? WitnessProbe.Outcome.ANSWERED : WitnessProbe.Outcome.SILENT,
                         ""),
-                manager -> manager.host().equals("c") || (manager.host().equals("b") && portOpen),
+                new ManagerProbe() {
+                    @Override
+                    public boolean answers(Endpoint manager) {
+                        return manager.host().equals("c") || (manager.host().equals("b") && portOpen);
+                    }
+
+                    @Override
+                    public Outcome ask(Endpoint manager) {
+                        return answers(manager) ? Outcome.ANSWERS : hostAnswers ? Outcome.HIDDEN : Outcome.SILENT;
+                    }
+                },
                 folder,
                 clock);
     }
@@ -120,7 +132,20 @@ class PartitionTieBreakerTest {
         split();
         assertThat(hasRivalAfter(600)).isTrue();
         answering.add(GATEWAY);
-        assertThat(hasRivalAfter(14)).isTrue();
+        assertThat(hasRivalAfter(29)).isTrue();
+        assertThat(hasRivalAfter(1)).isFalse();
+    }
+
+    /** With 70 % loss each way, few connections succeed. */
+    @Test
+    void aManagerBehindALossyLinkIsNotTakenForOff() {
+        split();
+        assertThat(hasRivalAfter(600)).isTrue();
+        answering.add(GATEWAY);
+        hostAnswers = true;
+        assertThat(hasRivalAfter(600)).as("its host answers").isTrue();
+        hostAnswers = false;
+        assertThat(hasRivalAfter(119)).isTrue();
         assertThat(hasRivalAfter(1)).isFalse();
     }
 
@@ -174,7 +199,7 @@ class PartitionTieBreakerTest {
         witnesses = List.of(GATEWAY, SWITCH);
         assertThat(hasRivalAfter(600)).isTrue();
         answering.add(GATEWAY);
-        assertThat(hasRivalAfter(15)).isFalse();
+        assertThat(hasRivalAfter(30)).isFalse();
     }
 
     /** The probe can't tell then that the witness is on another network than the Swarm. */
