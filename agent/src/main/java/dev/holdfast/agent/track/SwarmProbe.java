@@ -102,8 +102,12 @@ final class SwarmProbe implements Probe {
     /** {@return what is known to be bad while the engine owes an answer} One that restarts keeps a request waiting for ten seconds or more. */
     static Optional<ProbeResult> whileWaiting(
             LatestSwarmSnapshot.Poll last, SwarmTracking tracking, IntPredicate answers) {
-        if (last.snapshot().fault() == ConnectionFault.NOT_RUNNING
-                && tracking.require().contains(Condition.DOCKER)) {
+        ConnectionFault fault = last.snapshot().fault();
+        // An engine that has timed out may only be slow. Wait for it, unless another host can serve.
+        if (tracking.require().contains(Condition.DOCKER)
+                && (fault == ConnectionFault.NOT_RUNNING
+                        || (fault == ConnectionFault.NO_ANSWER
+                                && last.othersLeadOrCanHeal().getAsBoolean()))) {
             return bad(last.snapshot().detail());
         }
         return closedPortIfOthersCanServe(last, tracking, answers);

@@ -282,6 +282,16 @@ class SwarmProbeTest {
         }
     }
 
+    /** Each request takes half a minute to time out. Without another host that can serve, a slow engine is the best there is. */
+    @ParameterizedTest
+    @CsvSource({"true, ill", "false, unknown"})
+    void anEngineThatHangsAgainIsDownIfOthersCanServe(boolean elsewhere, String wanted) {
+        var poll = new LatestSwarmSnapshot.Poll(
+                poll(1, SwarmState.DOCKER_DOWN, ConnectionFault.NO_ANSWER), false, () -> elsewhere, () -> false);
+        assertThat(verdict(SwarmProbe.whileWaiting(poll, SwarmTracking.ON, _ -> true)))
+                .isEqualTo(wanted);
+    }
+
     /** A MASTER's own force closes its ports too, and keeps the agent from polling. */
     @ParameterizedTest
     @CsvSource({"true, false, ill", "true, true, unknown", "false, false, unknown"})
