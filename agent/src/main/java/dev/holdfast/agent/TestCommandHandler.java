@@ -7,6 +7,7 @@ import com.fasterxml.jackson.databind.node.ObjectNode;
 import dev.holdfast.agent.status.ProblemKind;
 import dev.holdfast.swarm.SwarmHealer;
 import dev.holdfast.swarm.cluster.CheckResult;
+import dev.holdfast.swarm.cluster.Manager;
 import dev.holdfast.swarm.cluster.ServiceList;
 import dev.holdfast.swarm.cluster.SwarmNode;
 import dev.holdfast.swarm.cluster.SwarmSnapshot;
@@ -128,7 +129,7 @@ final class TestCommandHandler {
             }
         }
         if (snapshot.isPresent()) {
-            addNodesWithoutAgent(checks, snapshot.get(), others);
+            addUncheckedNodes(checks, snapshot.get(), others);
         }
         for (JsonNode agent : all.path("agents")) {
             for (JsonNode problem : agent.at("/status/problems")) {
@@ -174,12 +175,20 @@ final class TestCommandHandler {
         return previousCheckTimes;
     }
 
-    private static void addNodesWithoutAgent(ArrayNode checks, SwarmSnapshot snapshot, List<JsonNode> others) {
+    private static void addUncheckedNodes(ArrayNode checks, SwarmSnapshot snapshot, List<JsonNode> others) {
         for (SwarmNode node : snapshot.nodes()) {
             boolean listed = others.stream()
                     .anyMatch(agent -> agent.at("/status/swarm/nodeId").asText().equals(node.id())
                             || agent.path("address").asText().equals(node.hostAddress()));
-            if (node.isReady() && !listed && !node.id().equals(snapshot.nodeId())) {
+            Manager manager = node.manager();
+            if (node.isReady() && manager != null && manager.reachability().equals("unreachable")) {
+                add(
+                                checks,
+                                true,
+                                node.hostname(),
+                                "not checked: its tasks, because the leader can't reach this manager")
+                        .put("checked", false);
+            } else if (node.isReady() && !listed && !node.id().equals(snapshot.nodeId())) {
                 add(checks, true, node.hostname(), "not checked: names on that host, because no agent is known there")
                         .put("checked", false);
             }

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import dev.holdfast.swarm.cluster.Endpoint;
+import dev.holdfast.swarm.cluster.Manager;
 import dev.holdfast.swarm.cluster.SwarmNode;
 import dev.holdfast.swarm.cluster.SwarmSnapshot;
 import dev.holdfast.swarm.cluster.SwarmState;
@@ -95,6 +96,24 @@ class TestCommandHandlerTest {
                         .filter(check -> !check.path("checked").asBoolean()))
                 .extracting(check -> check.path("from").asText())
                 .containsExactly("host-c");
+    }
+
+    /** The leader notices that some seconds before it lists the node as down. */
+    @Test
+    void aManagerThatTheLeaderCannotReachIsNamed() throws Exception {
+        Manager lost = new Manager("b", "host-b", null, "unreachable", false);
+        var node = new SwarmNode("b", "host-b", "manager", "active", "ready", "10.0.0.2", 1, Set.of(), lost);
+        var seen = new SwarmSnapshot(SwarmState.HAS_LEADER, "", null, "a", "", List.of(), List.of(node), null, 0);
+        ObjectNode all = (ObjectNode) new ObjectMapper().readTree("""
+                {"agents":[{}, {"status":{"node":"b","swarm":{"nodeId":"b","services":{"faults":[]}}}}]}""");
+
+        ObjectNode answer = TestCommandHandler.run(() -> all, Optional.of(seen), NO_ENGINE, channelTo(""), null);
+
+        assertThat(answer.path("checks")
+                        .valueStream()
+                        .filter(check -> !check.path("checked").asBoolean()))
+                .extracting(check -> check.path("from").asText())
+                .containsExactly("host-b");
     }
 
     private static Peers channelTo(String name) {

@@ -56,7 +56,7 @@ record TestCommand(Output output) implements Subcommand {
                             .valueStream()
                             .allMatch(check -> check.path("good").asBoolean()
                                     || !check.path("checked").asBoolean())
-                    ? "No fault was found in the services, but an agent does not answer, or a new leader has not heard all nodes yet."
+                    ? "It is not known whether the services are whole: an agent does not answer, or a new leader has not heard all nodes yet."
                     : "The services are not whole.";
         }
         return answer.path("complete").asBoolean(true)

@@ -146,12 +146,13 @@ public final class ClusterStatusText {
         return instance.path("name").asText() + (faults.isEmpty() ? "" : " (" + faults + ")");
     }
 
-    /** Prefers the MASTER's view, because the MASTER heals. */
+    /** Prefers the MASTER's view, because the MASTER heals. But a worker knows no leader. */
     private static void swarm(StringBuilder text, List<JsonNode> agents) {
         JsonNode viewer = agents.stream()
                 .filter(agent -> agent.at("/status/swarm/enabled").asBoolean())
-                .min(Comparator.comparing(
-                        agent -> !agent.at("/status/swarm/master").asBoolean()))
+                .min(Comparator.comparing((JsonNode agent) -> swarmState(agent).equals("WORKER"))
+                        .thenComparing(
+                                agent -> !agent.at("/status/swarm/master").asBoolean()))
                 .orElse(null);
         if (viewer == null) {
             return;
@@ -167,7 +168,8 @@ public final class ClusterStatusText {
             text.append("  now: " + swarm.path("explanation").asText() + "; more: sudo holdfast heal status\n");
         }
         String silent = agents.stream()
-                .filter(agent -> !agent.has("status") && !agent.has("alive") && isReachedManager(agent, swarm))
+                .filter(agent -> agent.has("status") ? swarmState(agent).equals("DOCKER_DOWN") : !agent.has("alive"))
+                .filter(agent -> isReachedManager(agent, swarm))
                 .map(SharedAddresses::hostName)
                 .collect(Collectors.joining(" and "));
         if (silent.isEmpty()) {
@@ -177,9 +179,13 @@ public final class ClusterStatusText {
                             .map(agent -> agent.at("/status/swarm"))
                             .filter(_ -> swarm.path("leader").isTextual()));
         } else {
-            text.append("  this may be out of date: the agent of " + silent
-                    + " does not respond, and Docker needs up to 45 s to notice a lost manager\n");
+            text.append("  this may be out of date: there is no answer from " + silent
+                    + ", and Docker needs up to 45 s to notice a lost manager\n");
         }
+    }
+
+    private static String swarmState(JsonNode agent) {
+        return agent.at("/status/swarm/state").asText();
     }
 
     private static boolean isReachedManager(JsonNode agent, JsonNode swarm) {

@@ -9,6 +9,9 @@ import java.util.stream.Collectors;
 
 /** Formats the healing JSON from {@link StatusJson} and {@link HealJson} as text. */
 public final class HealText {
+    /** An idle agent polls every 10 s. */
+    private static final Duration OVERDUE = Duration.ofSeconds(12);
+
     private HealText() {}
 
     /**
@@ -28,7 +31,7 @@ public final class HealText {
             text.append(" for ").append(since(swarm.path("since").asText(), now));
         }
         String detail = swarm.path("detail").asText();
-        text.append(detail.isEmpty() ? "" : ": " + detail).append('\n');
+        text.append(detail.isEmpty() ? "" : ": " + detail).append('\n').append(ageIfOld(swarm, now));
         text.append("This host: ")
                 .append(swarm.path("master").asBoolean() ? "MASTER" : "not MASTER, so it forces nothing")
                 .append('\n');
@@ -62,6 +65,19 @@ public final class HealText {
             journal.forEach(line -> text.append("  ").append(journalLine(line)).append('\n'));
         }
         return text.toString();
+    }
+
+    /** {@return a warning line if the next poll is overdue} An engine that loses its leader keeps a request waiting for 20 s. */
+    static String ageIfOld(JsonNode swarm, Instant now) {
+        try {
+            Duration age =
+                    Duration.between(Instant.parse(swarm.path("observedAt").asText()), now);
+            return age.compareTo(OVERDUE) < 0
+                    ? ""
+                    : "  this may be out of date: Docker was last read " + span(age) + " ago\n";
+        } catch (DateTimeException e) {
+            return "";
+        }
     }
 
     private static boolean rejoinsByItself(JsonNode heal) {
@@ -132,7 +148,7 @@ public final class HealText {
             case "engine-down" -> "the agent checks every 2 s; start Docker on this host";
             case "socket-not-permitted" -> "nothing, until this process may use Docker's socket";
             case "quorum-still-possible", "quorum-without-us" ->
-                "a leader is expected without a force; if the managers that answer can't recover, stop Docker on "
+                "a leader is expected without a force; if the managers that answer hang or can't recover, stop Docker on "
                         + "them (systemctl stop docker.socket docker), and they count as dead after the hold";
             case "other-master" -> "nothing here, as long as that host is MASTER and has no leader";
             case "agent-not-asked" ->
@@ -308,7 +324,7 @@ public final class HealText {
         return text.isEmpty() ? "" : ", " + text;
     }
 
-    private static String withoutFraction(String instant) {
+    static String withoutFraction(String instant) {
         return instant.replaceFirst("\\.\\d+Z$", "Z");
     }
 

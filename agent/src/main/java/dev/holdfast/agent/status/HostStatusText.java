@@ -198,7 +198,7 @@ public final class HostStatusText {
                 .append(swarm.path("state").asText("not checked yet"))
                 .append(suffix(swarm.path("detail").asText()))
                 .append('\n');
-        text.append("  ").append(HealText.policy(swarm));
+        text.append(HealText.ageIfOld(swarm, Instant.now())).append("  ").append(HealText.policy(swarm));
         text.append("  now: ")
                 .append(swarm.path("plan").asText())
                 .append(suffix(swarm.path("explanation").asText()))
@@ -213,7 +213,7 @@ public final class HostStatusText {
         }
         if (swarm.path("waitingUntil").isTextual()) {
             text.append("  waits until: ")
-                    .append(swarm.path("waitingUntil").asText())
+                    .append(HealText.withoutFraction(swarm.path("waitingUntil").asText()))
                     .append('\n');
         }
         if (swarm.path("leader").isTextual()) {
@@ -283,7 +283,8 @@ public final class HostStatusText {
                     .append("]\n");
             if (task.path("waitingUntil").isTextual()) {
                 text.append("    until: ")
-                        .append(task.path("waitingUntil").asText())
+                        .append(HealText.withoutFraction(
+                                task.path("waitingUntil").asText()))
                         .append('\n');
             }
         }

@@ -221,13 +221,30 @@ class ClusterProblemsTest {
     }
 
     @Test
+    void aMasterThatIsAWorkerDoesNotHideTheLeader() throws Exception {
+        ObjectNode all = swarm("{\"enabled\": true, \"master\": true, \"state\": \"WORKER\"}", """
+                {"status": {"node": "b", "swarm": {"enabled": true, "state": "HAS_LEADER", "leader": "b"}}}""");
+        assertThat(ClusterStatusText.of(all, Clock.systemUTC())).contains("Swarm: leader b");
+    }
+
+    @Test
+    void aManagerWhoseDockerIsDownDoesNotCountAsASpare() throws Exception {
+        ObjectNode all = swarm("{\"enabled\": true, \"state\": \"DOCKER_DOWN\"}", """
+                {"status": {"node": "b", "swarm": {"enabled": true, "master": true, "leader": "a", "managers": [{"reachability": "reachable"},
+                 {"reachability": "reachable"}, {"hostname": "a", "reachability": "reachable"}]}}}""");
+        assertThat(ClusterStatusText.of(all, Clock.systemUTC()))
+                .contains("may be out of date", "no answer from a,")
+                .doesNotContain("managers that may fail");
+    }
+
+    @Test
     void aSilentManagerDoesNotCountAsASpare() throws Exception {
         ObjectNode all = swarm("""
                 {"enabled": true, "leader": "b", "managers": [{"reachability": "reachable"}, {"reachability": "reachable"},
                  {"endpoint": "10.0.0.2:2377", "hostname": "b", "reachability": "reachable"}]}""", """
                 {"address": "10.0.0.2", "node": "b", "error": "no answer"}""");
         assertThat(ClusterStatusText.of(all, Clock.systemUTC()))
-                .contains("may be out of date", "agent of b")
+                .contains("may be out of date", "no answer from b,")
                 .doesNotContain("managers that may fail");
     }
 }

@@ -75,14 +75,14 @@ public enum Reason implements LabelledEnum {
     EPOCH_PASSED("a promise was given in a later epoch"),
     PROMISES_UNREADABLE("the promises cannot be read, so this agent neither promises nor forces"),
     OTHER_MASTER("another MASTER has no leader either and takes precedence; only one may heal"),
-    AGENT_NOT_ASKED("another manager answers and its agent cannot be asked, so it may be healing too"),
+    AGENT_NOT_ASKED("another manager answers and its agent does not report on it, so it may be healing too"),
     MANAGERS_UNKNOWN("no other manager is known, so the quorum is unknown"),
     /** A manager is known, but not where to reach it, or it was not asked. */
     MANAGER_NOT_PROBED("not every known manager could be asked"),
     MANAGER_HIDDEN(
             "a firewall or a route may be hiding managers that have a leader: their host answers, another MASTER is heard but does not answer, or ip route get shows another interface than the Swarm's"),
     /** The fault is on this node. */
-    QUORUM_WITHOUT_US("the other managers are a quorum without this node"),
+    QUORUM_WITHOUT_US("enough other managers accept connections to be a quorum without this node"),
     QUORUM_STILL_POSSIBLE("enough managers answer to elect a leader without force"),
     /** No witness is configured, and there is no default gateway. */
     NO_WITNESS("there is no witness to ask"),
