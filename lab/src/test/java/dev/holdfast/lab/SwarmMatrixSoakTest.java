@@ -288,6 +288,24 @@ class SwarmMatrixSoakTest {
                 });
     }
 
+    /** Three time-outs would take 84 s. The agents have no channel, and a hanging engine names no manager to ask. */
+    @Test
+    void theAddressLeavesAnEngineThatHangsAfterOneTimeOut(Lab lab) throws Exception {
+        run("the MASTER's engine hangs, with track.swarm", lab, Setup.of(3), trial -> {
+            Dockerd master = trial.manager(1);
+            trackSwarm(trial);
+            Await.until(
+                    "the tracker to be up",
+                    SwarmTrial.SOON,
+                    () -> trial.agent(master).command("status", "localhost").contains("swarm health: UP"));
+            master.pause();
+            lab.awaitSoleHolder(trial.manager(2).host(), Router.VIP, Duration.ofSeconds(70));
+            master.resume();
+            trial.assertWholeAgain(Instant.now());
+            trial.assertForces(0);
+        });
+    }
+
     private static void trackSwarm(SwarmTrial trial) {
         for (Dockerd engine : trial.managers()) {
             trial.agent(engine)

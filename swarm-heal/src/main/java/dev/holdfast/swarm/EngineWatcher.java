@@ -31,7 +31,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Polls the engine and remembers its state, the managers and whether it has just started. Healer thread only, except
- * {@link #latest()}.
+ * {@link #latest()} and {@link #lastListedManagers()}.
  */
 final class EngineWatcher {
     /** After this time a slow router no longer explains a missing address. */
@@ -54,7 +54,7 @@ final class EngineWatcher {
     private Instant polledAt = Instant.EPOCH;
     private long stateSince;
     private Instant stateSinceWall = Instant.EPOCH;
-    private KnownManagers known = KnownManagers.NONE;
+    private volatile KnownManagers known = KnownManagers.NONE;
     private boolean knownIsSaved = true;
     private boolean leaderSeen;
     private boolean wasLastLeader;
@@ -360,5 +360,14 @@ final class EngineWatcher {
         }
         List<Manager> before = known.managersFor(nodeId());
         return snapshot.state() == SwarmState.HAS_LEADER || before.isEmpty() ? snapshot.managers() : before;
+    }
+
+    /** {@return the managers of the latest poll; those that a leader listed last, if the engine is down} */
+    List<Manager> lastListedManagers() {
+        SwarmHealer.Poll poll = latest;
+        KnownManagers saved = known;
+        return poll == null || poll.snapshot().state() == SwarmState.DOCKER_DOWN
+                ? saved.managersFor(saved.nodeId())
+                : poll.snapshot().managers();
     }
 }

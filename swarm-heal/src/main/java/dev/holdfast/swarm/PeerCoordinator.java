@@ -107,12 +107,10 @@ final class PeerCoordinator {
 
     /** {@return whether another agent of this Swarm reports that} Asks over HTTP too, for two seconds at most. May be called from any thread. */
     boolean anyAgent(Predicate<AgentReport> wanted) {
-        SwarmHealer.Poll poll = engine.latest();
         Predicate<AgentReport> fits = wanted.and(report -> report.clusterId().equals(versions.clusterId()));
         return heardWithin(PRESENCE_WINDOW).stream().anyMatch(fits)
-                || (poll != null
-                        && dependencies.statuses().ask(poll.snapshot().managers()).stream()
-                                .anyMatch(fits));
+                || dependencies.statuses().ask(engine.lastListedManagers()).stream()
+                        .anyMatch(fits);
     }
 
     /** Drops the reports of the other agents. */
