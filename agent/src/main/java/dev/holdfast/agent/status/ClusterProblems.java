@@ -264,10 +264,11 @@ public final class ClusterProblems {
         for (JsonNode agent : all.path("agents")) {
             JsonNode swarm = agent.at("/status/swarm");
             String nodeId = swarm.path("nodeId").asText();
-            if (swarm.path("managers")
-                    .valueStream()
-                    .anyMatch(manager -> manager.path("leader").asBoolean()
-                            && manager.path("id").asText().equals(nodeId))) {
+            if (!hasOldView(agent, now)
+                    && swarm.path("managers")
+                            .valueStream()
+                            .anyMatch(manager -> manager.path("leader").asBoolean()
+                                    && manager.path("id").asText().equals(nodeId))) {
                 leadersByCluster
                         .computeIfAbsent(swarm.path("clusterId").asText(), _ -> new LinkedHashMap<>())
                         .put(nodeId, SharedAddresses.hostName(agent));
@@ -285,6 +286,12 @@ public final class ClusterProblems {
                                 "docker node ls   # on each of them; if both still lead, keep one, and let the other leave and join again"));
             }
         }
+    }
+
+    /** {@return whether the agent's next poll of Docker is overdue, as when its engine hangs} */
+    static boolean hasOldView(JsonNode agent, Instant now) {
+        Instant theirNow = now.plusSeconds(agent.path("clockSkewSeconds").asLong());
+        return !HealText.ageIfOld(agent.at("/status/swarm"), theirNow).isEmpty();
     }
 
     private void checkHolders(SharedAddresses shared) {

@@ -4,6 +4,7 @@ import com.fasterxml.jackson.databind.JsonNode;
 import dev.holdfast.agent.control.ControlException;
 import dev.holdfast.agent.status.SharedAddresses.Member;
 import java.time.Clock;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.LinkedHashMap;
@@ -35,7 +36,7 @@ public final class ClusterStatusText {
             text.append("No other host is known yet. Hosts find each other over their HTTP port, usually 9651.\n");
         }
         HostStatusText.problems(text, all.path("problems"));
-        swarm(text, agents);
+        swarm(text, agents, clock.instant());
         return text.toString();
     }
 
@@ -146,11 +147,13 @@ public final class ClusterStatusText {
         return instance.path("name").asText() + (faults.isEmpty() ? "" : " (" + faults + ")");
     }
 
-    /** Prefers the MASTER's view, because the MASTER heals. But a worker knows no leader. */
-    private static void swarm(StringBuilder text, List<JsonNode> agents) {
+    /** Prefers the MASTER's view, because the MASTER heals. But a worker knows no leader, and an old view may name the wrong one. */
+    private static void swarm(StringBuilder text, List<JsonNode> agents, Instant now) {
         JsonNode viewer = agents.stream()
                 .filter(agent -> agent.at("/status/swarm/enabled").asBoolean())
-                .min(Comparator.comparing((JsonNode agent) -> swarmState(agent).equals("WORKER"))
+                .min(Comparator.comparing((JsonNode agent) -> swarmState(agent).equals("WORKER")
+                                || (agent.at("/status/swarm/leader").isTextual()
+                                        && ClusterProblems.hasOldView(agent, now)))
                         .thenComparing(
                                 agent -> !agent.at("/status/swarm/master").asBoolean()))
                 .orElse(null);

@@ -8,6 +8,7 @@ import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import java.time.Clock;
 import java.time.Instant;
+import java.time.ZoneOffset;
 import java.util.Arrays;
 import java.util.stream.Collectors;
 import org.junit.jupiter.api.Test;
@@ -218,6 +219,19 @@ class ClusterProblemsTest {
         assertThat(ClusterStatusText.of(all, Clock.systemUTC()))
                 .contains("no manager may fail")
                 .doesNotContain("managers that may fail");
+    }
+
+    @Test
+    void aLeaderWhoseEngineHangsIsNotBelieved() throws Exception {
+        String view = """
+                {"enabled": true, "master": %s, "nodeId": "%2$s", "leader": "%2$s", "observedAt": "%3$s",
+                 "managers": [{"id": "%2$s", "leader": true}]}""";
+        ObjectNode all = swarm(
+                view.formatted(true, "a", NOW.minusSeconds(24)),
+                "{\"status\": {\"node\": \"b\", \"swarm\": " + view.formatted(false, "b", NOW) + "}}");
+        assertThat(ClusterStatusText.of(all, Clock.fixed(NOW, ZoneOffset.UTC)))
+                .contains("Swarm: leader b")
+                .doesNotContain("two-leaders");
     }
 
     @Test

@@ -36,6 +36,10 @@ public final class ServiceCheck {
     /** Added to the text of a service that publishes a port, but whose tasks have completed or fit on no node. */
     static final String PORT_DEAD = ", so its port is dead";
 
+    /** Follows the name of a node that is listed as down, but accepts connections. */
+    static final String UP_BUT_UNHEARD =
+            " is up, but the leader does not hear its engine; its old tasks may still get traffic";
+
     private static final Duration FAILURE_WINDOW = Duration.ofMinutes(1);
 
     /** This many recent failures in one slot mean that a service keeps failing. */
@@ -142,13 +146,8 @@ public final class ServiceCheck {
         return asked.entrySet().stream()
                 .filter(each -> each.getValue().exceptionally(_ -> false).join())
                 .map(Map.Entry::getKey)
-                .map(
-                        node -> CheckResult.of(
-                                CheckResult.Kind.OVERLAY,
-                                node.id(),
-                                false,
-                                node.hostname()
-                                        + " is up, but the leader does not hear its engine; its old tasks may still get traffic"))
+                .map(node ->
+                        CheckResult.of(CheckResult.Kind.OVERLAY, node.id(), false, node.hostname() + UP_BUT_UNHEARD))
                 .toList();
     }
 

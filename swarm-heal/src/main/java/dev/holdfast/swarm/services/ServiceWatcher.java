@@ -212,6 +212,7 @@ public final class ServiceWatcher {
         runChecksIfDue(seen, list, now);
         // A worker's list is some seconds old, so a check must fail twice there.
         Map<Boolean, List<ServiceHealth.Fault>> confirmed = tracker.faults().stream()
+                .filter(fault -> !isHeardAgain(fault.check(), list))
                 .collect(Collectors.partitioningBy(fault ->
                         !worker || CHECKED_EVERY_POLL.contains(fault.check().kind()) || tracker.isRepeated(fault)));
         List<String> skipped = new ArrayList<>(notChecked);
@@ -231,6 +232,12 @@ public final class ServiceWatcher {
                 skipped,
                 PortCheck.elsewhere(seen, list, eligible),
                 confirming && last != null ? last.checkedAt() : checkedAt);
+    }
+
+    /** The list is newer than the last round of checks. */
+    private static boolean isHeardAgain(CheckResult check, ServiceList list) {
+        return check.text().endsWith(ServiceCheck.UP_BUT_UNHEARD)
+                && list.readyNodes().contains(check.subject());
     }
 
     /** A script may stop the engine right after a drain. */

@@ -776,6 +776,22 @@ class ServiceWatcherTest {
     }
 
     @Test
+    void aNodeThatIsReadyAgainIsNoLongerCalledUnheard() {
+        List<SwarmNode> nodes = new ArrayList<>(poll(SwarmState.HAS_LEADER, "").nodes());
+        nodes.set(2, new SwarmNode("n3", "n3", "worker", "active", "down", "10.0.0.3", 2, Set.of(), null));
+        watcher();
+        for (int i = 0; i < 2; i++) {
+            clock.advance(ServiceWatcher.SETTLE);
+            watcher.polled(
+                    new SwarmSnapshot(SwarmState.HAS_LEADER, "", null, "n1", "10.0.0.1", List.of(), nodes, null, 0));
+        }
+        assertThat(watcher.health().text()).contains("does not hear its engine");
+        clock.advance(ServiceWatcher.EVERY);
+        watcher.polled(poll(SwarmState.HAS_LEADER, ""));
+        assertThat(watcher.health().text()).doesNotContain("does not hear its engine");
+    }
+
+    @Test
     void aDrainIsSavedAtTheNextPoll() throws IOException {
         watcher().polled(poll(SwarmState.HAS_LEADER, ""));
         watcher.polled(poll(SwarmState.HAS_LEADER, "n2"));
