@@ -389,6 +389,10 @@ tests:
     input_series:
       - series: holdfast_problem{job="unlisted", instance="a:9651", code="services-not-whole"}
         values: 1x20
+      - series: holdfast_problem{job="unheard", instance="c:9651", code="services-unknown"}
+        values: 1x20
+      - series: holdfast_problem{job="election", instance="d:9651", code="services-unknown"}
+        values: 0x13 1 1 0x4
       - series: holdfast_problem{job="missing", instance="b:9651", code="services-not-whole"}
         values: 1x20
       - series: holdfast_swarm_services_missing{job="missing", instance="b:9651"}
@@ -398,6 +402,10 @@ tests:
         eval_time: 15m
         exp_alerts:
           - exp_labels: {severity: warning, job: unlisted}
+            exp_annotations:
+              summary: "A node of the Swarm is down, or the services can't be checked"
+              description: "holdfast test says which."
+          - exp_labels: {severity: warning, job: unheard}
             exp_annotations:
               summary: "A node of the Swarm is down, or the services can't be checked"
               description: "holdfast test says which."

@@ -9,6 +9,7 @@ import dev.holdfast.config.report.Position;
 import dev.holdfast.swarm.HealStatus;
 import dev.holdfast.swarm.cluster.CheckResult;
 import dev.holdfast.swarm.cluster.ConnectionFault;
+import dev.holdfast.swarm.cluster.Manager;
 import dev.holdfast.swarm.cluster.SwarmState;
 import dev.holdfast.swarm.config.HealMode;
 import dev.holdfast.swarm.managers.ManagersConfig;
@@ -124,7 +125,33 @@ class HostProblemsTest {
                 .isEqualTo(problem);
     }
 
+    @Test
+    void aMasterWithoutDockerSaysThatNobodyHealsAndHowToMoveTheAddress() {
+        List<Manager> managers = List.of(new Manager("a", "a", null, "reachable", true));
+        assertThat(problems(SwarmState.DOCKER_DOWN, ConnectionFault.NOT_RUNNING, 0, null, true, managers))
+                .singleElement()
+                .asString()
+                .contains("no other host heals", "Without track.swarm the address stays here", "holdfast handover");
+        assertThat(problems(SwarmState.DOCKER_DOWN, ConnectionFault.NOT_RUNNING, 0, null, false, managers))
+                .singleElement()
+                .asString()
+                .contains("Docker does not answer on a")
+                .doesNotContain("heals", "handover");
+    }
+
     private static String problems(SwarmState state, ConnectionFault fault, int seconds, ServiceHealth services) {
+        return problems(state, fault, seconds, services, false, List.of()).stream()
+                .map(found -> found.kind().label())
+                .collect(Collectors.joining());
+    }
+
+    private static List<Problem> problems(
+            SwarmState state,
+            ConnectionFault fault,
+            int seconds,
+            ServiceHealth services,
+            boolean master,
+            List<Manager> managers) {
         HealStatus swarm = new HealStatus(
                 state,
                 "",
@@ -132,7 +159,7 @@ class HostProblemsTest {
                 Instant.EPOCH,
                 Instant.EPOCH.plusSeconds(seconds),
                 HealMode.GUARDED,
-                false,
+                master,
                 Plan.allWell(),
                 null,
                 0,
@@ -140,7 +167,7 @@ class HostProblemsTest {
                 Map.of(),
                 "",
                 "",
-                List.of(),
+                managers,
                 null,
                 HealMode.GUARDED,
                 null,
@@ -154,8 +181,6 @@ class HostProblemsTest {
                 List.of(),
                 null);
         var file = new AgentStatus.Configuration("h.conf", List.of(), Optional.empty());
-        return HostProblems.of(status(file, List.of(), true, Optional.of(swarm))).stream()
-                .map(found -> found.kind().label())
-                .collect(Collectors.joining());
+        return HostProblems.of(status(file, List.of(), true, Optional.of(swarm)));
     }
 }

@@ -1,0 +1,25 @@
+package dev.holdfast.agent.status;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.ObjectMapper;
+import java.time.Instant;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+class HealTextTest {
+    @ParameterizedTest
+    @CsvSource({
+        "11, This host: MASTER",
+        "12, '  this may be out of date: Docker was last read 12 s ago'",
+        // The clock was set back.
+        "-60, This host: MASTER"
+    })
+    void anOverduePollIsToldRightBelowTheState(int ageSeconds, String secondLine) throws Exception {
+        JsonNode heal = new ObjectMapper().readTree("""
+                {"swarm": {"enabled": true, "master": true, "state": "HAS_LEADER", "observedAt": "%s"}}""".formatted(Instant.EPOCH));
+        assertThat(HealText.status(heal, Instant.EPOCH.plusSeconds(ageSeconds)).lines())
+                .startsWith("Swarm: HAS_LEADER", secondLine);
+    }
+}
