@@ -111,7 +111,10 @@ final class EngineWatcher {
             LOG.warn(
                     "Swarm: the hold time starts again, because the engine or this host was too slow between two polls");
         }
-        if (restartsTimer) {
+        if (restartsTimer && !changed && current.state() == SwarmState.DOCKER_DOWN) {
+            // Each time-out of a hanging engine is a gap. The time shown in the status stays.
+            stateSince = current.observedNanos();
+        } else if (restartsTimer) {
             restartStateTimer(current.observedNanos());
         }
         polledAt = wall;

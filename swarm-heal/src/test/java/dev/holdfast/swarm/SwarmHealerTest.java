@@ -1086,6 +1086,19 @@ class SwarmHealerTest {
     }
 
     @Test
+    void anEngineThatHangsIsDownSinceItsFirstTimeOut() {
+        Rig rig = new Rig(stateDir);
+        rig.engine = () -> {
+            rig.clock.advance(Duration.ofSeconds(25));
+            return new EngineReplies(new ApiReply.Failed<>(ConnectionFault.NO_ANSWER, "x"), new ApiReply.NotAsked<>());
+        };
+        rig.runSeconds(30);
+        var since = rig.healer.status().stateSince();
+        rig.runSeconds(120);
+        assertThat(rig.healer.status().stateSince()).isNotNull().isEqualTo(since);
+    }
+
+    @Test
     void aListenerThatFailsStopsNothing() {
         Rig rig = new Rig(stateDir);
         SwarmHealer healer = new SwarmHealer(

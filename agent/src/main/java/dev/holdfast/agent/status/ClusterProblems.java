@@ -89,7 +89,7 @@ public final class ClusterProblems {
         Problem.write(new ClusterProblems(all, now).find(shared), problems);
         Optional<String> seesLeader = all.path("agents")
                 .valueStream()
-                .filter(agent -> agent.at("/status/swarm/leader").isTextual())
+                .filter(agent -> agent.at("/status/swarm/leader").isTextual() && !hasOldView(agent, now))
                 .map(SharedAddresses::hostName)
                 .findFirst();
         for (JsonNode agent : all.path("agents")) {

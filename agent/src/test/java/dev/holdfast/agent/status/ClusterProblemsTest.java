@@ -207,6 +207,17 @@ class ClusterProblemsTest {
                 .doesNotContain("the Swarm has no leader");
     }
 
+    @Test
+    void anOldViewOfALeaderDoesNotBlameTheOtherHosts() throws Exception {
+        ObjectNode all =
+                swarm("{\"enabled\": true, \"leader\": \"a\", \"observedAt\": \"" + NOW.minusSeconds(23) + "\"}", """
+                {"status": {"node": "b", "swarm": {"enabled": true, "state": "NO_LEADER"},
+                 "problems": [{"code": "swarm-no-leader", "severity": "error", "subject": "swarm", "text": "the Swarm has no leader"}]}}""");
+        assertThat(ClusterStatusText.of(all, Clock.fixed(NOW, ZoneOffset.UTC)))
+                .contains("the Swarm has no leader")
+                .doesNotContain("no contact");
+    }
+
     /** A MASTER whose engine hangs still has its old list. */
     @Test
     void theWorstViewDecidesHowManyManagersMayFail() throws Exception {
