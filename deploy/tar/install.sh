@@ -4,7 +4,7 @@
 set -eu
 cd "$(dirname -- "$0")"
 home=/usr/lib/holdfast
-umask 022
+config=/etc/holdfast/holdfast.conf
 
 die() {
   echo "install.sh: $*" >&2
@@ -20,6 +20,11 @@ command -v systemctl >/dev/null || die "this host has no systemd. Copy usr/lib/h
 if dpkg-query --search "$home/bin/holdfast" >/dev/null 2>&1 || rpm --query holdfast >/dev/null 2>&1; then
   die "Holdfast is installed as a package here; use apt or dnf"
 fi
+# A second run would delete the files of the first. Only root may open the lock, so that no user can hold it.
+umask 077
+exec 9>/run/holdfast-install.lock
+umask 022
+flock -n 9 || die "another install.sh is running already"
 case ${1:-} in
   '') ;;
   --remove)
@@ -43,12 +48,16 @@ fi
 rm -rf "$home.new"
 trap 'rm -rf "$home.new"' EXIT
 cp -R --preserve=mode,timestamps ".$home" "$home.new"
+# The umask of whoever unpacked the archive may have closed the files.
+chmod -R go+rX,go-w "$home.new"
+[ ! -e /sys/fs/selinux/enforce ] || chcon -t java_exec_t "$home.new/runtime/bin/java" 2>/dev/null || true
 "$home.new/bin/holdfast" version >/dev/null || die "this build does not run here: it needs another processor or a newer C library"
 other_files | while read -r file; do
   mkdir -p "/${file%/*}"
   cp -P --remove-destination "$file" "/$file"
+  [ -L "$file" ] || chmod go+r,go-w "/$file"
 done
-[ -e /etc/holdfast/holdfast.conf ] || install -D -m 644 etc/holdfast/holdfast.conf /etc/holdfast/holdfast.conf
+[ -e "$config" ] || [ -L "$config" ] || install -D -m 644 etc/holdfast/holdfast.conf "$config"
 # Finish whatever happens to the terminal: the hand-over ends an SSH session to the virtual address.
 trap '' HUP INT PIPE
 step=after-install

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.attribute.PosixFilePermission;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -28,10 +29,12 @@ class InstallScriptsTest {
         String systemctl = """
                 cd "$ROOT"
                 case $* in
+                  is-active*) sed s/stopped/inactive/ service ;;
                   *is-active*) grep -qE 'old|new' service ;;
                   *is-failed*) grep -q failed service ;;
                   stop*) printf stopped >service ;;
-                  restart*) if usr/bin/holdfast check; then printf new; else printf failed; fi >service ;;
+                  reload*) usr/bin/holdfast check ;;
+                  restart*) if usr/bin/holdfast check; then cat crashes || printf new; else printf failed; fi >service 2>/dev/null ;;
                 esac
                 """;
         for (String tree : new String[] {"", "tar/"}) {
@@ -74,8 +77,37 @@ class InstallScriptsTest {
     }
 
     @Test
+    void aNewVersionThatCrashesAgainAndAgainIsReported() throws Exception {
+        write("crashes", "activating");
+        assertThat(serviceAfter(UPGRADE)).isEqualTo("activating");
+        assertThat(root.resolve("output")).content().contains("is not running. Before you upgrade another host");
+    }
+
+    @Test
+    void whereThePolicyForbidsARestartTheAddressStays() throws Exception {
+        write("backup", "");
+        write("usr/sbin/policy-rc.d", "exit 101");
+        assertThat(serviceAfter(UPGRADE)).isEqualTo("old");
+        assertThat(root.resolve("run/holdfast/state")).content().contains("MASTER");
+        assertThat(root.resolve("output")).content().contains("policy-rc.d", "sudo systemctl restart holdfast");
+    }
+
+    @Test
     void anUpgradeThatIsFinishedAfterARebootReplacesTheOldAgent() throws Exception {
         assertThat(serviceAfter(SETUP + " after-upgrade")).isEqualTo("new");
+    }
+
+    @Test
+    void underSelinuxJavaGetsItsLabelBeforeItRuns() throws Exception {
+        write("bin/chcon", "echo \"$*\" >>\"$ROOT/labels\"");
+        serviceAfter(SETUP + " after-install");
+        assertThat(root.resolve("labels")).doesNotExist();
+        write("sys/fs/selinux/enforce", "1");
+        write("tar/usr/lib/holdfast/bin/holdfast", "test -e \"$ROOT/labels\"");
+        serviceAfter("tar/install.sh");
+        assertThat(root.resolve("labels"))
+                .content()
+                .contains("java_exec_t", "holdfast.new/runtime/bin/java", "holdfast/runtime/bin/java");
     }
 
     @Test
@@ -115,6 +147,30 @@ class InstallScriptsTest {
     }
 
     @Test
+    void theArchiveIsNotInstalledTwiceAtOnce() throws Exception {
+        write("bin/restorecon", "rm \"$0\"; \"$ROOT/tar/install.sh\"; true");
+        assertThat(serviceAfter("tar/install.sh")).isEqualTo("new");
+        assertThat(root.resolve("output")).content().contains("is running already");
+    }
+
+    @Test
+    void theArchiveIsForAllUsersWhoeverUnpackedIt() throws Exception {
+        write("tar/usr/share/page", "");
+        serviceAfter("chmod -R go= tar && tar/install.sh");
+        assertThat(Files.getPosixFilePermissions(root.resolve("usr/lib/holdfast/bin/holdfast")))
+                .contains(PosixFilePermission.OTHERS_READ, PosixFilePermission.OTHERS_EXECUTE);
+        assertThat(Files.getPosixFilePermissions(root.resolve("usr/share/page")))
+                .contains(PosixFilePermission.OTHERS_READ);
+    }
+
+    @Test
+    void theArchiveKeepsALinkToAConfigurationThatIsNotMounted() throws Exception {
+        write("tar/etc/holdfast/holdfast.conf", "# nothing yet");
+        serviceAfter("ln -sf nowhere etc/holdfast/holdfast.conf && tar/install.sh");
+        assertThat(root.resolve("etc/holdfast/holdfast.conf")).isSymbolicLink();
+    }
+
+    @Test
     void theArchiveRefusesAConfigurationThatAPurgeWouldDelete() throws Exception {
         write("bin/dpkg-query", "echo $2 | grep -q holdfast.conf");
         assertThat(serviceAfter("tar/install.sh")).isEqualTo("old");
@@ -133,7 +189,7 @@ class InstallScriptsTest {
     /** Moves the script's absolute paths into the temporary folder. */
     private static String script(String name) throws IOException {
         return Files.readString(Path.of("../deploy", name))
-                .replaceAll("(?<=[ =\"])/(?=usr/|etc/|run/|\\$)", "\\$ROOT/")
+                .replaceAll("(?<=[ =\">])/(?=usr/|etc/|run/|sys/|\\$)", "\\$ROOT/")
                 .replace("${home#/}", "usr/lib/holdfast")
                 .replace(".$home", "usr/lib/holdfast");
     }

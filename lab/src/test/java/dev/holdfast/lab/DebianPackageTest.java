@@ -14,6 +14,8 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** The Debian package under a real systemd, on a Debian of the lab; its neighbour is an agent as everywhere else. */
 @EndToEnd
@@ -195,6 +197,8 @@ class DebianPackageTest {
         assertThat(journal(debian, "warning").lines())
                 .isNotEmpty()
                 .allSatisfy(line -> assertThat(line).containsAnyOf("slow", "Next: sudo holdfast init"));
+        // Newer versions of systemd give no credentials to the check before a reload.
+        systemctl(debian, "reload");
         // The journal has a time for each line; another one in the line would only be in the way.
         assertThat(journal(debian).lines()).anySatisfy(line -> assertThat(line).startsWith("(VI_1) Entering MASTER"));
     }
@@ -338,6 +342,66 @@ class DebianPackageTest {
         systemctl(debian, "stop");
         assertThat(install(debian, second)).contains("To start it: sudo systemctl start holdfast\n");
         assertThat(debian.property(UNIT, "ActiveState")).isEqualTo("inactive");
+    }
+
+    @Test
+    void aSandboxThatCannotBeMadeFailsTheStartAndIsTriedAgain(Lab lab) throws IOException {
+        Debian debian = boot(lab.host("a"), lab);
+        install(debian, first);
+        debian.write(CONFIG, Router.of(Mode.V3_FAST, 200).holdfast(debian.host()));
+        debian.write("/etc/systemd/system/holdfast.service.d/path.conf", "[Service]\nReadWritePaths=/srv/vip\n");
+        debian.run("systemctl", "daemon-reload").orThrow();
+
+        assertThat(debian.run("systemctl", "start", UNIT).ok()).isFalse();
+
+        debian.run("mkdir", "/srv/vip").orThrow();
+        lab.awaitSoleHolder(debian.host(), Router.VIP, SOON);
+    }
+
+    /** Up to version 253, systemd needs room in /tmp for the sandbox. Debian 12 has 252. */
+    @ParameterizedTest
+    @ValueSource(
+            strings = {
+                "mv /etc/holdfast/key /etc/holdfast/key.old",
+                "chown nobody /etc/holdfast && chmod 700 /etc/holdfast",
+                "mount -t tmpfs -o nr_inodes=1 tmpfs /tmp"
+            })
+    void anUpgradeLeavesTheLastHolderRunningIfNoAgentCouldStart(String damage, Lab lab) throws IOException {
+        Host a = lab.host("a");
+        Debian debian = Debian.boot(a, lab, DebianRoot.of("bookworm", "dnf", "rpm"));
+        install(debian, first);
+        debian.write("/etc/holdfast/key", "hex:" + "5a".repeat(32));
+        debian.run("chmod", "600", "/etc/holdfast/key").orThrow();
+        debian.write(CONFIG, Router.of(Mode.V3_FAST, 200).holdfast(a, """
+                authentication { type = hmac, keys { 1 { file = "/etc/holdfast/key" } } }
+                """, ""));
+        systemctl(debian, "start");
+        lab.awaitSoleHolder(a, Router.VIP, SOON);
+        String process = debian.property(UNIT, "MainPID");
+        debian.run("sh", "-ec", damage).orThrow();
+
+        install(debian, second);
+
+        assertThat(debian.property(UNIT, "MainPID")).isEqualTo(process);
+        assertThat(a.holds(Router.VIP)).isTrue();
+    }
+
+    @Test
+    void aPurgeLeavesTheFilesOfAnAgentThatRunsFromAFolder(Lab lab) throws IOException {
+        Debian debian = boot(lab.host("a"), lab);
+        install(debian, first);
+        debian.write(CONFIG, Router.of(Mode.V3_FAST, 200).holdfast(debian.host()));
+        debian.run("sh", "-ec", """
+                cp -a /usr/lib/holdfast /opt/
+                dpkg --remove holdfast
+                systemd-run --service-type=notify /opt/holdfast/bin/holdfast run
+                """).orThrow();
+        lab.awaitSoleHolder(debian.host(), Router.VIP, SOON);
+
+        assertThat(debian.run("dpkg", "--purge", "holdfast").orThrow().err()).contains("an agent still runs");
+
+        debian.run("ls", CONFIG, "/var/lib/holdfast", "/run/holdfast/control.sock")
+                .orThrow();
     }
 
     /** Where nobody can take over, an upgrade must not have the address wait for it. */

@@ -21,6 +21,8 @@ import picocli.CommandLine.ParseResult;
 
 /** {@code holdfast check}. */
 record CheckCommand(Output output) implements Subcommand {
+    private static final String STRICT = "--strict";
+
     @Override
     public CommandSpec spec() {
         return CommonOptions.command(
@@ -35,6 +37,7 @@ record CheckCommand(Output output) implements Subcommand {
                         .build())
                 .addArgGroup(ConfigFileOptions.options())
                 .addOption(ConfigFileOptions.configId())
+                .addOption(CommonOptions.flag(STRICT, "fail if a key file can't be read, as the agent would"))
                 .addOption(CommonOptions.runDir());
     }
 
@@ -49,6 +52,10 @@ record CheckCommand(Output output) implements Subcommand {
                 : ConfigFileOptions.loadForCheck(parsed);
         List<ConfigWarning> warnings = loaded.warningsOnThisHost();
         output.warnings(warnings);
+        if (parsed.hasMatchedOption(STRICT) && warnings.stream().anyMatch(CheckCommand::isMissingKeyFile)) {
+            output.err().println(file + ": the agent can't use this file, because it can't read a key");
+            return ExitCode.CONFIGURATION;
+        }
         List<Problem> risks = risks(CommonOptions.runDir(parsed), file);
         risks.forEach(risk -> output.err().println("warning: in the running cluster, " + risk.text()));
         int instances = loaded.config().vrrp().instances().size();
@@ -56,6 +63,12 @@ record CheckCommand(Output output) implements Subcommand {
                 .println(file + ": good, " + count(instances, "instance") + ", "
                         + count(warnings.size() + risks.size(), "warning"));
         return ExitCode.DONE;
+    }
+
+    /** Credentials don't count: newer versions of systemd give them to the agent, but not to the check before a reload. */
+    private static boolean isMissingKeyFile(ConfigWarning warning) {
+        return warning.reason() == ConfigWarning.WarningReason.KEY_MISSING
+                && warning.key().endsWith(".file");
     }
 
     /** Finds single points of failure. The file can't show them, so this asks the agent that runs the file, if there is one. */

@@ -112,6 +112,19 @@ class CliTest {
         assertThat(out.toString()).startsWith(file + ": good, 1 instance, ");
     }
 
+    @ParameterizedTest
+    @CsvSource({"file = /no/such/key, CONFIGURATION", "credential = key, DONE"})
+    void aStrictCheckFailsForAMissingKeyFile(String source, ExitCode strict) throws IOException {
+        String file = write(
+                        "holdfast.conf",
+                        GOOD
+                                + "holdfast.vrrp.instances.VI_1.authentication { type = hmac, keys.1 { %s } }"
+                                        .formatted(source))
+                .toString();
+        assertThat(run("check", file)).isEqualTo(ExitCode.DONE);
+        assertThat(run("check", "--strict", file)).isEqualTo(strict);
+    }
+
     @Test
     void aFileIsCheckedWithoutAnOptionToo() throws IOException {
         for (Path file : List.of(write("holdfast.conf", GOOD), write("keepalived.conf", KEEPALIVED))) {
