@@ -4,6 +4,7 @@ import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.JsonNodeFactory;
 import com.fasterxml.jackson.databind.node.ObjectNode;
+import dev.holdfast.agent.log.ErrorText;
 import dev.holdfast.agent.status.ClusterProblems;
 import java.io.IOException;
 import java.net.InetAddress;
@@ -142,9 +143,7 @@ final class ClusterStatusCollector {
     }
 
     private static String describe(Throwable thrown) {
-        String message = thrown.getMessage();
-        return message == null || message.isBlank()
-                ? thrown.getClass().getSimpleName()
-                : Character.toLowerCase(message.charAt(0)) + message.substring(1);
+        String text = ErrorText.of(thrown);
+        return thrown.getMessage() == null ? text : Character.toLowerCase(text.charAt(0)) + text.substring(1);
     }
 }

@@ -1,6 +1,7 @@
 package dev.holdfast.agent.track;
 
 import dev.holdfast.agent.config.TrackerConfig.CheckConfig;
+import dev.holdfast.agent.log.ErrorText;
 import java.io.IOException;
 import java.io.InputStream;
 import java.net.HttpURLConnection;
@@ -69,10 +70,7 @@ record TcpHttpProbe(CheckConfig config) implements Probe.Configured {
     }
 
     private static String describe(Throwable thrown) {
-        return thrown instanceof UnknownHostException
-                ? "unknown host"
-                : Objects.requireNonNullElse(
-                        thrown.getMessage(), thrown.getClass().getSimpleName());
+        return thrown instanceof UnknownHostException ? "unknown host" : ErrorText.of(thrown);
     }
 
     /**

@@ -1,0 +1,21 @@
+package dev.holdfast.agent.log;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.net.ConnectException;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+class ErrorTextTest {
+    @ParameterizedTest
+    @CsvSource({
+        "Connection refused, Connection refused",
+        "Connection refused (connect failed), Connection refused",
+        "Connection refused (getsockopt failed), Connection refused",
+        "No answer (after 2 s), No answer (after 2 s)",
+        ", ConnectException"
+    })
+    void everyJavaSaysTheSame(String message, String text) {
+        assertThat(ErrorText.of(new ConnectException(message))).isEqualTo(text);
+    }
+}
