@@ -99,6 +99,18 @@ class InitTest {
     }
 
     @Test
+    void withoutALinkItCannotKnowWhoHasTheAddress(Lab lab) {
+        Host a = lab.host("a");
+        a.link().unplug();
+        Await.until(
+                "a to lose its link",
+                SOON,
+                () -> a.exec("ip", "link", "show", "eth0").contains("NO-CARRIER"));
+        assertRefused(init(a, Router.VIP), "no-link");
+        assertDone(init(a, Router.VIP, "--force"));
+    }
+
+    @Test
     void itJoinsAKeepalivedThatSendsByUnicast(Lab lab) {
         Host a = lab.host("a");
         Host b = lab.host("b");

@@ -126,11 +126,17 @@ public record HostSurvey(
     /**
      * Finds out who has an address, here or in the interface's network. Takes 3 s, or 10 s if a host has it but sends no advert.
      *
-     * @throws InitRefusedException if this process may not listen
+     * @throws InitRefusedException if the interface has no link, or this process may not listen
      */
     public VipHolderToJoin find(IpAddress vip, InterfaceInfo card) throws InitRefusedException, InterruptedException {
         if (has(Set.of(vip))) {
             return new VipHolderToJoin(holder(vip), Set.of(), false);
+        }
+        if (!card.carrier()) {
+            throw new InitRefusedException(
+                    InitRefusal.NO_LINK,
+                    "can't check whether another host has the address: " + card.name()
+                            + " has no link; connect it first");
         }
         Set<ObservedAdvert> heard = routersOn(card, vip.family(), LISTEN_TIME);
         if (heard.stream().anyMatch(router -> router.addresses().contains(vip)) || !answers(vip, card)) {

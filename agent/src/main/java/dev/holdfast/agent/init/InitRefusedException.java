@@ -37,6 +37,8 @@ public final class InitRefusedException extends Exception {
         OTHER_TRANSPORT,
         /** The address is advertised by unicast, and the peers are unknown. */
         PEERS_UNKNOWN,
+        /** The interface has no link, so no other host can be heard. */
+        NO_LINK,
         /** This process may not listen to advertisements. */
         CAN_NOT_LISTEN;
 
