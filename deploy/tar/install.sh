@@ -68,6 +68,6 @@ if [ -x "$home/lib/setup" ]; then
 fi
 rm -rf "$home"
 mv "$home.new" "$home"
-! command -v restorecon >/dev/null || restorecon -R "$home"
+! command -v restorecon >/dev/null || restorecon -R "$home" 9>&-
 [ "$step" = after-upgrade ] || systemctl --quiet enable holdfast.service
 "$home/lib/setup" "$step"

@@ -29,6 +29,7 @@ class InstallScriptsTest {
         String systemctl = """
                 cd "$ROOT"
                 case $* in
+                  *docker*) cat docker 2>/dev/null ;;
                   is-active*) sed s/stopped/inactive/ service ;;
                   *is-active*) grep -qE 'old|new' service ;;
                   *is-failed*) grep -q failed service ;;
@@ -93,6 +94,21 @@ class InstallScriptsTest {
     }
 
     @Test
+    void aRemovalStopsTheAgentWhateverThePolicy() throws Exception {
+        write("bin/deb-systemd-invoke", "true");
+        assertThat(serviceAfter(SETUP + " before-remove")).isEqualTo("stopped");
+    }
+
+    @Test
+    void anUpgradeSaysThatItWaitsForDocker() throws Exception {
+        serviceAfter(UPGRADE);
+        assertThat(root.resolve("output")).content().doesNotContain("Docker");
+        write("docker", "activating");
+        serviceAfter(UPGRADE);
+        assertThat(root.resolve("output")).content().contains("waits until Docker has started");
+    }
+
+    @Test
     void anUpgradeThatIsFinishedAfterARebootReplacesTheOldAgent() throws Exception {
         assertThat(serviceAfter(SETUP + " after-upgrade")).isEqualTo("new");
     }
@@ -108,6 +124,15 @@ class InstallScriptsTest {
         assertThat(root.resolve("labels"))
                 .content()
                 .contains("java_exec_t", "holdfast.new/runtime/bin/java", "holdfast/runtime/bin/java");
+    }
+
+    @Test
+    void underSelinuxTheHandOverRunsAsAServiceIfJavaCannotRunInTheScript() throws Exception {
+        write("backup", "");
+        write("sys/fs/selinux/enforce", "1");
+        write("usr/bin/holdfast", "test \"$SERVICE\" && usr/lib/holdfast/bin/holdfast \"$@\"");
+        write("bin/systemd-run", "while [ \"${1#--}\" != \"$1\" ]; do shift; done; SERVICE=yes \"$@\"");
+        assertThat(serviceAfter(SETUP + " before-upgrade")).isEqualTo("stopped");
     }
 
     @Test

@@ -24,6 +24,7 @@ class DebianPackageTest {
     private static final Duration SOON = Duration.ofSeconds(30);
     private static final String UNIT = "holdfast.service";
     private static final String CONFIG = "/etc/holdfast/holdfast.conf";
+    private static final String FILL_TMP = "mount -t tmpfs -o nr_inodes=1 tmpfs /tmp";
     /** What a planned switch may cost on a busy machine; a take-over after a silence costs 3.2 s and more. */
     private static final Duration PLANNED = Duration.ofMillis(1500);
 
@@ -197,7 +198,7 @@ class DebianPackageTest {
         assertThat(journal(debian, "warning").lines())
                 .isNotEmpty()
                 .allSatisfy(line -> assertThat(line).containsAnyOf("slow", "Next: sudo holdfast init"));
-        // Newer versions of systemd give no credentials to the check before a reload.
+        // The check before a reload can't read the credential.
         systemctl(debian, "reload");
         // The journal has a time for each line; another one in the line would only be in the way.
         assertThat(journal(debian).lines()).anySatisfy(line -> assertThat(line).startsWith("(VI_1) Entering MASTER"));
@@ -344,27 +345,27 @@ class DebianPackageTest {
         assertThat(debian.property(UNIT, "ActiveState")).isEqualTo("inactive");
     }
 
+    /** Up to version 253, systemd needs room in /tmp for the sandbox. Debian 12 has 252. */
     @Test
-    void aSandboxThatCannotBeMadeFailsTheStartAndIsTriedAgain(Lab lab) throws IOException {
-        Debian debian = boot(lab.host("a"), lab);
+    void aFullTmpFailsTheStartAndItIsTriedAgain(Lab lab) throws IOException {
+        Debian debian = Debian.boot(lab.host("a"), lab, DebianRoot.of("bookworm", "dnf", "rpm"));
         install(debian, first);
         debian.write(CONFIG, Router.of(Mode.V3_FAST, 200).holdfast(debian.host()));
-        debian.write("/etc/systemd/system/holdfast.service.d/path.conf", "[Service]\nReadWritePaths=/srv/vip\n");
-        debian.run("systemctl", "daemon-reload").orThrow();
+        debian.run("sh", "-c", FILL_TMP).orThrow();
 
         assertThat(debian.run("systemctl", "start", UNIT).ok()).isFalse();
 
-        debian.run("mkdir", "/srv/vip").orThrow();
+        debian.run("mount", "-o", "remount,nr_inodes=1000", "/tmp").orThrow();
         lab.awaitSoleHolder(debian.host(), Router.VIP, SOON);
     }
 
-    /** Up to version 253, systemd needs room in /tmp for the sandbox. Debian 12 has 252. */
     @ParameterizedTest
     @ValueSource(
             strings = {
                 "mv /etc/holdfast/key /etc/holdfast/key.old",
                 "chown nobody /etc/holdfast && chmod 700 /etc/holdfast",
-                "mount -t tmpfs -o nr_inodes=1 tmpfs /tmp"
+                "rm /etc/holdfast/holdfast.conf",
+                FILL_TMP
             })
     void anUpgradeLeavesTheLastHolderRunningIfNoAgentCouldStart(String damage, Lab lab) throws IOException {
         Host a = lab.host("a");
@@ -386,6 +387,25 @@ class DebianPackageTest {
         assertThat(a.holds(Router.VIP)).isTrue();
     }
 
+    /** Debian 13's systemd skips the start then, as if there were no configuration. */
+    @Test
+    void anUpgradeWarnsIfADropInNamesAMissingFolder(Lab lab) throws IOException {
+        Host a = lab.host("a");
+        Host b = lab.host("b");
+        Debian debian = boot(a, lab);
+        install(debian, first);
+        debian.write(CONFIG, Router.of(Mode.V3_FAST, 100).holdfast(a));
+        AgentProcess.start(b, Router.of(Mode.V3_FAST, 200).holdfast(b));
+        lab.awaitSoleHolder(b, Router.VIP, SOON);
+        systemctl(debian, "start");
+        debian.write("/etc/systemd/system/holdfast.service.d/path.conf", "[Service]\nReadWritePaths=/srv/vip\n");
+
+        assertThat(debian.run("dpkg", "--install", "/" + first.getFileName())
+                        .orThrow()
+                        .err())
+                .contains("Before you upgrade another host");
+    }
+
     @Test
     void aPurgeLeavesTheFilesOfAnAgentThatRunsFromAFolder(Lab lab) throws IOException {
         Debian debian = boot(lab.host("a"), lab);
@@ -394,14 +414,13 @@ class DebianPackageTest {
         debian.run("sh", "-ec", """
                 cp -a /usr/lib/holdfast /opt/
                 dpkg --remove holdfast
-                systemd-run --service-type=notify /opt/holdfast/bin/holdfast run
+                systemd-run --service-type=notify /opt/holdfast/bin/holdfast run --run-dir /run/other
                 """).orThrow();
         lab.awaitSoleHolder(debian.host(), Router.VIP, SOON);
 
         assertThat(debian.run("dpkg", "--purge", "holdfast").orThrow().err()).contains("an agent still runs");
 
-        debian.run("ls", CONFIG, "/var/lib/holdfast", "/run/holdfast/control.sock")
-                .orThrow();
+        debian.run("ls", CONFIG, "/var/lib/holdfast").orThrow();
     }
 
     /** Where nobody can take over, an upgrade must not have the address wait for it. */

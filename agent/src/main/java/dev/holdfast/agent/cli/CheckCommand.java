@@ -37,7 +37,8 @@ record CheckCommand(Output output) implements Subcommand {
                         .build())
                 .addArgGroup(ConfigFileOptions.options())
                 .addOption(ConfigFileOptions.configId())
-                .addOption(CommonOptions.flag(STRICT, "fail if a key file can't be read, as the agent would"))
+                .addOption(CommonOptions.flag(
+                        STRICT, "fail if a key file can't be read, as the agent would; ignore credentials"))
                 .addOption(CommonOptions.runDir());
     }
 
@@ -50,9 +51,14 @@ record CheckCommand(Output output) implements Subcommand {
         LoadedConfig loaded = parsed.hasMatchedPositional(0)
                 ? ConfigLoader.loadForCheck(file)
                 : ConfigFileOptions.loadForCheck(parsed);
-        List<ConfigWarning> warnings = loaded.warningsOnThisHost();
+        boolean strict = parsed.hasMatchedOption(STRICT);
+        // The check before a reload can't read the credentials that systemd has given to the agent.
+        List<ConfigWarning> warnings = loaded.warningsOnThisHost().stream()
+                .filter(warning ->
+                        !(strict && isMissingKey(warning) && warning.key().endsWith(".credential")))
+                .toList();
         output.warnings(warnings);
-        if (parsed.hasMatchedOption(STRICT) && warnings.stream().anyMatch(CheckCommand::isMissingKeyFile)) {
+        if (strict && warnings.stream().anyMatch(CheckCommand::isMissingKey)) {
             output.err().println(file + ": the agent can't use this file, because it can't read a key");
             return ExitCode.CONFIGURATION;
         }
@@ -65,10 +71,8 @@ record CheckCommand(Output output) implements Subcommand {
         return ExitCode.DONE;
     }
 
-    /** Credentials don't count: newer versions of systemd give them to the agent, but not to the check before a reload. */
-    private static boolean isMissingKeyFile(ConfigWarning warning) {
-        return warning.reason() == ConfigWarning.WarningReason.KEY_MISSING
-                && warning.key().endsWith(".file");
+    private static boolean isMissingKey(ConfigWarning warning) {
+        return warning.reason() == ConfigWarning.WarningReason.KEY_MISSING;
     }
 
     /** Finds single points of failure. The file can't show them, so this asks the agent that runs the file, if there is one. */

@@ -122,7 +122,9 @@ class CliTest {
                                         .formatted(source))
                 .toString();
         assertThat(run("check", file)).isEqualTo(ExitCode.DONE);
+        err.getBuffer().setLength(0);
         assertThat(run("check", "--strict", file)).isEqualTo(strict);
+        assertThat(err.toString().contains("can't be read here")).isEqualTo(strict != ExitCode.DONE);
     }
 
     @Test
