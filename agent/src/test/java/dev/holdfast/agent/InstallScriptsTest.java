@@ -131,7 +131,9 @@ class InstallScriptsTest {
         write("backup", "");
         write("sys/fs/selinux/enforce", "1");
         write("usr/bin/holdfast", "test \"$SERVICE\" && usr/lib/holdfast/bin/holdfast \"$@\"");
-        write("bin/systemd-run", "while [ \"${1#--}\" != \"$1\" ]; do shift; done; SERVICE=yes \"$@\"");
+        write(
+                "bin/systemd-run",
+                "while [ \"${1#--}\" != \"$1\" ]; do [ $1 != --pipe ] || exit 1; shift; done; SERVICE=yes \"$@\"");
         assertThat(serviceAfter(SETUP + " before-upgrade")).isEqualTo("stopped");
     }
 
