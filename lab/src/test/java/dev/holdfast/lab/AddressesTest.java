@@ -121,6 +121,8 @@ class AddressesTest {
         host.exec("mkfifo", commands.toString());
         LabProcess remover = host.start("remover", "ip", "-force", "-batch", commands.toString());
         int said = printed(owner);
+        // A machine that stalled during the start has rightly caused an election already.
+        double elections = owner.agent().metric("holdfast_vrrp_transitions_total", "instance", "VI_4", "to", "MASTER");
         Instant struck = Instant.now();
         try (Writer writer = Files.newBufferedWriter(commands)) {
             for (int i = 0; i < 6; i++) {
@@ -142,7 +144,7 @@ class AddressesTest {
         rivals.assertUnmovedSince(struck, Duration.ofMillis(1_500));
         rivals.awaitHolders(Set.of(owner));
         assertThat(owner.agent().metric("holdfast_vrrp_transitions_total", "instance", "VI_4", "to", "MASTER"))
-                .isOne();
+                .isEqualTo(elections);
         rivals.assertPeaceSince(struck);
         rivals.leave();
     }

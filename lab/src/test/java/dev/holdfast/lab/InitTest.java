@@ -147,7 +147,12 @@ class InitTest {
         Swarm.ofManagers(List.of(engine));
         Host host = engine.host();
         // A second network, on which the Swarm is not.
-        host.exec("ip", "link", "add", "lan", "up", "type", "veth");
+        host.exec("ip", "link", "add", "lan", "up", "type", "veth", "peer", "name", "lan-peer");
+        host.exec("ip", "link", "set", "lan-peer", "up");
+        Await.until(
+                "lan to have a link",
+                SOON,
+                () -> host.exec("ip", "link", "show", "lan").contains("state UP"));
         host.exec("ip", "addr", "add", "10.78.0.11/24", "dev", "lan");
         assertThat(host.run(
                                 "env",
