@@ -11,15 +11,15 @@ tests:
         values: 1x120
       - series: holdfast_up{job="holdfast", instance="a:9651"}
         values: 1x120
-      - series: holdfast_vrrp_state{job="holdfast", instance="a:9651", exported_instance="VI_1", vrid="51", family="ipv4"}
+      - series: holdfast_vrrp_state{job="holdfast", instance="a:9651", vrrp_instance="VI_1", vrid="51", family="ipv4"}
         values: 2x120
-      - series: holdfast_vrrp_state{job="holdfast", instance="b:9651", exported_instance="VI_1", vrid="51", family="ipv4"}
+      - series: holdfast_vrrp_state{job="holdfast", instance="b:9651", vrrp_instance="VI_1", vrid="51", family="ipv4"}
         values: 1x120
-      - series: holdfast_vrrp_transitions_total{job="holdfast", instance="a:9651", exported_instance="VI_1", to="MASTER"}
+      - series: holdfast_vrrp_transitions_total{job="holdfast", instance="a:9651", vrrp_instance="VI_1", to="MASTER"}
         values: 1x120
-      - series: holdfast_vrrp_vip_conflict{job="holdfast", instance="a:9651", exported_instance="VI_1"}
+      - series: holdfast_vrrp_vip_conflict{job="holdfast", instance="a:9651", vrrp_instance="VI_1"}
         values: 0x120
-      - series: holdfast_vrrp_rejected_total{job="holdfast", instance="a:9651", exported_instance="VI_1", reason="ttl"}
+      - series: holdfast_vrrp_rejected_total{job="holdfast", instance="a:9651", vrrp_instance="VI_1", reason="ttl"}
         values: 3x120
       - series: holdfast_tracker_up{job="holdfast", instance="a:9651", name="api", kind="script"}
         values: 1x120
@@ -81,12 +81,12 @@ tests:
   - name: two MASTERs, then one, then none
     interval: 15s
     input_series:
-      - series: holdfast_vrrp_state{job="holdfast", instance="a:9651", exported_instance="VI_1", vrid="51", family="ipv4"}
+      - series: holdfast_vrrp_state{job="holdfast", instance="a:9651", vrrp_instance="VI_1", vrid="51", family="ipv4"}
         values: 2x4 2x4 3x4
-      - series: holdfast_vrrp_state{job="holdfast", instance="b:9651", exported_instance="VI_1", vrid="51", family="ipv4"}
+      - series: holdfast_vrrp_state{job="holdfast", instance="b:9651", vrrp_instance="VI_1", vrid="51", family="ipv4"}
         values: 2x4 1x4 1x4
       # Another network is none of their business.
-      - series: holdfast_vrrp_state{job="elsewhere", instance="c:9651", exported_instance="VI_1", vrid="51", family="ipv4"}
+      - series: holdfast_vrrp_state{job="elsewhere", instance="c:9651", vrrp_instance="VI_1", vrid="51", family="ipv4"}
         values: 2x16
     alert_rule_test:
       - alertname: HoldfastTwoMasters
@@ -113,9 +113,9 @@ tests:
   - name: a fault, a conflict, a tracker
     interval: 15s
     input_series:
-      - series: holdfast_vrrp_state{job="holdfast", instance="a:9651", exported_instance="VI_1", vrid="51", family="ipv4"}
+      - series: holdfast_vrrp_state{job="holdfast", instance="a:9651", vrrp_instance="VI_1", vrid="51", family="ipv4"}
         values: 3x20
-      - series: holdfast_vrrp_vip_conflict{job="holdfast", instance="a:9651", exported_instance="VI_1"}
+      - series: holdfast_vrrp_vip_conflict{job="holdfast", instance="a:9651", vrrp_instance="VI_1"}
         values: 1x20
       - series: holdfast_tracker_up{job="holdfast", instance="a:9651", name="api", kind="script"}
         values: 0x20
@@ -123,14 +123,14 @@ tests:
       - alertname: HoldfastInstanceFault
         eval_time: 1m
         exp_alerts:
-          - exp_labels: {severity: warning, job: holdfast, instance: "a:9651", exported_instance: VI_1, vrid: "51", family: ipv4}
+          - exp_labels: {severity: warning, job: holdfast, instance: "a:9651", vrrp_instance: VI_1, vrid: "51", family: ipv4}
             exp_annotations:
               summary: "VI_1 is in FAULT on a:9651"
               description: "holdfast status there names the tracker or the interface that is at fault."
       - alertname: HoldfastVipConflict
         eval_time: 1m
         exp_alerts:
-          - exp_labels: {severity: critical, job: holdfast, instance: "a:9651", exported_instance: VI_1}
+          - exp_labels: {severity: critical, job: holdfast, instance: "a:9651", vrrp_instance: VI_1}
             exp_annotations:
               summary: "Another host than a:9651 also holds an address of VI_1"
               description: "holdfast status on a:9651 names the address and the other's MAC."
@@ -148,7 +148,7 @@ tests:
   - name: one switch is none too many, five within ten minutes are
     interval: 15s
     input_series:
-      - series: holdfast_vrrp_transitions_total{job="holdfast", instance="a:9651", exported_instance="VI_1", to="MASTER"}
+      - series: holdfast_vrrp_transitions_total{job="holdfast", instance="a:9651", vrrp_instance="VI_1", to="MASTER"}
         values: 0x10 1x30 2x6 3x6 4x6 5x6 6x6 7x100
     alert_rule_test:
       - alertname: HoldfastFlapping
@@ -157,7 +157,7 @@ tests:
       - alertname: HoldfastFlapping
         eval_time: 18m
         exp_alerts:
-          - exp_labels: {severity: warning, job: holdfast, exported_instance: VI_1}
+          - exp_labels: {severity: warning, job: holdfast, vrrp_instance: VI_1}
             exp_annotations:
               summary: "VI_1 changed its MASTER 5 times within ten minutes"
               description: "The timeline of the status page tells why each time."
@@ -168,12 +168,12 @@ tests:
   - name: a host that does not come back leaves one alone
     interval: 15s
     input_series:
-      - series: holdfast_vrrp_state{job="holdfast", instance="a:9651", exported_instance="VI_1", vrid="51", family="ipv4"}
+      - series: holdfast_vrrp_state{job="holdfast", instance="a:9651", vrrp_instance="VI_1", vrid="51", family="ipv4"}
         values: 2x60
-      - series: holdfast_vrrp_state{job="holdfast", instance="b:9651", exported_instance="VI_1", vrid="51", family="ipv4"}
+      - series: holdfast_vrrp_state{job="holdfast", instance="b:9651", vrrp_instance="VI_1", vrid="51", family="ipv4"}
         values: 1x4 stale
       # Whoever never had a second one is not told every day.
-      - series: holdfast_vrrp_state{job="lone", instance="c:9651", exported_instance="VI_1", vrid="51", family="ipv4"}
+      - series: holdfast_vrrp_state{job="lone", instance="c:9651", vrrp_instance="VI_1", vrid="51", family="ipv4"}
         values: 2x60
     alert_rule_test:
       - alertname: HoldfastNoBackup
@@ -190,7 +190,7 @@ tests:
   - name: refused advertisements and a refused configuration
     interval: 15s
     input_series:
-      - series: holdfast_vrrp_rejected_total{job="holdfast", instance="a:9651", exported_instance="VI_1", reason="auth_data"}
+      - series: holdfast_vrrp_rejected_total{job="holdfast", instance="a:9651", vrrp_instance="VI_1", reason="auth_data"}
         values: 0+15x40
       - series: holdfast_reloads_total{job="holdfast", instance="a:9651", result="refused"}
         values: 0x4 1x100
@@ -201,7 +201,7 @@ tests:
       - alertname: HoldfastAdvertsRejected
         eval_time: 5m
         exp_alerts:
-          - exp_labels: {severity: warning, job: holdfast, instance: "a:9651", exported_instance: VI_1, reason: auth_data}
+          - exp_labels: {severity: warning, job: holdfast, instance: "a:9651", vrrp_instance: VI_1, reason: auth_data}
             exp_annotations:
               summary: "VI_1 on a:9651 goes on refusing advertisements: auth_data"
               description: "Another router uses the same virtual router id with other settings, or somebody forges. hmac_stale: clocks differ; holdfast status there names the host."
@@ -345,13 +345,13 @@ tests:
   - name: one id on two VLANs, a manager that is cut off, a frozen task
     interval: 15s
     input_series:
-      - series: holdfast_vrrp_state{job="holdfast", instance="a:9651", exported_instance="lan", vrid="51", family="ipv4"}
+      - series: holdfast_vrrp_state{job="holdfast", instance="a:9651", vrrp_instance="lan", vrid="51", family="ipv4"}
         values: 2x60
-      - series: holdfast_vrrp_state{job="holdfast", instance="b:9651", exported_instance="lan", vrid="51", family="ipv4"}
+      - series: holdfast_vrrp_state{job="holdfast", instance="b:9651", vrrp_instance="lan", vrid="51", family="ipv4"}
         values: 1x60
-      - series: holdfast_vrrp_state{job="holdfast", instance="a:9651", exported_instance="dmz", vrid="51", family="ipv4"}
+      - series: holdfast_vrrp_state{job="holdfast", instance="a:9651", vrrp_instance="dmz", vrid="51", family="ipv4"}
         values: 2x30 3x30
-      - series: holdfast_vrrp_state{job="holdfast", instance="b:9651", exported_instance="dmz", vrid="51", family="ipv4"}
+      - series: holdfast_vrrp_state{job="holdfast", instance="b:9651", vrrp_instance="dmz", vrid="51", family="ipv4"}
         values: 1x30 3x30
       - series: holdfast_swarm_state{job="holdfast", instance="a:9651", state="HAS_LEADER"}
         values: 1x60

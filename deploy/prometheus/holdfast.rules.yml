@@ -1,5 +1,4 @@
 # Alerts for Holdfast. All agents of one job count as neighbours: agents of other networks belong into another job.
-# Prometheus keeps its own label "instance" (the target) and calls that of the virtual router "exported_instance".
 groups:
   - name: holdfast
     rules:
@@ -50,7 +49,7 @@ groups:
         labels:
           severity: critical
         annotations:
-          summary: "Another host than {{ $labels.instance }} also holds an address of {{ $labels.exported_instance }}"
+          summary: "Another host than {{ $labels.instance }} also holds an address of {{ $labels.vrrp_instance }}"
           description: "holdfast status on {{ $labels.instance }} names the address and the other's MAC."
 
       - alert: HoldfastInstanceFault
@@ -59,15 +58,15 @@ groups:
         labels:
           severity: warning
         annotations:
-          summary: "{{ $labels.exported_instance }} is in FAULT on {{ $labels.instance }}"
+          summary: "{{ $labels.vrrp_instance }} is in FAULT on {{ $labels.instance }}"
           description: "holdfast status there names the tracker or the interface that is at fault."
 
       - alert: HoldfastFlapping
-        expr: sum by (job, exported_instance) (increase(holdfast_vrrp_transitions_total{to="MASTER"}[10m])) > 4.5
+        expr: sum by (job, vrrp_instance) (increase(holdfast_vrrp_transitions_total{to="MASTER"}[10m])) > 4.5
         labels:
           severity: warning
         annotations:
-          summary: "{{ $labels.exported_instance }} changed its MASTER {{ $value | printf \"%.0f\" }} times within ten minutes"
+          summary: "{{ $labels.vrrp_instance }} changed its MASTER {{ $value | printf \"%.0f\" }} times within ten minutes"
           description: "The timeline of the status page tells why each time."
 
       - alert: HoldfastNoBackup
@@ -84,12 +83,12 @@ groups:
           description: "The next failure takes its addresses away."
 
       - alert: HoldfastAdvertsRejected
-        expr: sum by (job, instance, exported_instance, reason) (rate(holdfast_vrrp_rejected_total[2m])) > 0
+        expr: sum by (job, instance, vrrp_instance, reason) (rate(holdfast_vrrp_rejected_total[2m])) > 0
         for: 2m
         labels:
           severity: warning
         annotations:
-          summary: "{{ $labels.exported_instance }} on {{ $labels.instance }} goes on refusing advertisements: {{ $labels.reason }}"
+          summary: "{{ $labels.vrrp_instance }} on {{ $labels.instance }} goes on refusing advertisements: {{ $labels.reason }}"
           description: "Another router uses the same virtual router id with other settings, or somebody forges. hmac_stale: clocks differ; holdfast status there names the host."
 
       - alert: HoldfastTrackerDown

@@ -268,7 +268,7 @@ public final class AgentProcess implements AutoCloseable {
 
     /** The VRRP state of its instance by the metric: INIT, BACKUP, MASTER or FAULT. */
     public String vrrpState(String instance) {
-        return switch ((int) metric("holdfast_vrrp_state", "instance", instance)) {
+        return switch ((int) metric("holdfast_vrrp_state", "vrrp_instance", instance)) {
             case 1 -> "BACKUP";
             case 2 -> "MASTER";
             case 3 -> "FAULT";

@@ -33,11 +33,11 @@ class AddressesTest {
         AgentProcess agent = AgentProcess.start(a, Rivals.holdfast(a, 200, Duration.ofSeconds(1)));
         Rivals.VIPS.forEach(vip -> lab.awaitSoleHolder(a, vip, SOON));
         // Long enough for an address that nobody renews to be gone.
-        double sent = agent.metric("holdfast_vrrp_adverts_sent_total", "instance", "VI_4");
+        double sent = agent.metric("holdfast_vrrp_adverts_sent_total", "vrrp_instance", "VI_4");
         Await.until(
                 "six more adverts",
                 SOON,
-                () -> agent.metric("holdfast_vrrp_adverts_sent_total", "instance", "VI_4") >= sent + 6);
+                () -> agent.metric("holdfast_vrrp_adverts_sent_total", "vrrp_instance", "VI_4") >= sent + 6);
         assertThat(watches).allSatisfy(watch -> assertThat(watch.holdings()).hasSize(1));
 
         Instant alive = Instant.now();
@@ -83,9 +83,9 @@ class AddressesTest {
                     .extracting(conflict -> conflict.path("address").asText())
                     .containsExactlyInAnyOrder(VIP_4, VIP_6);
             assertThat(rival.agent().command("status", "localhost")).contains("vip conflict", mac, "protocol 112");
-            assertThat(rival.agent().metric("holdfast_vrrp_vip_conflict", "instance", "VI_4"))
+            assertThat(rival.agent().metric("holdfast_vrrp_vip_conflict", "vrrp_instance", "VI_4"))
                     .isOne();
-            assertThat(rival.agent().metric("holdfast_vrrp_vip_conflicts_total", "instance", "VI_4"))
+            assertThat(rival.agent().metric("holdfast_vrrp_vip_conflicts_total", "vrrp_instance", "VI_4"))
                     .isOne();
         }
 
@@ -122,7 +122,8 @@ class AddressesTest {
         LabProcess remover = host.start("remover", "ip", "-force", "-batch", commands.toString());
         int said = printed(owner);
         // A machine that stalled during the start has rightly caused an election already.
-        double elections = owner.agent().metric("holdfast_vrrp_transitions_total", "instance", "VI_4", "to", "MASTER");
+        double elections =
+                owner.agent().metric("holdfast_vrrp_transitions_total", "vrrp_instance", "VI_4", "to", "MASTER");
         Instant struck = Instant.now();
         try (Writer writer = Files.newBufferedWriter(commands)) {
             for (int i = 0; i < 6; i++) {
@@ -143,7 +144,7 @@ class AddressesTest {
         }
         rivals.assertUnmovedSince(struck, Duration.ofMillis(1_500));
         rivals.awaitHolders(Set.of(owner));
-        assertThat(owner.agent().metric("holdfast_vrrp_transitions_total", "instance", "VI_4", "to", "MASTER"))
+        assertThat(owner.agent().metric("holdfast_vrrp_transitions_total", "vrrp_instance", "VI_4", "to", "MASTER"))
                 .isEqualTo(elections);
         rivals.assertPeaceSince(struck);
         rivals.leave();

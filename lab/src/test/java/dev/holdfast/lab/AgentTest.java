@@ -84,7 +84,7 @@ class AgentTest {
         assertThat(agent.command("status")).contains("VI_1", "MASTER");
         assertThat(agent.command("status", "--json")).contains("VI_1", "MASTER");
         Await.until("the state file", SOON, () -> agent.stateFile().contains("INSTANCE VI_1 MASTER 200"));
-        assertThat(agent.metric("holdfast_vrrp_transitions_total", "instance", "VI_1", "to", "MASTER"))
+        assertThat(agent.metric("holdfast_vrrp_transitions_total", "vrrp_instance", "VI_1", "to", "MASTER"))
                 .isOne();
         double sent = agent.metric("holdfast_vrrp_adverts_sent_total");
         Await.until("adverts to be counted", SOON, () -> agent.metric("holdfast_vrrp_adverts_sent_total") > sent);

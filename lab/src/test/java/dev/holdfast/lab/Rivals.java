@@ -295,7 +295,7 @@ final class Rivals {
     }
 
     private static double count(Rival rival, String metric, String instance) {
-        return rival.isHoldfast() ? rival.agent().metric(metric, "instance", instance) : 0;
+        return rival.isHoldfast() ? rival.agent().metric(metric, "vrrp_instance", instance) : 0;
     }
 
     /** Nobody but the first has ever held an address since then, nor has it let go of one for longer than that. */

@@ -60,25 +60,25 @@ class AgentMetricsTest {
         assertThat(text.lines())
                 .contains(
                         "holdfast_up 1.0",
-                        "holdfast_build_info{version=\"1.2.3\"} 1.0",
-                        "holdfast_vrrp_state{family=\"ipv4\",instance=\"VI_1\",interface=\"eth0\",vrid=\"51\"} 2.0",
-                        "holdfast_vrrp_priority{instance=\"VI_1\"} 90.0",
-                        "holdfast_vrrp_addresses_held{instance=\"VI_1\"} 1.0",
-                        "holdfast_vrrp_transitions_total{instance=\"VI_1\",to=\"MASTER\"} 4.0",
-                        "holdfast_vrrp_transitions_total{instance=\"VI_1\",to=\"FAULT\"} 0.0",
-                        "holdfast_vrrp_adverts_sent_total{instance=\"VI_1\"} 12.0",
-                        "holdfast_vrrp_adverts_received_total{instance=\"VI_1\"} 34.0",
-                        "holdfast_vrrp_resignations_sent_total{instance=\"VI_1\"} 1.0",
-                        "holdfast_vrrp_resignations_received_total{instance=\"VI_1\"} 2.0",
-                        "holdfast_vrrp_rejected_total{instance=\"VI_1\",reason=\"auth_data\"} 5.0",
-                        "holdfast_vrrp_rejected_total{instance=\"VI_1\",reason=\"ttl\"} 0.0",
-                        "holdfast_vrrp_vip_conflict{instance=\"VI_1\"} 1.0",
-                        "holdfast_vrrp_vip_conflicts_total{instance=\"VI_1\"} 2.0",
+                        "holdfast_build_info{version=\"1.2.3\"} 1",
+                        "holdfast_vrrp_state{family=\"ipv4\",interface=\"eth0\",vrid=\"51\",vrrp_instance=\"VI_1\"} 2.0",
+                        "holdfast_vrrp_priority{vrrp_instance=\"VI_1\"} 90.0",
+                        "holdfast_vrrp_addresses_held{vrrp_instance=\"VI_1\"} 1.0",
+                        "holdfast_vrrp_transitions_total{to=\"MASTER\",vrrp_instance=\"VI_1\"} 4.0",
+                        "holdfast_vrrp_transitions_total{to=\"FAULT\",vrrp_instance=\"VI_1\"} 0.0",
+                        "holdfast_vrrp_adverts_sent_total{vrrp_instance=\"VI_1\"} 12.0",
+                        "holdfast_vrrp_adverts_received_total{vrrp_instance=\"VI_1\"} 34.0",
+                        "holdfast_vrrp_resignations_sent_total{vrrp_instance=\"VI_1\"} 1.0",
+                        "holdfast_vrrp_resignations_received_total{vrrp_instance=\"VI_1\"} 2.0",
+                        "holdfast_vrrp_rejected_total{reason=\"auth_data\",vrrp_instance=\"VI_1\"} 5.0",
+                        "holdfast_vrrp_rejected_total{reason=\"ttl\",vrrp_instance=\"VI_1\"} 0.0",
+                        "holdfast_vrrp_vip_conflict{vrrp_instance=\"VI_1\"} 1.0",
+                        "holdfast_vrrp_vip_conflicts_total{vrrp_instance=\"VI_1\"} 2.0",
                         "holdfast_vrrp_stray_rejected_total{interface=\"eth1\",reason=\"unknown_vrid\"} 6.0",
                         "holdfast_tracker_up{kind=\"script\",name=\"api\"} 0.0",
-                        "holdfast_notify_runs_total{instance=\"VI_1\",result=\"success\"} 2.0",
-                        "holdfast_notify_runs_total{instance=\"VI_1\",result=\"failure\"} 1.0",
-                        "holdfast_notify_dropped_total{instance=\"VI_1\"} 9.0",
+                        "holdfast_notify_runs_total{result=\"success\",vrrp_instance=\"VI_1\"} 2.0",
+                        "holdfast_notify_runs_total{result=\"failure\",vrrp_instance=\"VI_1\"} 1.0",
+                        "holdfast_notify_dropped_total{vrrp_instance=\"VI_1\"} 9.0",
                         "holdfast_swarm_state{state=\"NO_LEADER\"} 1.0",
                         "holdfast_swarm_state{state=\"HAS_LEADER\"} 0.0",
                         "holdfast_swarm_force_total{result=\"success\"} 1.0",
@@ -110,6 +110,24 @@ class AgentMetricsTest {
         assertThat(types).doesNotHaveDuplicates().hasSizeGreaterThan(15);
         assertThat(text.lines().filter(line -> line.startsWith("# HELP holdfast_")))
                 .hasSameSizeAs(types);
+    }
+
+    @Test
+    void metersGoAndReturnWithWhatTheyMeasure() {
+        AtomicReference<AgentStatus> now = new AtomicReference<>(status());
+        AgentMetrics metrics = new AgentMetrics(() -> Optional.ofNullable(now.get()), Optional::empty, () -> false);
+        List<String> first = ours(metrics);
+        now.set(null);
+        assertThat(ours(metrics)).containsExactly("holdfast_up 0.0");
+        now.set(status());
+        assertThat(ours(metrics)).hasSizeGreaterThan(100).isEqualTo(first);
+    }
+
+    private static List<String> ours(AgentMetrics metrics) {
+        return metrics.scrape()
+                .lines()
+                .filter(line -> line.startsWith("holdfast_"))
+                .toList();
     }
 
     @Test

@@ -1,0 +1,40 @@
+package dev.holdfast.agent.metrics;
+
+import dev.holdfast.agent.http.HttpRefusal;
+import dev.holdfast.agent.status.AgentStatus;
+import io.micrometer.core.instrument.MeterRegistry;
+import java.util.List;
+import java.util.stream.Stream;
+
+/** The agent itself. */
+final class ProcessMeters extends SnapshotMeters<AgentStatus> {
+    @Override
+    public void bindTo(MeterRegistry registry) {
+        gauge(
+                registry,
+                "holdfast.build.info",
+                "1, with the running version",
+                status -> one(1, "version", status.version()));
+        counter(
+                registry,
+                "holdfast.reloads",
+                "Configuration reloads",
+                status -> Stream.of(
+                        row(status.process().reloads(), "result", "success"),
+                        row(status.process().reloadsRefused(), "result", "refused")));
+        counter(
+                registry,
+                "holdfast.http.refused",
+                "Refused HTTP requests",
+                status -> each(
+                        "reason",
+                        List.of(HttpRefusal.values()),
+                        HttpRefusal::label,
+                        status.process().httpRefusals()));
+        counter(
+                registry,
+                "holdfast.log.lines.dropped",
+                "Log lines that nobody read in time",
+                status -> one(status.process().logLinesDropped()));
+    }
+}

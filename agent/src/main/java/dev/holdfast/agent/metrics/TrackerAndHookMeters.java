@@ -1,0 +1,78 @@
+package dev.holdfast.agent.metrics;
+
+import dev.holdfast.agent.config.TrackerKind;
+import dev.holdfast.agent.notify.NotifyEvent;
+import dev.holdfast.agent.status.AgentStatus;
+import dev.holdfast.agent.track.TrackerStatus;
+import dev.holdfast.vrrp.policy.RiseFall;
+import io.micrometer.core.instrument.MeterRegistry;
+import io.micrometer.core.instrument.Tags;
+import java.util.function.BiFunction;
+import java.util.function.Function;
+import java.util.stream.Stream;
+
+/** Trackers, hooks and the readers of transitions. */
+final class TrackerAndHookMeters extends SnapshotMeters<AgentStatus> {
+    @Override
+    public void bindTo(MeterRegistry registry) {
+        gauge(
+                registry,
+                "holdfast.tracker.up",
+                "1 up, 0 down; absent before the first result",
+                status -> trackers(status)
+                        .map(tracker -> row(
+                                up(tracker),
+                                "name",
+                                tracker.name(),
+                                "kind",
+                                tracker.kind().label())));
+        gauge(
+                registry,
+                "holdfast.tracker.value",
+                "The number in a tracked file",
+                status -> trackers(status)
+                        .filter(tracker -> tracker.kind() == TrackerKind.FILE)
+                        .map(tracker -> row(tracker.value(), "name", tracker.name())));
+        BiFunction<AgentStatus, String, Stream<Row>> runs = (status, subject) -> results(
+                status.hooks().succeeded().getOrDefault(subject, 0L),
+                status.hooks().failed().getOrDefault(subject, 0L));
+        BiFunction<AgentStatus, String, Stream<Row>> dropped =
+                (status, subject) -> one(status.hooks().dropped().getOrDefault(subject, 0L));
+        counter(registry, "holdfast.notify.runs", "Notify hooks that ran", instances(runs));
+        counter(registry, "holdfast.notify.dropped", "Hooks ended because too many waited or ran", instances(dropped));
+        counter(registry, "holdfast.notify.group.runs", "Notify hooks of sync groups that ran", groups(runs));
+        counter(
+                registry,
+                "holdfast.notify.group.dropped",
+                "Hooks of sync groups ended because too many waited or ran",
+                groups(dropped));
+        counter(
+                registry,
+                "holdfast.notify.events.lost",
+                "Transitions that a reader missed",
+                status -> Stream.of(
+                        row(status.process().fifoEventsLost(), "sink", "fifo"),
+                        row(status.process().socketEventsLost(), "sink", "socket")));
+    }
+
+    /** The trackers that have a result. */
+    static Stream<TrackerStatus> trackers(AgentStatus status) {
+        return status.trackers().stream().filter(tracker -> tracker.state() != RiseFall.State.UNKNOWN);
+    }
+
+    static long up(TrackerStatus tracker) {
+        return tracker.state() == RiseFall.State.UP ? 1 : 0;
+    }
+
+    private static Function<AgentStatus, Stream<Row>> instances(BiFunction<AgentStatus, String, Stream<Row>> rows) {
+        return status -> VrrpMeters.instances(
+                        vrrp -> rows.apply(status, vrrp.spec().name()))
+                .apply(status);
+    }
+
+    private static Function<AgentStatus, Stream<Row>> groups(BiFunction<AgentStatus, String, Stream<Row>> rows) {
+        return status -> status.vrrp().groups().stream()
+                .flatMap(group -> rows.apply(status, NotifyEvent.groupSubject(group.name()))
+                        .map(row -> row.and(Tags.of("group", group.name()))));
+    }
+}
