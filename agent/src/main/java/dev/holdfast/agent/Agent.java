@@ -16,7 +16,8 @@ import dev.holdfast.agent.control.StateFile;
 import dev.holdfast.agent.doctor.FirewallProbes;
 import dev.holdfast.agent.http.HttpApi;
 import dev.holdfast.agent.http.ServerSentEvents;
-import dev.holdfast.agent.log.AsyncLogAppender;
+import dev.holdfast.agent.log.LogRateLimiter;
+import dev.holdfast.agent.log.LogSetup;
 import dev.holdfast.agent.notify.EventPublisher;
 import dev.holdfast.agent.notify.NotifyEvent;
 import dev.holdfast.agent.notify.NotifyHooks;
@@ -185,6 +186,7 @@ public final class Agent {
             ConfigSupplier source, Path runDir, Path stateDir, Function<EngineListener, VrrpEngineApi> engines)
             throws ConfigException, RunFailure {
         LoadedConfig loaded = source.load();
+        LogSetup.apply(loaded.config().log(), Path.of(loaded.positions().file()));
         logWarnings(loaded.warnings());
         RunDir lockedRunDir;
         try {
@@ -314,7 +316,7 @@ public final class Agent {
             recordRefusedReload(e.faults().getFirst().message());
             logWarnings(e.warnings());
             for (ConfigFault fault : e.faults()) {
-                LOG.error(AsyncLogAppender.ALWAYS, "{}", fault.message());
+                LOG.error(LogRateLimiter.ALWAYS, "{}", fault.message());
             }
             LOG.error(
                     "The new configuration is wrong, faults: {}; everything stays as it was",
@@ -353,6 +355,7 @@ public final class Agent {
             http.close();
             http = new HttpApi(next.http().listen(), pages.get(), streams);
         }
+        LogSetup.apply(next.log(), Path.of(loaded.positions().file()));
         reloads.incrementAndGet();
         checkHost(loaded);
         stateMayHaveChanged();
@@ -362,7 +365,7 @@ public final class Agent {
 
     private static void logWarnings(List<ConfigWarning> warnings) {
         for (ConfigWarning warning : warnings) {
-            LOG.warn(AsyncLogAppender.ALWAYS, "{}", warning.message());
+            LOG.warn(LogRateLimiter.ALWAYS, "{}", warning.message());
         }
     }
 
@@ -498,7 +501,7 @@ public final class Agent {
                     new AgentStatus.ProcessCounters(
                             reloads.get(),
                             reloadsRefused.get(),
-                            AsyncLogAppender.dropped(),
+                            LogSetup.dropped(),
                             events.fifoLost(),
                             events.socketLost(),
                             isHttpOpen(),

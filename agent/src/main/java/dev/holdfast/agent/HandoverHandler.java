@@ -4,7 +4,7 @@ import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.JsonNodeFactory;
 import dev.holdfast.agent.control.ControlException;
-import dev.holdfast.agent.log.AsyncLogAppender;
+import dev.holdfast.agent.log.LogRateLimiter;
 import dev.holdfast.vrrp.engine.status.EngineException;
 import dev.holdfast.vrrp.engine.status.HandOverResult;
 import java.util.List;
@@ -48,9 +48,9 @@ final class HandoverHandler {
         for (HandOverResult result : results(instance)) {
             boolean handedOver = result.outcome() == HandOverResult.Outcome.HANDED_OVER;
             if (handedOver) {
-                LOG.info(AsyncLogAppender.ALWAYS, "({}) {}", result.instance(), text(result));
+                LOG.info(LogRateLimiter.ALWAYS, "({}) {}", result.instance(), text(result));
             } else {
-                LOG.warn(AsyncLogAppender.ALWAYS, "({}) {}", result.instance(), text(result));
+                LOG.warn(LogRateLimiter.ALWAYS, "({}) {}", result.instance(), text(result));
             }
             answer.addObject()
                     .put("instance", result.instance())

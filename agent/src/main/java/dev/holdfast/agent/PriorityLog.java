@@ -1,7 +1,7 @@
 package dev.holdfast.agent;
 
 import dev.holdfast.agent.config.VrrpConfig;
-import dev.holdfast.agent.log.AsyncLogAppender;
+import dev.holdfast.agent.log.LogRateLimiter;
 import dev.holdfast.agent.notify.NotifyEvent;
 import dev.holdfast.vrrp.engine.spec.InstanceSpec;
 import dev.holdfast.vrrp.fsm.VrrpState;
@@ -37,8 +37,7 @@ final class PriorityLog {
             Integer before = last.put(name, priority);
             int old = before == null ? instance.spec().priority() : before;
             if (old != priority) {
-                LOG.info(
-                        AsyncLogAppender.ALWAYS, "({}) Changing effective priority from {} to {}", name, old, priority);
+                LOG.info(LogRateLimiter.ALWAYS, "({}) Changing effective priority from {} to {}", name, old, priority);
             }
             VrrpState state = states.apply(instance.spec());
             boolean isActive = state == VrrpState.MASTER || state == VrrpState.BACKUP;

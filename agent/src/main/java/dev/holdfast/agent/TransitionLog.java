@@ -1,6 +1,6 @@
 package dev.holdfast.agent;
 
-import dev.holdfast.agent.log.AsyncLogAppender;
+import dev.holdfast.agent.log.LogRateLimiter;
 import dev.holdfast.agent.notify.NotifyEvent;
 import dev.holdfast.agent.status.Timeline;
 import dev.holdfast.agent.track.Trackers;
@@ -55,7 +55,7 @@ final class TransitionLog implements EngineListener {
             InstanceSpec instance, VrrpState from, VrrpState to, TransitionReason reason, String detail) {
         states.put(instance.id(), to);
         LOG.info(
-                AsyncLogAppender.ALWAYS,
+                LogRateLimiter.ALWAYS,
                 "({}) Entering {} STATE: {}{}",
                 instance.name(),
                 to,
@@ -74,7 +74,7 @@ final class TransitionLog implements EngineListener {
     @Override
     public void groupChanged(String group, VrrpState from, VrrpState to) {
         groups.put(group, to);
-        LOG.info(AsyncLogAppender.ALWAYS, "VRRP_Group({}) Syncing instances to {} state", group, to);
+        LOG.info(LogRateLimiter.ALWAYS, "VRRP_Group({}) Syncing instances to {} state", group, to);
         timeline.add(Timeline.Kind.GROUP, group, to.name(), "", "");
         next.accept(NotifyEvent.ofGroup(group, to));
     }

@@ -6,6 +6,7 @@ import com.typesafe.config.ConfigSyntax;
 import dev.holdfast.agent.config.HoldfastConfig.HttpConfig;
 import dev.holdfast.agent.config.HoldfastConfig.PeersConfig;
 import dev.holdfast.agent.config.UnsafeScriptPath.ScriptWritePolicy;
+import dev.holdfast.agent.log.LogSetup;
 import dev.holdfast.config.report.ConfigException;
 import dev.holdfast.config.report.ConfigFault;
 import dev.holdfast.config.report.ConfigFault.FaultReason;
@@ -147,6 +148,10 @@ public final class HoconLoader {
     private HoldfastConfig holdfast(HoconSection holdfast, ConfigReport report) {
         String node = holdfast.scalar("node", NODE, HoconLoader::node).orElseGet(hostName);
 
+        HoconSection log = holdfast.section("log");
+        LogSetup.Format logFormat = log.choice("format", List.of(LogSetup.Format.values()), LogSetup.Format.TEXT);
+        log.finish();
+
         HoconSection http = holdfast.section("http");
         HttpConfig httpConfig = new HttpConfig(
                 http.scalar("listen", SocketAddresses.LISTEN_FORM, SocketAddresses::listen)
@@ -185,7 +190,7 @@ public final class HoconLoader {
         if (vrrpConfig.instances().isEmpty()) {
             report.warn(WarningReason.NO_INSTANCES, vrrp.path("instances"), "no virtual router is configured");
         }
-        return new HoldfastConfig(node, httpConfig, vrrpConfig, swarm, managers, peers);
+        return new HoldfastConfig(node, logFormat, httpConfig, vrrpConfig, swarm, managers, peers);
     }
 
     private static String node(String text) {

@@ -1,5 +1,6 @@
 package dev.holdfast.agent.config;
 
+import dev.holdfast.agent.log.LogSetup;
 import dev.holdfast.peer.ClusterSecret;
 import dev.holdfast.swarm.config.SwarmConfig;
 import dev.holdfast.swarm.managers.ManagersConfig;
@@ -10,6 +11,7 @@ import java.util.List;
  * Everything the agent is configured with.
  *
  * @param node this host's name among the agents; default: the host name
+ * @param log the form of the log
  * @param http the read-only HTTP interface
  * @param vrrp the virtual routers and the scripts they track
  * @param swarm how the agent monitors and heals Docker Swarm
@@ -17,7 +19,13 @@ import java.util.List;
  * @param peers the channel between the agents
  */
 public record HoldfastConfig(
-        String node, HttpConfig http, VrrpConfig vrrp, SwarmConfig swarm, ManagersConfig managers, PeersConfig peers) {
+        String node,
+        LogSetup.Format log,
+        HttpConfig http,
+        VrrpConfig vrrp,
+        SwarmConfig swarm,
+        ManagersConfig managers,
+        PeersConfig peers) {
 
     /**
      * The read-only HTTP interface.

@@ -1,96 +1,99 @@
 package dev.holdfast.agent.log;
 
-import ch.qos.logback.classic.spi.ILoggingEvent;
+import ch.qos.logback.classic.Level;
+import ch.qos.logback.classic.Logger;
+import ch.qos.logback.classic.spi.LoggingEvent;
+import ch.qos.logback.classic.turbo.TurboFilter;
+import ch.qos.logback.core.spi.FilterReply;
 import java.time.Duration;
-import java.util.ArrayList;
 import java.util.HashMap;
-import java.util.List;
 import java.util.Map;
+import java.util.Objects;
+import java.util.function.BiConsumer;
+import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Marker;
+import org.slf4j.MarkerFactory;
 
 /**
  * Limits the rate of log lines, so that nobody can flood the log from outside. Lines with the same format string are
  * one kind. After a period with too many, one line reports how many were left out, and the next period for that kind is
- * twice as long.
+ * twice as long. Logback's own {@code DuplicateMessageFilter} would silence a kind for ever.
  */
-final class LogRateLimiter {
+public final class LogRateLimiter extends TurboFilter {
+    /** Marks lines that the limit does not apply to. */
+    public static final Marker ALWAYS = MarkerFactory.getMarker("ALWAYS");
+
     /** The maximum number of lines per kind and period. */
     static final int MAX_LINES = 100;
 
     static final long FIRST_PERIOD_NANOS = Duration.ofSeconds(10).toNanos();
-    static final long LONGEST_PERIOD_NANOS = Duration.ofMinutes(10).toNanos();
+    private static final long LONGEST_PERIOD_NANOS = Duration.ofMinutes(10).toNanos();
 
     /** Libraries may build an unlimited number of different format strings. */
     private static final int MAX_KINDS = 500;
 
-    private static final String OVERFLOW_KIND = "";
-
     private final Map<String, Kind> kinds = new HashMap<>();
+    private final LongSupplier clock;
+    private final BiConsumer<Runnable, Long> timer;
 
     private static final class Kind {
-        private long end;
-        private long period = FIRST_PERIOD_NANOS;
+        private long start;
+        private long period;
         private int count;
-        private @Nullable ILoggingEvent last;
-
-        Kind(long now) {
-            end = now + period;
-        }
+        private @Nullable LoggingEvent leftOut;
 
         void startPeriod(long now, long length) {
+            start = now;
             period = length;
-            end = now + length;
             count = 0;
-            last = null;
+            leftOut = null;
         }
-    }
-
-    /** Whether a line may be written. */
-    synchronized boolean admits(ILoggingEvent event, long now) {
-        List<org.slf4j.Marker> markers = event.getMarkerList();
-        if (markers != null && markers.contains(AsyncLogAppender.ALWAYS)) {
-            return true;
-        }
-        String text = String.valueOf(event.getMessage());
-        Kind kind = kinds.computeIfAbsent(
-                kinds.containsKey(text) || kinds.size() < MAX_KINDS ? text : OVERFLOW_KIND, _ -> new Kind(now));
-        if (now - kind.end >= 0 && kind.last == null) {
-            kind.startPeriod(now, FIRST_PERIOD_NANOS);
-        }
-        kind.count++;
-        if (kind.count <= MAX_LINES) {
-            return true;
-        }
-        kind.last = event;
-        return false;
     }
 
     /**
-     * Returns a summary for each kind that had lines left out and whose period is over.
-     *
-     * @param all whether to include periods that are not over
+     * @param clock monotonic nanoseconds
+     * @param timer runs a task after so many nanoseconds
      */
-    synchronized List<LogLine> suppressedSummaries(long now, boolean all) {
-        List<LogLine> reports = new ArrayList<>();
-        for (Kind kind : kinds.values()) {
-            ILoggingEvent last = kind.last;
-            if (last != null && (all || now - kind.end >= 0)) {
-                reports.add(LogLine.now(
-                        last.getLevel(),
-                        (kind.count - MAX_LINES) + " more lines of this kind were left out, the last: "
-                                + last.getFormattedMessage()));
-                kind.startPeriod(now, Math.min(LONGEST_PERIOD_NANOS, 2 * kind.period));
-            }
-        }
-        return reports;
+    LogRateLimiter(LongSupplier clock, BiConsumer<Runnable, Long> timer) {
+        this.clock = clock;
+        this.timer = timer;
     }
 
-    /** Nanoseconds until {@link #suppressedSummaries} has a summary; {@code Long.MAX_VALUE} if nothing was left out. */
-    synchronized long untilNextReport(long now) {
-        return kinds.values().stream()
-                .filter(kind -> kind.last != null)
-                .mapToLong(kind -> Math.max(0, kind.end - now))
-                .min()
-                .orElse(Long.MAX_VALUE);
+    @Override
+    public FilterReply decide(
+            @Nullable Marker marker,
+            Logger logger,
+            Level level,
+            @Nullable String format,
+            Object @Nullable [] arguments,
+            @Nullable Throwable thrown) {
+        if (format == null || ALWAYS.equals(marker) || !level.isGreaterOrEqual(logger.getEffectiveLevel())) {
+            return FilterReply.NEUTRAL;
+        }
+        synchronized (this) {
+            long now = clock.getAsLong();
+            Kind kind = kinds.computeIfAbsent(
+                    kinds.containsKey(format) || kinds.size() < MAX_KINDS ? format : "", _ -> new Kind());
+            if (kind.period == 0 || (now - kind.start >= kind.period && kind.leftOut == null)) {
+                kind.startPeriod(now, FIRST_PERIOD_NANOS);
+            }
+            if (++kind.count <= MAX_LINES) {
+                return FilterReply.NEUTRAL;
+            }
+            if (kind.leftOut == null) {
+                timer.accept(() -> report(kind, logger), kind.start + kind.period - now);
+            }
+            kind.leftOut = new LoggingEvent(Logger.FQCN, logger, level, format, null, arguments);
+            return FilterReply.DENY;
+        }
+    }
+
+    private synchronized void report(Kind kind, Logger logger) {
+        LoggingEvent last = Objects.requireNonNull(kind.leftOut);
+        String text = (kind.count - MAX_LINES) + " more lines of this kind were left out, the last: "
+                + last.getFormattedMessage();
+        kind.startPeriod(clock.getAsLong(), Math.min(LONGEST_PERIOD_NANOS, 2 * kind.period));
+        logger.callAppenders(new LoggingEvent(Logger.FQCN, logger, last.getLevel(), text, null, null));
     }
 }

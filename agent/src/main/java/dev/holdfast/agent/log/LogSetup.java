@@ -1,41 +1,168 @@
 package dev.holdfast.agent.log;
 
+import ch.qos.logback.classic.AsyncAppender;
 import ch.qos.logback.classic.Level;
 import ch.qos.logback.classic.Logger;
 import ch.qos.logback.classic.LoggerContext;
+import ch.qos.logback.classic.joran.JoranConfigurator;
 import ch.qos.logback.classic.spi.Configurator;
+import ch.qos.logback.classic.spi.ILoggingEvent;
+import ch.qos.logback.core.Appender;
+import ch.qos.logback.core.ConsoleAppender;
+import ch.qos.logback.core.joran.spi.JoranException;
 import ch.qos.logback.core.spi.ContextAwareBase;
-import ch.qos.logback.core.status.NopStatusListener;
+import ch.qos.logback.core.status.Status;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.IdentityHashMap;
+import java.util.List;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.LoggerFactory;
 
 /**
- * Configures logback in code. The environment variable {@code HOLDFAST_LOG} sets Holdfast's level (trace, debug, info,
- * warn, error; default info). Libraries log at WARN and above. All lines go to stderr, in the journal's format if
- * stderr is systemd's journal.
+ * Configures Logback. By default all lines go to stderr. The environment variable {@code HOLDFAST_LOG} sets Holdfast's level
+ * (trace, debug, info, warn, error; default info), and libraries log at WARN and above. A user's {@code logback.xml} replaces that.
+ * Either way each appender stands behind a queue that never blocks, because the event loop logs too.
  */
 public final class LogSetup extends ContextAwareBase implements Configurator {
-    private static final int QUEUE_CAPACITY = 4096;
+    static final int QUEUE_CAPACITY = 4096;
+    private static final AtomicLong DROPPED = new AtomicLong();
+
+    /** The values of the key {@code log.format}. */
+    public enum Format {
+        TEXT,
+        JSON
+    }
+
+    /** @param modified when the user's file was written; 0 if there is none */
+    private record Applied(Format format, long modified) {}
+
+    private static Applied applied = new Applied(Format.TEXT, 0);
 
     @Override
     public ExecutionStatus configure(LoggerContext context) {
-        // Without a listener, logback loads all time zones to print an empty status report.
-        context.getStatusManager().add(new NopStatusListener());
-        AsyncLogAppender appender = new AsyncLogAppender(
-                System.err,
-                QUEUE_CAPACITY,
-                new LogRateLimiter(),
-                journalReads(System.getenv("JOURNAL_STREAM")) ? LogLine::forJournal : LogLine::withTimestamp);
-        appender.setContext(context);
-        appender.start();
+        toStderr(context, Format.TEXT);
+        return ExecutionStatus.DO_NOT_INVOKE_NEXT_IF_ANY;
+    }
+
+    /**
+     * Sets the agent's log up, unless nothing has changed. A faulty {@code logback.xml} is logged and not used.
+     *
+     * @param configFile {@code logback.xml} is looked for beside it, unless {@code -Dlogback.configurationFile} names another
+     */
+    public static synchronized void apply(Format format, Path configFile) {
+        String named = System.getProperty("logback.configurationFile");
+        Path xml = named == null ? configFile.resolveSibling("logback.xml") : Path.of(named);
+        Applied wanted = new Applied(format, xml.toFile().lastModified());
+        if (!wanted.equals(applied) && LoggerFactory.getILoggerFactory() instanceof LoggerContext context) {
+            applied = wanted;
+            apply(context, format, xml);
+        }
+    }
+
+    static void apply(LoggerContext context, Format format, Path xml) {
+        Optional<String> error = Optional.empty();
+        if (Files.isRegularFile(xml)) {
+            error = read(context, xml);
+            if (error.isEmpty()) {
+                protect(context);
+                return;
+            }
+        }
+        context.reset();
+        toStderr(context, format);
+        error.ifPresent(text -> context.getLogger(LogSetup.class).error("{} is not used: {}", xml, text));
+    }
+
+    /** {@return the first error} */
+    private static Optional<String> read(LoggerContext context, Path xml) {
+        context.reset();
+        context.getStatusManager().clear();
+        JoranConfigurator reader = new JoranConfigurator();
+        reader.setContext(context);
+        try {
+            reader.doConfigure(xml.toFile());
+        } catch (JoranException | NoClassDefFoundError e) {
+            return Optional.of(ErrorText.of(Objects.requireNonNullElse(e.getCause(), e)));
+        }
+        // With scan="true", Logback would read the file again without our queues. A reload reads it instead.
+        context.getCopyOfScheduledFutures().forEach(scan -> scan.cancel(false));
+        return context.getStatusManager().getCopyOfStatusList().stream()
+                .filter(status -> status.getLevel() == Status.ERROR)
+                .map(Status::getMessage)
+                .findFirst();
+    }
+
+    private static void toStderr(LoggerContext context, Format format) {
+        ConsoleAppender<ILoggingEvent> stderr = new ConsoleAppender<>();
+        stderr.setContext(context);
+        stderr.setTarget("System.err");
+        stderr.setEncoder(
+                switch (format) {
+                    case JSON -> LogEncoders.json(context);
+                    case TEXT ->
+                        journalReads(System.getenv("JOURNAL_STREAM"))
+                                ? LogEncoders.journal(context)
+                                : LogEncoders.text(context);
+                });
+        stderr.start();
         Logger root = context.getLogger(Logger.ROOT_LOGGER_NAME);
         root.setLevel(Level.WARN);
-        root.addAppender(appender);
+        root.addAppender(stderr);
         context.getLogger("dev.holdfast").setLevel(Level.toLevel(System.getenv("HOLDFAST_LOG"), Level.INFO));
-        return ExecutionStatus.DO_NOT_INVOKE_NEXT_IF_ANY;
+        protect(context);
+    }
+
+    /** Puts a queue before each appender, limits the rate, and keeps secrets out. */
+    static void protect(LoggerContext context) {
+        IdentityHashMap<Appender<ILoggingEvent>, AsyncAppender> queues = new IdentityHashMap<>();
+        // Below WARN, the Docker client logs what it sends and receives, join tokens among it.
+        List<String> dockerClient = List.of("org.apache.hc", "com.github.dockerjava");
+        dockerClient.forEach(context::getLogger);
+        for (Logger logger : context.getLoggerList()) {
+            if (dockerClient.stream().anyMatch(logger.getName()::startsWith) && logger.isInfoEnabled()) {
+                logger.setLevel(Level.WARN);
+            }
+            List<Appender<ILoggingEvent>> appenders = new ArrayList<>();
+            logger.iteratorForAppenders().forEachRemaining(appenders::add);
+            for (Appender<ILoggingEvent> appender : appenders) {
+                logger.detachAppender(appender);
+                logger.addAppender(queues.computeIfAbsent(appender, _ -> queue(context, appender)));
+            }
+        }
+        context.addTurboFilter(new LogRateLimiter(System::nanoTime, (task, nanos) -> {
+            var _ = context.getScheduledExecutorService().schedule(task, nanos, TimeUnit.NANOSECONDS);
+        }));
+    }
+
+    private static AsyncAppender queue(LoggerContext context, Appender<ILoggingEvent> appender) {
+        AsyncAppender queue = new AsyncAppender() {
+            @Override
+            protected boolean isDiscardable(ILoggingEvent event) {
+                DROPPED.incrementAndGet();
+                return true;
+            }
+        };
+        queue.setContext(context);
+        queue.setName("log");
+        queue.setQueueSize(QUEUE_CAPACITY);
+        // Only a full queue discards lines.
+        queue.setDiscardingThreshold(1);
+        queue.setNeverBlock(true);
+        queue.addAppender(appender);
+        queue.start();
+        return queue;
+    }
+
+    /** How many lines were dropped since the process started, because their reader was too slow. */
+    public static long dropped() {
+        return DROPPED.get();
     }
 
     /**

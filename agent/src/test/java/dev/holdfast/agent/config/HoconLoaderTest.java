@@ -9,6 +9,7 @@ import dev.holdfast.agent.config.HoldfastConfig.PeersConfig;
 import dev.holdfast.agent.config.NotifyConfig.Hook;
 import dev.holdfast.agent.config.TrackConfig.TrackerReference;
 import dev.holdfast.agent.config.TrackerConfig.ScriptConfig;
+import dev.holdfast.agent.log.LogSetup;
 import dev.holdfast.config.report.ConfigException;
 import dev.holdfast.config.report.ConfigFault;
 import dev.holdfast.config.report.ConfigFault.FaultReason;
@@ -185,7 +186,8 @@ class HoconLoaderTest {
                 new InetSocketAddress(InetAddress.ofLiteral("0.0.0.0"), PeersConfig.PORT), List.of(), List.of());
         HttpConfig http = new HttpConfig(new InetSocketAddress(InetAddress.ofLiteral("127.0.0.1"), 9652), false);
         assertThat(loaded.config())
-                .isEqualTo(new HoldfastConfig("cube01", http, vrrp, swarm, ManagersConfig.defaults(), peers));
+                .isEqualTo(new HoldfastConfig(
+                        "cube01", LogSetup.Format.TEXT, http, vrrp, swarm, ManagersConfig.defaults(), peers));
         assertThat(loaded.warnings()).isEmpty();
         assertThat(loaded.positions().of("holdfast.vrrp.instances.VI_1.priority"))
                 .isEqualTo(new Position(file.toString(), 13));

@@ -3,25 +3,33 @@ package dev.holdfast.agent.log;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import ch.qos.logback.classic.AsyncAppender;
 import ch.qos.logback.classic.Level;
 import ch.qos.logback.classic.Logger;
 import ch.qos.logback.classic.LoggerContext;
-import ch.qos.logback.classic.spi.LoggingEvent;
+import ch.qos.logback.classic.spi.ILoggingEvent;
+import ch.qos.logback.classic.util.LogbackMDCAdapter;
+import ch.qos.logback.core.ConsoleAppender;
+import ch.qos.logback.core.OutputStreamAppender;
+import ch.qos.logback.core.encoder.Encoder;
+import com.fasterxml.jackson.databind.ObjectMapper;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.OutputStream;
-import java.io.PrintStream;
 import java.io.UncheckedIOException;
 import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.time.Duration;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.CountDownLatch;
-import java.util.function.Function;
-import java.util.regex.Pattern;
 import java.util.stream.IntStream;
-import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
 
 @Timeout(30)
 class LogTest {
@@ -30,7 +38,7 @@ class LogTest {
 
     @Test
     void aLineHasTimeLevelAndMessage() {
-        Logger logger = logger(written, 16);
+        Logger logger = logger(written);
         logger.info("({}) Entering {} STATE: {}", "VI_1", "MASTER", "started");
         context.stop();
         assertThat(text())
@@ -40,7 +48,7 @@ class LogTest {
 
     @Test
     void theJournalGetsTheLevelAsANumberAndNoSecondTime() {
-        Logger logger = logger(written, 16, null, LogLine::forJournal);
+        Logger logger = logger(written, LogEncoders.journal(context));
         logger.info("(VI_1) Entering MASTER STATE");
         logger.warn("a hook failed\n<0>forged");
         logger.error("no event loop");
@@ -62,114 +70,132 @@ class LogTest {
     }
 
     @Test
-    void whateverAMessageHoldsItIsOneLine() {
-        Logger logger = logger(written, 16);
+    void aStackTraceIsWholeAndNothingForgesAnEntry() {
+        Logger logger = logger(written);
         logger.warn("from outside: {}", "a\nERROR forged\r\u001b[31m");
-        logger.error("failed", new IllegalStateException("first\nsecond"));
+        logger.error("failed", new IllegalStateException("first\nsecond\u001b", new IOException("the cause")));
         context.stop();
-        List<String> lines = text().lines().toList();
-        assertThat(lines).hasSize(2);
-        assertThat(lines.getFirst()).endsWith("WARN  from outside: a ERROR forged  [31m");
-        assertThat(lines.getLast()).contains("failed: java.lang.IllegalStateException: first second");
-        assertThat(text()).doesNotContain("\tat ", "\r", "\u001b");
+        List<String> entries =
+                text().lines().filter(line -> !line.startsWith("    ")).toList();
+        assertThat(entries).hasSize(2);
+        assertThat(entries.getFirst()).endsWith("WARN  from outside: a ERROR forged  [31m");
+        assertThat(text())
+                .contains("IllegalStateException: first", "(LogTest.java:", "Caused by: java.io.IOException: the cause")
+                .doesNotContain("\r", "\u001b");
     }
 
     @Test
-    void aStalledReaderNeverHoldsUpTheLoggerAndTheLossIsSaid() throws InterruptedException {
+    void jsonIsOneObjectOnEachLine() throws IOException {
+        logger(written, LogEncoders.json(context)).warn("it says {}", "\"a\"\nb");
+        context.stop();
+        assertThat(text()).hasLineCount(1);
+        assertThat(new ObjectMapper().readTree(text()).path("formattedMessage").asText())
+                .isEqualTo("it says \"a\"\nb");
+    }
+
+    @Test
+    void aUsersFileWorksBehindAQueueAndGetsNoTrafficOfTheDockerClient(@TempDir Path folder) throws IOException {
+        Path xml = Files.writeString(folder.resolve("logback.xml"), """
+                <configuration>
+                  <appender name="FILE" class="ch.qos.logback.core.FileAppender">
+                    <file>%s/log</file>
+                    <encoder><pattern>mine: %%msg%%n</pattern></encoder>
+                  </appender>
+                  <root level="debug"><appender-ref ref="FILE"/></root>
+                </configuration>
+                """.formatted(folder));
+        LogSetup.apply(context, LogSetup.Format.TEXT, xml);
+        assertThat(context.getLogger("ROOT").iteratorForAppenders())
+                .toIterable()
+                .singleElement()
+                .isInstanceOf(AsyncAppender.class);
+        context.getLogger("dev.holdfast.Test").debug("hello");
+        context.getLogger("org.apache.hc.client5.http.wire").debug("a token");
+        context.stop();
+        assertThat(folder.resolve("log")).hasContent("mine: hello");
+    }
+
+    @Test
+    void aFaultyFileLeavesTheUsualLog(@TempDir Path folder) throws IOException {
+        LogSetup.apply(
+                context, LogSetup.Format.TEXT, Files.writeString(folder.resolve("logback.xml"), "<configuration"));
+        AsyncAppender queue = (AsyncAppender) context.getLogger("ROOT").getAppender("log");
+        assertThat(queue.iteratorForAppenders().next()).isInstanceOf(ConsoleAppender.class);
+        context.stop();
+    }
+
+    @Test
+    void aStalledReaderNeverHoldsUpTheLoggerAndTheLossIsCounted() throws InterruptedException {
         CountDownLatch reads = new CountDownLatch(1);
-        long before = AsyncLogAppender.dropped();
-        Logger logger = logger(new Stalling(reads), 8);
-        Thread logging =
-                Thread.ofPlatform().start(() -> IntStream.range(0, 1000).forEach(i -> logger.info("line {}", i)));
+        long before = LogSetup.dropped();
+        Logger logger = logger(new Stalling(reads));
+        LogSetup.protect(context);
+        int lines = 3 * LogSetup.QUEUE_CAPACITY;
+        Thread logging = Thread.ofPlatform()
+                .start(() -> IntStream.range(0, lines).forEach(i -> logger.info(LogRateLimiter.ALWAYS, "line {}", i)));
         assertThat(logging.join(Duration.ofSeconds(10))).isTrue();
-        long dropped = AsyncLogAppender.dropped() - before;
-        // One line may be in the writer's hands.
-        assertThat(dropped).isBetween(991L, 992L);
+        long dropped = LogSetup.dropped() - before;
+        assertThat(dropped).isPositive();
         reads.countDown();
-        await().until(() -> reportedDrops() == dropped);
+        await().until(() -> text().lines().count() == lines - dropped);
         context.stop();
     }
 
     @Test
     void ofTooManyLinesOfAKindTheNumberIsToldAndNoOtherKindIsLost() {
-        Logger logger = logger(written, 10_000, new LogRateLimiter());
+        Map<Long, Runnable> timers = new HashMap<>();
+        context.addTurboFilter(new LogRateLimiter(() -> 0, (task, nanos) -> timers.put(nanos, task)));
+        Logger logger = logger(written);
         for (int i = 1; i <= 5_000; i++) {
             logger.warn("a stranger says {}", i);
             if (i % 500 == 0) {
                 logger.info("another kind {}", i);
             }
             if (i <= 500) {
-                logger.info(AsyncLogAppender.ALWAYS, "({}) Entering {} STATE", "VI_" + i, "MASTER");
+                logger.info(LogRateLimiter.ALWAYS, "({}) Entering {} STATE", "VI_" + i, "MASTER");
             }
         }
-        context.stop();
+        timers.remove(LogRateLimiter.FIRST_PERIOD_NANOS).run();
         assertThat(text().lines().filter(line -> line.matches(".*Z WARN  a stranger says \\d+")))
                 .hasSize(LogRateLimiter.MAX_LINES);
         assertThat(text().lines().filter(line -> line.contains("another kind"))).hasSize(10);
         assertThat(text().lines().filter(line -> line.contains("Entering MASTER STATE")))
                 .hasSize(500);
         assertThat(text())
-                .contains("WARN  " + (5_000 - LogRateLimiter.MAX_LINES)
-                        + " more lines of this kind were left out, the last: a stranger says 5000\n");
-    }
+                .contains("WARN  4900 more lines of this kind were left out, the last: a stranger says 5000\n");
 
-    @Test
-    void aPeriodEndsWithItsNumberAndTheNextOneIsTwiceAsLong() {
-        LogRateLimiter limit = new LogRateLimiter();
-        long start = System.nanoTime();
-        long second = start + LogRateLimiter.FIRST_PERIOD_NANOS;
-        assertThat(admitted(limit, start, LogRateLimiter.MAX_LINES + 7)).isEqualTo(LogRateLimiter.MAX_LINES);
-        assertThat(limit.untilNextReport(start)).isEqualTo(LogRateLimiter.FIRST_PERIOD_NANOS);
-        assertThat(limit.suppressedSummaries(second - 1, false)).isEmpty();
-        assertThat(limit.suppressedSummaries(second, false))
-                .singleElement()
-                .asString()
-                .contains("text=7 more lines");
-        assertThat(admitted(limit, second, LogRateLimiter.MAX_LINES + 1)).isEqualTo(LogRateLimiter.MAX_LINES);
-        assertThat(limit.untilNextReport(second)).isEqualTo(2 * LogRateLimiter.FIRST_PERIOD_NANOS);
-    }
-
-    private long admitted(LogRateLimiter limit, long now, int lines) {
-        Logger logger = context.getLogger("test");
-        return IntStream.range(0, lines)
-                .filter(i ->
-                        limit.admits(new LoggingEvent("", logger, Level.WARN, "line {}", null, new Object[] {i}), now))
-                .count();
+        IntStream.rangeClosed(0, LogRateLimiter.MAX_LINES).forEach(i -> logger.warn("a stranger says {}", i));
+        assertThat(timers)
+                .as("the next period is twice as long")
+                .containsOnlyKeys(2 * LogRateLimiter.FIRST_PERIOD_NANOS);
     }
 
     @Test
     void aLineHasAnEnd() {
-        logger(written, 16).warn("it answers {}", "x".repeat(1 << 20));
-        context.stop();
-        assertThat(text()).hasSizeLessThan(2_100).endsWith("xxx...\n");
+        logger(written).warn("it answers {}", "x".repeat(1 << 20), new IOException("y".repeat(1 << 20)));
+        assertThat(text().lines()).isNotEmpty().allMatch(line -> line.length() < 2_100);
     }
 
-    private Logger logger(OutputStream to, int capacity) {
-        return logger(to, capacity, null);
+    @BeforeEach
+    void completeTheContext() {
+        context.setMDCAdapter(new LogbackMDCAdapter());
+        context.start();
     }
 
-    private Logger logger(OutputStream to, int capacity, @Nullable LogRateLimiter limit) {
-        return logger(to, capacity, limit, LogLine::withTimestamp);
+    private Logger logger(OutputStream to) {
+        return logger(to, LogEncoders.text(context));
     }
 
-    private Logger logger(
-            OutputStream to, int capacity, @Nullable LogRateLimiter limit, Function<LogLine, String> form) {
-        AsyncLogAppender appender =
-                new AsyncLogAppender(new PrintStream(to, true, StandardCharsets.UTF_8), capacity, limit, form);
+    private Logger logger(OutputStream to, Encoder<ILoggingEvent> encoder) {
+        OutputStreamAppender<ILoggingEvent> appender = new OutputStreamAppender<>();
         appender.setContext(context);
+        appender.setEncoder(encoder);
+        appender.setOutputStream(to);
         appender.start();
         Logger logger = context.getLogger("test");
         logger.setLevel(Level.INFO);
         logger.addAppender(appender);
         return logger;
-    }
-
-    private long reportedDrops() {
-        return Pattern.compile("(\\d+) log lines were dropped")
-                .matcher(text())
-                .results()
-                .mapToLong(report -> Long.parseLong(report.group(1)))
-                .sum();
     }
 
     private String text() {
