@@ -12,8 +12,7 @@ WORKDIR /src
 RUN [ -x agent/target/holdfast/bin/holdfast ] || ./dev build \
  && mkdir -p /out/usr/lib /out/usr/bin /out/etc/holdfast /out/run/holdfast /out/var/lib/holdfast \
  && cp -a agent/target/holdfast /out/usr/lib/ \
- && printf -- '-Xbootclasspath/a:/usr/lib/holdfast/lib/%s\n' $(cat agent/target/holdfast/lib/jars) > /jars.options \
- && cat agent/src/image/java.options /jars.options deploy/container.options > /out/usr/lib/holdfast/lib/container.options \
+ && cat agent/src/image/java.options deploy/container.options > /out/usr/lib/holdfast/lib/container.options \
  && ln -s ../lib/holdfast/bin/holdfast /out/usr/bin/holdfast
 
 FROM ${BASE_IMAGE}

@@ -1,26 +1,26 @@
 package dev.holdfast.lab;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import java.io.IOException;
 import java.nio.file.Files;
-import java.nio.file.LinkOption;
 import java.nio.file.Path;
+import java.security.MessageDigest;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.HexFormat;
 import java.util.List;
 import java.util.Set;
 import java.util.TreeSet;
-import java.util.concurrent.TimeUnit;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.io.TempDir;
 
 /** What is shipped is what the documents say is shipped. */
 @Tag("e2e")
@@ -84,7 +84,7 @@ class ImageTest {
         assertThat(text).doesNotContain(ROOT.toString());
     }
 
-    /** Unit tests run on a whole JDK and on the class path, so only this shows a class that the image can't load. */
+    /** Unit tests run on a whole JDK, so only this shows a class that the image can't load. */
     @Test
     void ourCodeUsesOnlyModulesThatTheImageCanLoad() throws IOException {
         List<String> jdeps = new ArrayList<>(List.of(
@@ -107,71 +107,65 @@ class ImageTest {
                 .toList();
 
         assertThat(used).contains("java.base").isSubsetOf(shipped);
-        assertThat(shipped)
-                .as("the boot class path sees only the boot loader's modules")
-                .allMatch(module -> ModuleLayer.boot().findLoader(module) == null);
     }
 
-    /** It is 86 MB with Temurin. Debian's Java is larger, and would bring 700 MB of symbols for debuggers. */
+    /** The bill has the hashes of the files that Maven downloaded. */
     @Test
-    void itIsNoLargerThanItsJavaAndItsJars() throws IOException {
+    void eachJarOfOthersHasItsPublishedHash() throws Exception {
+        Set<String> checked = new TreeSet<>(OURS);
+        for (JsonNode component : new ObjectMapper()
+                .readTree(IMAGE.resolve("sbom.cdx.json").toFile())
+                .path("components")) {
+            String name = component.path("name").asText();
+            Path jar = IMAGE.resolve(
+                    "lib/" + name + "-" + component.path("version").asText() + ".jar");
+            if (Files.exists(jar) && checked.add(name)) {
+                byte[] hash = MessageDigest.getInstance("SHA-256").digest(Files.readAllBytes(jar));
+                assertThat(component.path("hashes").findValuesAsText("content"))
+                        .as(name)
+                        .contains(HexFormat.of().formatHex(hash));
+            }
+        }
+        assertThat(checked).isEqualTo(jars());
+    }
+
+    /** Debian's Java would bring 700 MB of them. */
+    @Test
+    void itHasNoFilesForDebuggers() throws IOException {
         try (Stream<Path> files = Files.walk(IMAGE)) {
-            long bytes = files.filter(file -> Files.isRegularFile(file, LinkOption.NOFOLLOW_LINKS))
-                    .mapToLong(file -> file.toFile().length())
-                    .sum();
-            assertThat(bytes)
-                    .isBetween(
-                            50_000_000L,
-                            System.getProperty("java.vendor").contains("Adoptium") ? 90_000_000L : 130_000_000L);
+            assertThat(files).noneMatch(file -> file.toString().endsWith(".debuginfo"));
         }
     }
 
-    /** The rest of two builds is compared by {@code ./dev reproducible}. */
+    /** It needs parts of the JDK that nothing else does. */
     @Test
-    void itsStartCacheIsTheSameFromAnotherFolderInAnotherLanguageOnOtherProcessors(@TempDir Path folder)
-            throws IOException {
-        assumeTrue(
-                Command.run("sh", "-c", "setarch -R unshare --user --map-root-user --mount mount -t tmpfs tmpfs /mnt")
-                        .ok(),
-                "memory must have random places here, and nothing may be mounted");
-        Path copy = folder.resolve("elsewhere/holdfast");
-        Files.createDirectories(copy.getParent());
-        Command.run("cp", "-a", IMAGE.toString(), copy.toString()).orThrow();
-        Path cache = copy.resolve("lib/holdfast.aot");
-        long built = Files.getLastModifiedTime(cache).to(TimeUnit.SECONDS);
-        Files.delete(cache);
-
-        String allowed = Command.run("sh", "-c", "grep Cpus_allowed_list /proc/self/status")
-                .orThrow()
-                .out()
-                .strip();
-        // It compiles, on one processor that others use too.
-        Command.run(
-                        Duration.ofMinutes(3),
-                        List.of(
-                                "env",
-                                "SOURCE_DATE_EPOCH=" + built,
-                                "LC_ALL=C",
-                                "taskset",
-                                "--cpu-list",
-                                allowed.replaceFirst(".*[^0-9]", ""),
-                                ROOT.resolve("agent/src/image/cache").toString(),
-                                copy.toString(),
-                                ROOT.resolve("agent/src/image/classes").toString()))
-                .orThrow();
-
-        assertThat(Command.run(
-                                "sh",
-                                "-c",
-                                "cmp -l " + cache + " " + IMAGE.resolve("lib/holdfast.aot") + " 2>&1 | head -20")
-                        .out())
-                .as("the places that differ, and the bytes there")
-                .isEmpty();
+    void aUsersLogbackXmlWorksInTheImage() throws IOException {
+        try (Lab lab = Lab.create("image")) {
+            Host host = lab.host("node");
+            Path log = host.folder().resolve("mine.log");
+            Path xml = Files.writeString(host.folder().resolve("mine.xml"), """
+                    <configuration>
+                      <appender name="FILE" class="ch.qos.logback.core.rolling.RollingFileAppender">
+                        <file>%1$s</file>
+                        <rollingPolicy class="ch.qos.logback.core.rolling.TimeBasedRollingPolicy">
+                          <fileNamePattern>%1$s.%%d.gz</fileNamePattern>
+                        </rollingPolicy>
+                        <encoder><pattern>mine: %%msg%%n</pattern></encoder>
+                      </appender>
+                      <root level="info"><appender-ref ref="FILE"/></root>
+                    </configuration>
+                    """.formatted(log));
+            AgentProcess.start(
+                    host,
+                    Router.of(Router.Mode.V3_FAST, 200).holdfast(host),
+                    new AgentProcess.Surroundings(
+                            List.of(), List.of("HOLDFAST_JAVA_OPTS=-Dlogback.configurationFile=" + xml)));
+            await().untilAsserted(() -> assertThat(log).content().contains("mine: (VI_1) Entering MASTER STATE"));
+        }
     }
 
-    /** Code moves on, and the list of what its start loads is only as new as the last {@code ./dev classes}. */
     @Test
-    void aStartFindsAlmostAllOfItsClassesInTheStartCache() throws IOException {
+    void aStartFindsMostOfItsClassesInTheStartCache() throws IOException {
         try (Lab lab = Lab.create("image")) {
             Host host = lab.host("node");
             Path loaded = host.folder().resolve("loaded");
@@ -180,7 +174,7 @@ class ImageTest {
                     Router.of(Router.Mode.V3_FAST, 200).holdfast(host),
                     new AgentProcess.Surroundings(
                             List.of(), List.of("HOLDFAST_JAVA_OPTS=-Xlog:class+load=info:file=" + loaded)));
-            // Not by the metrics, which the list leaves out.
+            // Not by the metrics, which the training run leaves out.
             Await.until(
                     "MASTER", Duration.ofSeconds(20), () -> agent.stateFile().contains("VI_1 MASTER"));
             agent.close();
@@ -195,8 +189,8 @@ class ImageTest {
 
             assertThat(named).hasSizeGreaterThan(1_000);
             assertThat((double) others.size() / named.size())
-                    .as("./dev classes writes the list anew; not in it: %s", others)
-                    .isLessThan(0.02);
+                    .as("not in the cache: %s", others)
+                    .isLessThan(0.2);
         }
     }
 

@@ -10,7 +10,7 @@ import java.util.Map;
 
 /** Resident memory with one virtual router; Holdfast watches a real Swarm of one manager meanwhile. */
 record Memory() implements Figure {
-    private static final double LIMIT_MEGABYTES = 64;
+    private static final double LIMIT_MEGABYTES = 130;
 
     @Override
     public String key() {

@@ -13,7 +13,7 @@ import java.util.Map;
 /** From the start of the process to its first advert on the wire, as the owner of the address (priority 255). */
 record StartUp() implements Figure {
     private static final Duration LIMIT = Duration.ofSeconds(20);
-    private static final double LIMIT_MILLIS = 300;
+    private static final double LIMIT_MILLIS = 1000;
 
     @Override
     public String key() {

@@ -1,0 +1,330 @@
+# shellcheck shell=bash
+# ./dev soak, which sources this file. Each part notes what it did in the summary, and what failed with how to see it again.
+
+soak_logs=$root/target/soak
+swarm_simulations=SwarmSimulationTest,PromiseScheduleTest,OnceSimulationTest
+# Two cores carry four Swarms.
+soak_parallelism=-Djunit.jupiter.execution.parallel.config.fixed.parallelism=4
+soak_summary=()
+soak_failures=()
+
+soak() {
+  local part=vrrp minutes=10 engine='' seed=$((RANDOM * 32768 * 32768 + RANDOM * 32768 + RANDOM))
+  while [ $# -gt 0 ]; do
+    case $1 in
+      vrrp | fuzz | simulation | faults | keepalived | attack | swarm | ingress | arm64 | release) part=$1 ;;
+      --minutes) minutes=$(positive "$1" "${2:-}") && shift || exit 2 ;;
+      --seed) seed=$(positive "$1" "${2:-}") && shift || exit 2 ;;
+      --engine)
+        case ${2:-} in
+          trixie | sid) engine=$2 && shift ;;
+          *)
+            say "dev: --engine takes trixie or sid, not '${2:-}'"
+            exit 2
+            ;;
+        esac
+        ;;
+      *)
+        say "dev: soak knows vrrp, fuzz, simulation, faults, keepalived, attack, swarm, ingress, arm64, release, --minutes N, --seed N and --engine RELEASE, not '$1'"
+        exit 2
+        ;;
+    esac
+    shift
+  done
+  if [ -n "$engine" ] && [ "$part" != swarm ]; then
+    say "dev: --engine is for soak swarm alone"
+    exit 2
+  fi
+  case $part in
+    vrrp | faults | keepalived | attack | swarm | ingress | arm64 | release)
+      setup lab
+      ;;
+    *) setup ;;
+  esac
+  rm -rf "$soak_logs"
+  mkdir -p "$soak_logs"
+  case $part in vrrp | fuzz) soak_fuzz "$minutes" ;; esac
+  case $part in vrrp | simulation) soak_simulation "$minutes" "$seed" ;; esac
+  case $part in vrrp | faults) soak_faults "$minutes" ;; esac
+  case $part in keepalived) soak_schedules lab KeepalivedConfTest 200 $((minutes * 60)) "$seed" ;; esac
+  case $part in attack) soak_attack "$minutes" ;; esac
+  case $part in swarm) soak_swarm "$minutes" "$engine" "$seed" ;; esac
+  case $part in ingress) soak_ingress ;; esac
+  case $part in arm64) soak_arm64 ;; esac
+  case $part in release) soak_release ;; esac
+  soak_report
+}
+
+positive() {
+  case $2 in
+    '' | *[!0-9]* | 0*)
+      say "dev: $1 takes a whole number from 1 on, not '$2'"
+      return 1
+      ;;
+    *) printf '%s\n' "$2" ;;
+  esac
+}
+
+# Prints MODULE CLASS METHOD of every fuzz test.
+fuzz_targets() {
+  local file class
+  grep -rl '@FuzzTest' --include='*FuzzTest.java' -- */src/test/java | sort | while read -r file; do
+    class=${file#*/src/test/java/}
+    class=${class%.java}
+    awk -v module="${file%%/*}" -v class="${class//\//.}" '
+      /^ *@FuzzTest/ { wanted = 1; next }
+      wanted && match($0, /void [A-Za-z0-9_]+\(/) { print module, class, substr($0, RSTART + 5, RLENGTH - 6); wanted = 0 }' "$file"
+  done
+}
+
+soak_fuzz() {
+  local targets seconds target module class method corpus log status runs
+  mapfile -t targets < <(fuzz_targets)
+  [ ${#targets[@]} -gt 0 ] || die "there is no fuzz test"
+  seconds=$(($1 * 60 / ${#targets[@]}))
+  say "dev: fuzzing ${#targets[@]} targets, $seconds s each"
+  for target in "${targets[@]}"; do
+    read -r module class method <<<"$target"
+    # What fails an input is kept here, where each later test run replays it.
+    corpus=$module/src/test/resources/${class//.//}Inputs/$method
+    mkdir -p "$corpus"
+    log=$soak_logs/${class##*.}.$method.log
+    status=0
+    JAZZER_FUZZ=1 maven -q -pl "$module" -am test -Dtest="$class#$method" -Dsurefire.failIfNoSpecifiedTests=false \
+      -Djazzer.hooks=true -Djazzer.max_duration="${seconds}s" -Djunit.jupiter.execution.timeout.mode=disabled \
+      >"$log" 2>&1 || status=$?
+    runs=$(sed -n 's/^Done \([0-9]*\) runs.*/\1/p' "$log")
+    soak_note "$status" "fuzz ${class##*.}.$method: ${runs:-no} inputs" "$log" \
+      "mvn -pl $module -am test -Dtest='$class#$method' -Dsurefire.failIfNoSpecifiedTests=false -Djazzer.hooks=true" \
+      "$(sed -n 's/.*Test unit written to //p' "$log")"
+    find "$module/src/test/resources" -type d -empty -delete
+  done
+}
+
+# The protocol and healing, half of the time each.
+soak_simulation() {
+  soak_schedules vrrp-core 'SimulationTest,SyncGroupSimulationTest' 100000 $(($1 * 30)) "$2"
+  soak_schedules swarm-heal "$swarm_simulations" 2000 $(($1 * 30)) "$2"
+}
+
+# Rounds of schedules, each some minutes long, the seed of one following on that of the last.
+soak_schedules() {
+  local module=$1 tests=$2 count=$3 end=$((SECONDS + $4)) first=$5 seed=$5 started took left log status bad
+  say "dev: simulating $module from seed $seed on"
+  while [ $SECONDS -lt $end ]; do
+    log=$soak_logs/simulation.$module.$seed.log
+    status=0
+    started=$SECONDS
+    maven -q -pl "$module" -am test -Dtest="$tests" -Dsurefire.failIfNoSpecifiedTests=false -Dholdfast.simulation.seed="$seed" \
+      -Dholdfast.simulation.schedules="$count" -Djunit.jupiter.execution.parallel.enabled=true \
+      >"$log" 2>&1 || status=$?
+    if [ $status -ne 0 ]; then
+      bad=$(grep -o -m 1 'seed [0-9]\+' "$log" | cut -d' ' -f2 || true)
+      soak_note $status "simulation of $module: seed ${bad:-unknown, from $seed on}" "$log" \
+        "mvn -pl $module -am test -Dtest='$tests' -Dsurefire.failIfNoSpecifiedTests=false -Dholdfast.simulation.seed=${bad:-$seed} -Dholdfast.simulation.schedules=$([ -n "$bad" ] && echo 1 || echo "$count")"
+      return
+    fi
+    seed=$((seed + count))
+    took=$((SECONDS - started + 1))
+    left=$((end - SECONDS))
+    [ $left -lt 180 ] || left=180
+    [ $left -gt 0 ] && count=$((count * left / took + 100))
+  done
+  soak_note 0 "simulation of $module: $((seed - first)) schedules, seeds $first to $((seed - 1))"
+}
+
+soak_faults() {
+  local end=$((SECONDS + $1 * 60)) rounds=0 ran log status
+  release_tools
+  say "dev: building Holdfast"
+  build
+  while [ $rounds -eq 0 ] || [ $SECONDS -lt $end ]; do
+    rounds=$((rounds + 1))
+    say "dev: faults, round $rounds"
+    log=$soak_logs/faults.$rounds.log
+    status=0
+    find . -path '*/target/surefire-reports' -prune -exec rm -rf {} +
+    maven test -Dgroups='soak & !swarm-matrix' "$soak_parallelism" -Dholdfast.tests.left-out=fuzz -Dholdfast.home="$root/$image" >"$log" 2>&1 || status=$?
+    ran=$(count_tests)
+    [[ $ran != 0\ passed,\ 0\ failed,* ]] || { status=1; ran="no test ran; is any tagged soak?"; }
+    if [ $status -ne 0 ]; then
+      soak_note $status "faults, round $rounds: $ran" "$log" \
+        "mvn test -Dgroups='soak & !swarm-matrix' -Dholdfast.tests.left-out=fuzz -Dholdfast.home=$root/$image"
+      return
+    fi
+  done
+  soak_note 0 "faults: $rounds rounds, each $ran"
+}
+
+# A twelfth of the time for each attack, for they are twelve with the one of all together.
+soak_attack() {
+  local seconds=$(($1 * 5)) log=$soak_logs/attack.log table=$root/lab/target/attack.md status=0 ran
+  say "dev: building Holdfast"
+  build
+  say "dev: attacking, $seconds s in each way; the table so far is in ${table#"$root"/}"
+  find . -path '*/target/surefire-reports' -prune -exec rm -rf {} +
+  mkdir -p lab/target
+  printf '| %s | %s | %s | %s | %s | %s | %s |\n| --- | --: | --: | --: | --: | --: | --: |\n' \
+    attack 'longest gap between adverts' memory processors 'slowest `/healthz`' 'lines of log' 'another agent is back after' >"$table"
+  # One after the other, for what is measured is time.
+  maven test -pl lab -am -Dgroups=attack -Dholdfast.tests.left-out=fuzz -Dholdfast.home="$root/$image" \
+    -Djunit.jupiter.execution.parallel.enabled=false -Dholdfast.attack.seconds=$seconds -Dholdfast.attack.table="$table" >"$log" 2>&1 || status=$?
+  ran=$(count_tests)
+  [[ $ran != 0\ passed,\ 0\ failed,* ]] || { status=1; ran="no test ran; is any tagged attack?"; }
+  cat "$table"
+  soak_note $status "attack: $ran" "$log" \
+    "mvn test -pl lab -am -Dgroups=attack -Dholdfast.tests.left-out=fuzz -Dholdfast.home=$root/$image -Dholdfast.attack.seconds=$seconds"
+}
+
+# A round that fails does not end it: the table is to be whole.
+soak_swarm() {
+  local end=$((SECONDS + $1 * 60)) engine=$2 engine_root='' rounds=0 ran log status table=$root/lab/target/swarm-matrix
+  [ -z "$engine" ] || engine_root=$(engine_root "$engine") || die "the engine of $engine cannot be had; see above"
+  # The policies alone, against a model of raft: it costs no engine anything, so that the newer ones need not repeat it.
+  [ -n "$engine" ] || soak_schedules swarm-heal "$swarm_simulations" 100000 1 "$3"
+  say "dev: building Holdfast"
+  build
+  rm -f "$table.json" "$table.md"
+  while [ $rounds -eq 0 ] || [ $SECONDS -lt $end ]; do
+    rounds=$((rounds + 1))
+    say "dev: swarm, round $rounds; the table so far is in ${table#"$root"/}.md"
+    log=$soak_logs/swarm.$rounds.log
+    status=0
+    find . -path '*/target/surefire-reports' -prune -exec rm -rf {} +
+    maven test -pl lab -am -Dgroups=swarm-matrix "$soak_parallelism" -Dholdfast.tests.left-out=fuzz -Dholdfast.home="$root/$image" \
+      -Dholdfast.swarm.matrix="$table" -Dholdfast.engine.root="$engine_root" >"$log" 2>&1 || status=$?
+    ran=$(count_tests)
+    [[ $ran != 0\ passed,\ 0\ failed,* ]] || { status=1; ran="no test ran; is any tagged swarm-matrix?"; }
+    soak_note $status "swarm, round $rounds: $ran" "$log" \
+      "mvn test -pl lab -am -Dgroups=swarm-matrix -Dholdfast.tests.left-out=fuzz -Dholdfast.home=$root/$image -Dholdfast.engine.root=$engine_root"
+  done
+}
+
+# Prints the folder of an unpacked Debian release with its Docker engine, and makes it first if need be.
+engine_root() {
+  local folder=$root/lab/target/engines/$1
+  if [ ! -x "$folder/usr/sbin/dockerd" ]; then
+    say "dev: unpacking the Docker engine of $1"
+    unpack_debian "$1" "$folder" docker.io,iptables,ca-certificates || return 1
+  fi
+  printf '%s\n' "$folder"
+}
+
+# unpack_debian RELEASE FOLDER PACKAGE,...
+unpack_debian() {
+  local release=$1 folder=$2 packages=$3 mirror
+  tools debootstrap:debootstrap
+  mirror=$(sed -n -e 's/^deb\( \[[^]]*\]\)\? *\(http[^ ]*debian\)\/* .*/\2/p' -e 's/^URIs: *\(http[^ ]*debian\)\/*.*/\1/p' \
+    /etc/apt/sources.list /etc/apt/sources.list.d/* 2>/dev/null | head -n 1)
+  rm -rf "$folder" "$folder.new"
+  mkdir -p "$folder.new"
+  # In a mount namespace of its own: debootstrap may leave file systems mounted behind.
+  if ! unshare --mount debootstrap --variant=minbase --include="$packages" \
+    "$release" "$folder.new" ${mirror:+"$mirror"} >"$soak_logs/debootstrap.$release.log" 2>&1; then
+    tail -n 3 "$soak_logs/debootstrap.$release.log" >&2
+    return 1
+  fi
+  mv "$folder.new" "$folder"
+}
+
+# A port published through the ingress mesh, on hosts inside an emulated machine: the mesh takes ip_vs, which many kernels lack.
+soak_ingress() {
+  local machine=$root/lab/target/engines/machine log=$soak_logs/ingress.log table=$soak_logs/ingress.txt status=0
+  [ "$(uname -m)" = x86_64 ] || die "soak ingress emulates an x86-64 machine, for what is built here: this one is $(uname -m)"
+  tools qemu-system-x86_64:qemu-system-x86 mke2fs:e2fsprogs
+  say "dev: building Holdfast"
+  build
+  maven -q -Dmaven.test.skip package -pl lab -am
+  [ -e "$machine/disk" ] || make_machine "$machine" || die "the emulated machine cannot be made; see above"
+  say "dev: three engines start in an emulated machine; its log is ${log#"$root"/}"
+  # What it writes to its disk is forgotten at its end. The clone is there, to be read.
+  # Its clock counts instructions, one a nanosecond. With the real time, raft times out on a slow or busy machine.
+  timeout 90m qemu-system-x86_64 -M q35 -accel tcg,thread=single -icount shift=0 -cpu max -smp 2 -m 4096 -nic none -display none \
+    -monitor none -no-reboot -serial file:"$log" -serial stdio -snapshot -drive file="$machine/disk",format=raw,if=virtio \
+    -virtfs local,path="$root",mount_tag=clone,security_model=none,readonly=on -kernel "$machine/vmlinuz" -initrd "$machine/initrd.img" \
+    -append "root=/dev/vda rw console=ttyS0 init=/sbin/first quiet panic=1" </dev/null | tee "$table" || status=$?
+  grep -q '^The ingress mesh held' "$table" || status=1
+  soak_note $status "ingress: $(tail -n 1 "$table")" "$log" "./dev soak ingress"
+}
+
+soak_arm64() {
+  local log=$soak_logs/arm64.log table=$soak_logs/arm64.txt status=0 deb
+  tools qemu-system-aarch64:qemu-system-arm mmdebstrap:mmdebstrap mke2fs:e2fsprogs depmod:kmod cpio:cpio xz:xz-utils
+  build
+  image_for arm64
+  deb=$(XZ_LEVEL=0 pack deb "$soak_logs")
+  say "dev: an emulated ARM machine starts; its log is ${log#"$root"/}"
+  lab/src/main/machine/arm64-run "$deb" "$root/target/debian/machine-arm64" "$log" | tee "$table" || status=$?
+  grep -q '^Everything held' "$table" || status=1
+  soak_note $status "arm64: $(tail -n 1 "$table")" "$log" "./dev soak arm64"
+}
+
+# Prints the size of the largest package.
+check_release() {
+  local keys version arch file largest
+  keys=$(mktemp -d)
+  version=$(project_version)
+  export GNUPGHOME=$keys
+  # shellcheck disable=SC2064
+  trap "gpgconf --kill gpg-agent; rm -r $keys" EXIT
+  gpg --batch --passphrase '' --quick-generate-key test rsa2048 sign never && ./dev release --key test --url http://localhost && cd target/release \
+    && gpg --verify SHA256SUMS.asc && sha256sum --check --quiet SHA256SUMS || return
+  for arch in amd64 arm64; do
+    grep -qx "Architecture: $arch" apt/Packages && grep -q pkg:deb/debian/libc6 "holdfast-$version-$arch.oci.cdx.json" || die "nothing for $arch"
+  done
+  for file in rpm/*.{x86_64,aarch64}.rpm ./*-{amd64,arm64}.{tar.gz,oci.tar,cdx.json}; do [ -s "$file" ] || die "$file is missing"; done
+  largest=$(stat -c %s apt/*.deb rpm/*.rpm | sort -n | tail -n 1)
+  echo "the largest package has $((largest / 1000000)) MB"
+}
+
+soak_release() {
+  local log=$soak_logs/release.log status=0
+  release_tools
+  tools debootstrap:debootstrap
+  say "dev: making a whole release with a test key"
+  (check_release) >"$log" 2>&1 || status=$?
+  soak_note $status "a whole release: $(tail -n 1 "$log")" "$log" "./dev soak release"
+  [ $status -eq 0 ] || return 0
+  find . -path '*/target/surefire-reports' -prune -exec rm -rf {} +
+  maven test -pl lab -am -Dtest=ReleaseTest,DebianPackageTest -Dsurefire.failIfNoSpecifiedTests=false -Dholdfast.tests.left-out=fuzz \
+    -Dholdfast.home="$root/$image" >"$log" 2>&1 || status=$?
+  soak_note $status "release: $(count_tests)" "$log" "./dev soak release"
+}
+
+# A disk with Debian, its kernel and what hosts need, and the kernel beside it.
+make_machine() {
+  local folder=$1 packages=linux-image-amd64,initramfs-tools,kmod,iproute2,nftables,procps,tcpdump,keepalived
+  say "dev: making a disk with Debian for the emulated machine, which takes some minutes"
+  unpack_debian trixie "$folder.root" "$packages,docker.io,docker-cli,iptables,ca-certificates,busybox-static" || return 1
+  install -m 755 lab/src/main/machine/first "$folder.root/sbin/first"
+  rm -rf "$folder"
+  mkdir -p "$folder"
+  cp "$folder.root"/boot/vmlinuz-* "$folder/vmlinuz"
+  cp "$folder.root"/boot/initrd.img-* "$folder/initrd.img"
+  mke2fs -q -t ext4 -d "$folder.root" "$folder/disk.new" 3G && mv "$folder/disk.new" "$folder/disk" && rm -rf "$folder.root"
+}
+
+# soak_note STATUS WHAT [LOG COMMAND [FILE]]
+soak_note() {
+  if [ "$1" -eq 0 ]; then
+    soak_summary+=("ok      $2")
+    say "dev: ok, $2"
+    return
+  fi
+  soak_summary+=("FAILED  $2")
+  soak_failures+=("$2
+  log:    ${3#"$root"/}
+  input:  ${5:-none of its own}
+  repeat: $4
+$(grep -vE '^INFO|ERROR\] (See|To see|Re-run|For more|Failed to execute|->|\[Help|$)' "$3" \
+    | grep -m 12 -E '^(==|Caused by|java\.|dev\.)|AssertionError|seed|ERROR\] ' | cut -c1-200 | sed 's/^/  | /' || true)")
+  say "dev: FAILED, $2"
+}
+
+soak_report() {
+  printf '\nsoak summary\n'
+  printf '  %s\n' "${soak_summary[@]}"
+  [ ${#soak_failures[@]} -gt 0 ] || return 0
+  printf '\n%s\n' "${soak_failures[@]}"
+  return 1
+}
