@@ -252,7 +252,6 @@ public final class Agent {
     }
 
     private void applySwarmAndPeers(HoldfastConfig wanted) {
-        swarmPolls.bootstrap(wanted.managers().bootstrap());
         swarm.watchClosely(wanted.vrrp().tracksSwarm());
         swarm.apply(wanted.swarm(), wanted.managers());
         peers.apply(wanted);

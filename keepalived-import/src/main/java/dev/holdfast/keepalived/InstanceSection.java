@@ -336,6 +336,7 @@ final class InstanceSection {
         if (device != null) {
             tracks.removeOwnInterface(device);
         }
+        tracks.followSwarm(new Source(at, label()));
         tracks.write(writer, addressesText());
         hooks.write(writer);
         writer.close();

@@ -15,6 +15,7 @@ final class TrackBlocks {
     private final List<Reference> interfaces = new ArrayList<>();
     private final List<Reference> files = new ArrayList<>();
     private final List<Reference> processes = new ArrayList<>();
+    private Optional<Item> swarm = Optional.empty();
 
     /** One tracked thing. */
     private record Reference(String name, Optional<String> weight, Optional<Boolean> reverse, Source source) {}
@@ -40,6 +41,11 @@ final class TrackBlocks {
             }
         }
         return true;
+    }
+
+    /** Adds the protection that {@code holdfast init} gives a new instance. */
+    void followSwarm(Source instance) {
+        swarm = Optional.of(new Item("auto", instance));
     }
 
     /** Whether nothing is tracked. */
@@ -143,7 +149,7 @@ final class TrackBlocks {
                     reference.name() + " can't take " + addressesText + " from this host, as in keepalived: "
                             + reference.why());
         }
-        if (isEmpty()) {
+        if (isEmpty() && swarm.isEmpty()) {
             return;
         }
         writer.open("track");
@@ -151,6 +157,11 @@ final class TrackBlocks {
         write(writer, "interfaces", interfaces);
         write(writer, "files", files);
         write(writer, "processes", processes);
+        swarm.ifPresent(value -> {
+            writer.comment(
+                    "not from keepalived: once this node is in a Swarm, the address leaves it when Docker is down or the node is drained");
+            writer.put("swarm", value);
+        });
         writer.close();
     }
 

@@ -178,7 +178,7 @@ class InitTest {
                 "-");
         assertDone(printed);
         assertThat(printed.out())
-                .contains("track.swarm = on")
+                .contains("track.swarm = auto")
                 .contains("#unicast.peers = [\"" + host.address() + "\"]")
                 .contains("witnesses = ");
     }

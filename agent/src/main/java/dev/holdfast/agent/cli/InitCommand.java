@@ -47,6 +47,8 @@ record InitCommand(Output output, Path keepalivedConf) implements Subcommand {
     private static final Path STDOUT = Path.of("-");
     private static final Pattern COMMA = Pattern.compile("\\s*[, ]\\s*");
     private static final String SWARM = "swarm";
+    private static final Set<String> ONLY_IN_KEEPALIVED =
+            Set.of("virtual_server", "static_ipaddress", "static_routes", "static_rules");
 
     @Override
     public CommandSpec spec() {
@@ -82,7 +84,8 @@ record InitCommand(Output output, Path keepalivedConf) implements Subcommand {
                         CommonOptions.flag(
                                 "--force",
                                 "replaces an existing configuration; if there is none, writes one even if two hosts may then hold the address"))
-                .addOption(CommonOptions.flag("--yes", "accepts all defaults and does not ask"));
+                .addOption(CommonOptions.flag(
+                        "--yes", "accepts all defaults and does not ask; without --vip, switches from keepalived"));
     }
 
     @Override
@@ -95,11 +98,10 @@ record InitCommand(Output output, Path keepalivedConf) implements Subcommand {
                 return output.failed(
                         file + " is a configuration already; --force replaces it, --output writes another one");
             }
-            if (isInteractive(parsed)
-                    && !parsed.hasMatchedOption("--vip")
+            if (!parsed.hasMatchedOption("--vip")
                     && Files.isReadable(keepalivedConf)
-                    && userConfirmsImport()) {
-                return importKeepalived(file);
+                    && confirms(parsed, "Take over " + keepalivedConf + "?", true)) {
+                return importKeepalived(parsed, file);
             }
             HostSurvey host = HostSurvey.collect(URI.create(SwarmConfig.dockerHostOf(System.getenv())));
             // --force overrides only one refusal. Replacing a file must not also allow two holders of the address.
@@ -126,15 +128,19 @@ record InitCommand(Output output, Path keepalivedConf) implements Subcommand {
         }
     }
 
-    private boolean userConfirmsImport() {
+    /** Without a terminal and without --yes, the answer is no. */
+    private boolean confirms(ParseResult parsed, String question, boolean byDefault) {
+        if (parsed.hasMatchedOption("--yes")) {
+            return byDefault;
+        }
         return output.terminal()
-                .ask("Take over " + keepalivedConf + "? [yes]: ")
-                .filter(answer -> answer.isBlank() || answer.strip().matches("(?i)y(es)?"))
+                .ask(question + (byDefault ? " [yes]: " : " [no]: "))
+                .filter(answer -> answer.isBlank() ? byDefault : answer.strip().matches("(?i)y(es)?"))
                 .isPresent();
     }
 
-    /** Imports the keepalived.conf and writes the result. */
-    private ExitCode importKeepalived(Path file) throws IOException {
+    /** Imports the keepalived.conf, writes the result, and offers to switch the services. */
+    private ExitCode importKeepalived(ParseResult parsed, Path file) throws IOException, InterruptedException {
         KeepalivedImporter.Imported imported;
         try {
             imported = KeepalivedImporter.importForThisHost(keepalivedConf);
@@ -142,13 +148,41 @@ record InitCommand(Output output, Path keepalivedConf) implements Subcommand {
             return output.refused(e);
         }
         output.warnings(imported.warnings());
+        boolean broken = imported.warnings().stream().anyMatch(ConfigWarning::isError);
+        if (broken && !parsed.hasMatchedOption("--force")) {
+            output.err()
+                    .println("Nothing was written. Change these lines and run holdfast init again, or add --force.");
+            return ExitCode.CONFIGURATION;
+        }
         // It may hold a password.
-        return write(
+        ExitCode written = write(
                 imported.hocon(),
                 true,
                 imported.warnings(),
                 file,
-                "Wrote " + file + ", for this host. Stop keepalived here, and then start Holdfast.");
+                "Wrote " + file + ", for this host. Run holdfast init on the other hosts too.");
+        if (written != ExitCode.DONE || file.equals(STDOUT)) {
+            return written;
+        }
+        boolean losesMore =
+                imported.warnings().stream().anyMatch(warning -> ONLY_IN_KEEPALIVED.contains(warning.key()));
+        if (losesMore) {
+            output.out()
+                    .println(
+                            "keepalived also balances load or sets static addresses or routes here. That ends when it stops.");
+        }
+        output.err().flush();
+        output.out().flush();
+        KeepalivedSwitch services = KeepalivedSwitch.onThisHost(output);
+        if (file.equals(ConfigFileOptions.DEFAULT)
+                && services.isPossible()
+                && confirms(parsed, "Stop and disable keepalived, and start Holdfast now?", !broken && !losesMore)) {
+            return services.run();
+        }
+        output.out()
+                .println("Switch before the next boot, or both programs claim the address:\n    "
+                        + KeepalivedSwitch.COMMAND);
+        return ExitCode.DONE;
     }
 
     /**
@@ -249,9 +283,7 @@ record InitCommand(Output output, Path keepalivedConf) implements Subcommand {
                 priorities,
                 peers,
                 parsed.hasMatchedOption("--peers") || isUnicast(master),
-                host.route().map(DefaultGateway.DefaultRoute::gateway),
-                host.docker(),
-                host.inSwarm());
+                host.route().map(DefaultGateway.DefaultRoute::gateway));
         return write(
                 configFile.text(),
                 configFile.holdsPassword(),

@@ -20,7 +20,7 @@ import java.util.List;
 record Output(PrintWriter out, PrintWriter err, Terminal terminal) {
     /** Prints one line for each warning. */
     void warnings(List<ConfigWarning> warnings) {
-        warnings.forEach(warning -> err.println("warning: " + warning.message()));
+        warnings.forEach(warning -> err.println((warning.isError() ? "error: " : "warning: ") + warning.message()));
     }
 
     /** Prints one line for each warning and fault of an invalid configuration. */

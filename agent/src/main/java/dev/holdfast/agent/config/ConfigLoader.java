@@ -1,19 +1,21 @@
 package dev.holdfast.agent.config;
 
 import dev.holdfast.config.report.ConfigException;
+import dev.holdfast.keepalived.Keywords;
 import java.nio.file.Path;
 import java.util.regex.Pattern;
 
 /** Loads a configuration for this host, from HOCON or from a keepalived.conf. */
 public final class ConfigLoader {
     private static final Pattern KEEPALIVED = Pattern.compile(
-            "[!@~]|\\$\\w+=|include[rmwba]?\\s++(?!\"|\\w+\\()"
-                    + "|(global_defs|garp_group|bfd_instance|track_file|(static|vrrp|lvs|virtual_server)_\\w+|virtual_server)\\b");
+            "[!@~]|\\$\\w+=|include[rmwba]?\\s++(?!\"|\\w+\\()" + "|((static|vrrp|lvs|virtual_server)_\\w+)\\b");
+
+    private static final Pattern INSTANCE = Pattern.compile("(?m)^\\h*+vrrp_instance\\h++[^\\s={:]");
 
     private ConfigLoader() {}
 
     /**
-     * Loads a HOCON file or a keepalived.conf. The first line that is not a comment decides the format.
+     * Loads a HOCON file or a keepalived.conf. The text decides the format.
      *
      * @throws ConfigException with all faults
      */
@@ -38,14 +40,18 @@ public final class ConfigLoader {
         }
     }
 
-    /** Whether a text is a keepalived.conf rather than HOCON. The first line that is not a comment decides. */
+    /** Whether a text is a keepalived.conf rather than HOCON. An instance decides, or else the first line that is not a comment. */
     static boolean isKeepalived(String text) {
-        return text.lines()
-                .map(String::strip)
-                .filter(line -> !line.isEmpty() && !line.startsWith("#") && !line.startsWith("//"))
-                .findFirst()
-                .filter(line -> KEEPALIVED.matcher(line).lookingAt())
-                .isPresent();
+        return INSTANCE.matcher(text).find()
+                || text.lines()
+                        .map(String::strip)
+                        .filter(line -> !line.isEmpty() && !line.startsWith("#") && !line.startsWith("//"))
+                        .findFirst()
+                        .filter(line -> KEEPALIVED.matcher(line).lookingAt()
+                                || Keywords.find(Keywords.Block.TOP, line.split("[\\s{]", 2)[0])
+                                        .filter(keyword -> !keyword.name().equals("include"))
+                                        .isPresent())
+                        .isPresent();
     }
 
     /**

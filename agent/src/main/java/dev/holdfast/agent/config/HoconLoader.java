@@ -160,23 +160,24 @@ public final class HoconLoader {
         http.finish();
 
         SecretFileReader secretFiles = new SecretFileReader(report, environment, secretsOptional);
+        HoconSection swarmSection = holdfast.section("swarm");
+        boolean swarmWatched = swarmSection.bool("enabled", true);
         HoconSection vrrp = holdfast.section("vrrp");
         ScriptWritePolicy writers =
                 vrrp.choice("script-writers", List.of(ScriptWritePolicy.values()), ScriptWritePolicy.GROUP);
         InstanceReader reader = new InstanceReader(
                 report,
                 node,
-                new TrackerReader(vrrp, writers, report),
+                new TrackerReader(vrrp, writers, swarmWatched, report),
                 new AuthenticationReader(report, secretFiles),
                 new HookReader(writers));
         VrrpConfig vrrpConfig = reader.instances(vrrp);
         vrrp.finish();
 
-        HoconSection swarmSection = holdfast.section("swarm");
         HoconSection healSection = swarmSection.section("heal");
         SwarmReader swarmReader = new SwarmReader(report, secretFiles, environment);
         ManagersConfig managers = swarmReader.managers(swarmSection, healSection);
-        SwarmConfig swarm = swarmReader.swarm(swarmSection, healSection, reader.virtualAddresses());
+        SwarmConfig swarm = swarmReader.swarm(swarmSection, healSection, swarmWatched, reader.virtualAddresses());
         PeersConfig peers =
                 new PeersReader(report, secretFiles).read(holdfast.section("peers"), reader.virtualAddresses());
         holdfast.finish();

@@ -80,10 +80,9 @@ final class SwarmReader {
     }
 
     /** Reads what {@link #managers} left, and finishes both sections. */
-    SwarmConfig swarm(HoconSection swarm, HoconSection healing, Set<IpAddress> virtualAddresses) {
+    SwarmConfig swarm(HoconSection swarm, HoconSection healing, boolean enabled, Set<IpAddress> virtualAddresses) {
         Set<InetAddress> vips =
                 virtualAddresses.stream().map(IpAddress::toInetAddress).collect(Collectors.toSet());
-        boolean enabled = swarm.bool("enabled", true);
         String hostForm = "unix:///PATH or tcp://HOST:PORT";
         Optional<URI> configured = swarm.scalar("docker-host", hostForm, SwarmReader::dockerHost);
         URI dockerHost = configured.orElseGet(() -> dockerHostOfEnvironment(swarm, hostForm));

@@ -13,10 +13,10 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 
-/** Reads {@code track.swarm}: {@code off}, {@code on}, or a block. */
+/** Reads {@code track.swarm}: {@code auto}, {@code off}, {@code on}, or a block. */
 final class SwarmTrackingReader {
     private static final String KEY = "swarm";
-    private static final String FORM = "off, on, or a block { require = [...], ports = [...], weight = ... }";
+    private static final String FORM = "auto, off, on, or a block { require = [...], ports = [...], weight = ... }";
     private static final String PORT_FORM = "a list of tcp:PORT with a port 1..65535, at most 16";
     private static final Pattern PORT = Pattern.compile("tcp:(\\d{1,5})");
     private static final int MAX_PORTS = 16;
@@ -24,11 +24,10 @@ final class SwarmTrackingReader {
 
     private SwarmTrackingReader() {}
 
-    static Optional<SwarmTracking> read(HoconSection track, ConfigReport report) {
+    /** @param watched the value of {@code swarm.enabled} */
+    static Optional<SwarmTracking> read(HoconSection track, boolean watched, ConfigReport report) {
         if (!track.holdsObject(KEY)) {
-            return track.scalar(KEY, FORM, SwarmTrackingReader::isOn)
-                    .filter(on -> on)
-                    .map(_ -> SwarmTracking.ON);
+            return track.scalar(KEY, FORM, text -> preset(text, watched)).flatMap(preset -> preset);
         }
         SwarmTracking on = SwarmTracking.ON;
         HoconSection section = track.section(KEY);
@@ -58,13 +57,14 @@ final class SwarmTrackingReader {
                     "manager only with a weight of -" + MAX_WEIGHT
                             + "..-1: with weight 0, a Swarm that lost its quorum would have no MASTER to heal it");
         }
-        return Optional.of(new SwarmTracking(require, ports, rise, fall, weight, leaderWeight));
+        return Optional.of(new SwarmTracking(require, ports, rise, fall, weight, leaderWeight, false));
     }
 
-    private static boolean isOn(String text) {
+    private static Optional<SwarmTracking> preset(String text, boolean watched) {
         return switch (text.toLowerCase(Locale.ROOT)) {
-            case "on", "true", "yes" -> true;
-            case "off", "false", "no" -> false;
+            case "on", "true", "yes" -> Optional.of(SwarmTracking.ON);
+            case "auto" -> watched ? Optional.of(SwarmTracking.AUTO) : Optional.empty();
+            case "off", "false", "no" -> Optional.empty();
             default -> throw new IllegalArgumentException(FORM);
         };
     }

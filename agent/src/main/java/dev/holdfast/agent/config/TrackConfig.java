@@ -85,9 +85,16 @@ public record TrackConfig(
      * @param fall failures in a row until it counts as down, 1..1000
      * @param weight -253..0; 0 means FAULT while down, and then {@code require} must not contain {@link Condition#MANAGER}
      * @param leaderWeight 0..253, added while this host leads the Swarm; 0 turns this off
+     * @param fromFirstSwarm whether a host that has never been in a Swarm is healthy
      */
     public record SwarmTracking(
-            Set<Condition> require, List<Integer> ports, int rise, int fall, int weight, int leaderWeight) {
+            Set<Condition> require,
+            List<Integer> ports,
+            int rise,
+            int fall,
+            int weight,
+            int leaderWeight,
+            boolean fromFirstSwarm) {
         /** The name of the tracker for this node's health. */
         public static final String HEALTH = "health";
 
@@ -96,7 +103,10 @@ public record TrackConfig(
 
         /** The settings for {@code swarm = on}. */
         public static final SwarmTracking ON = new SwarmTracking(
-                EnumSet.of(Condition.DOCKER, Condition.READY, Condition.NOT_DRAINED), List.of(), 2, 3, 0, 0);
+                EnumSet.of(Condition.DOCKER, Condition.READY, Condition.NOT_DRAINED), List.of(), 2, 3, 0, 0, false);
+
+        /** The settings for {@code swarm = auto}. */
+        public static final SwarmTracking AUTO = new SwarmTracking(ON.require, ON.ports, ON.rise, ON.fall, 0, 0, true);
 
         /** What can be required. */
         public enum Condition {
@@ -134,7 +144,7 @@ public record TrackConfig(
 
         /** Returns a copy without the weights, which matter only to instances. */
         public SwarmTracking withoutWeights() {
-            return new SwarmTracking(require, ports, rise, fall, 0, 0);
+            return new SwarmTracking(require, ports, rise, fall, 0, 0, fromFirstSwarm);
         }
     }
 }

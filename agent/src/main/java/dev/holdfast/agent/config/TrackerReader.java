@@ -45,12 +45,14 @@ final class TrackerReader {
             "a process's name, and parameters if they matter: one string or a list of words";
 
     private final ConfigReport report;
+    private final boolean swarmWatched;
     private final ScriptWritePolicy writers;
     private final List<TrackerConfig> trackers = new ArrayList<>();
     private final Set<TrackerConfig> used = new HashSet<>();
 
     /** Reads everything under {@code scripts}, {@code checks}, {@code files} and {@code processes}, in this order. */
-    TrackerReader(HoconSection vrrp, ScriptWritePolicy writers, ConfigReport report) {
+    TrackerReader(HoconSection vrrp, ScriptWritePolicy writers, boolean swarmWatched, ConfigReport report) {
+        this.swarmWatched = swarmWatched;
         this.report = report;
         this.writers = writers;
         readAll(vrrp, TrackerKind.SCRIPT, this::script);
@@ -246,7 +248,7 @@ final class TrackerReader {
         List<TrackerReference> files = references(section, TrackerKind.FILE);
         List<TrackerReference> processes = references(section, TrackerKind.PROCESS);
         List<TrackerReference> interfaces = interfaces(section);
-        Optional<SwarmTracking> swarm = SwarmTrackingReader.read(section, report);
+        Optional<SwarmTracking> swarm = SwarmTrackingReader.read(section, swarmWatched, report);
         section.finish();
         return new TrackConfig(scripts, interfaces, checks, files, processes, swarm);
     }

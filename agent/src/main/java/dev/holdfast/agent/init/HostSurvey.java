@@ -4,7 +4,6 @@ import dev.holdfast.agent.config.HoconLoader;
 import dev.holdfast.agent.init.InitRefusedException.InitRefusal;
 import dev.holdfast.swarm.api.ApiReply;
 import dev.holdfast.swarm.api.EngineReplies;
-import dev.holdfast.swarm.api.EngineReplies.EngineInfo;
 import dev.holdfast.swarm.cluster.SwarmNode;
 import dev.holdfast.swarm.docker.DockerSwarmGateway;
 import dev.holdfast.swarm.host.DefaultGateway;
@@ -38,19 +37,15 @@ import java.util.stream.Stream;
  * @param hostName its name
  * @param cards its network interfaces
  * @param route its default route
- * @param docker whether there is a Docker engine
  * @param nodes the names of the Swarm's nodes, managers first; empty if Docker can't list them
  * @param nodeAddresses their addresses, in the same order
- * @param inSwarm whether the host is in a Swarm
  */
 public record HostSurvey(
         String hostName,
         List<InterfaceInfo> cards,
         Optional<DefaultGateway.DefaultRoute> route,
-        boolean docker,
         List<String> nodes,
-        List<IpAddress> nodeAddresses,
-        boolean inSwarm) {
+        List<IpAddress> nodeAddresses) {
     /** Three adverts at keepalived's default of one each second, plus a margin. */
     private static final Duration LISTEN_TIME = Duration.ofMillis(3_200);
 
@@ -84,23 +79,17 @@ public record HostSurvey(
     public static HostSurvey collect(URI docker) throws EngineException {
         boolean reachable = !"unix".equals(docker.getScheme()) || Files.exists(Path.of(docker.getPath()));
         List<SwarmNode> nodes = List.of();
-        boolean inSwarm = false;
         if (reachable) {
             try (DockerSwarmGateway gateway = new DockerSwarmGateway(docker)) {
-                EngineReplies replies = gateway.observe();
-                nodes = swarmNodes(replies);
-                inSwarm = replies.info() instanceof ApiReply.Ok<EngineInfo>(EngineInfo info)
-                        && !info.nodeId().isEmpty();
+                nodes = swarmNodes(gateway.observe());
             }
         }
         return new HostSurvey(
                 HoconLoader.kernelHostName(),
                 NetworkScan.networkCards(),
                 DefaultGateway.defaultRoute(),
-                reachable,
                 nodes.stream().map(SwarmNode::hostname).distinct().toList(),
-                nodes.stream().flatMap(HostSurvey::address).distinct().toList(),
-                inSwarm);
+                nodes.stream().flatMap(HostSurvey::address).distinct().toList());
     }
 
     private static List<SwarmNode> swarmNodes(EngineReplies replies) {

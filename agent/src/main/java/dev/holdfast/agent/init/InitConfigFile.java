@@ -27,8 +27,6 @@ import java.util.stream.Collectors;
  * @param peers all hosts' addresses, as far as known
  * @param unicast whether adverts go to each of them
  * @param gateway the default gateway, which healing asks as its witness
- * @param docker whether there is an engine to watch
- * @param inSwarm whether the host is in a Swarm
  */
 public record InitConfigFile(
         List<VipAddress> addresses,
@@ -39,9 +37,7 @@ public record InitConfigFile(
         Map<String, Integer> priorities,
         List<IpAddress> peers,
         boolean unicast,
-        Optional<InetAddress> gateway,
-        boolean docker,
-        boolean inSwarm) {
+        Optional<InetAddress> gateway) {
     /** Copies the lists; the map is kept as it is, in its order. */
     public InitConfigFile {
         addresses = List.copyOf(addresses);
@@ -163,19 +159,13 @@ public record InitConfigFile(
                 """;
     }
 
-    private String swarmTracking() {
-        String later = !docker ? "" : """
+    private static String swarmTracking() {
+        return """
 
-                    # As soon as this node is in a Swarm, remove the next #. Otherwise the address stays here when Docker is down.
-                    #track.swarm = on
-                """;
-        return inSwarm ? """
-
-                    # The address leaves a node whose Docker is down, or that is drained or not ready.
-                    track.swarm = on
-                    # Better: name a published port. After a boot, a node then takes the address only when its service answers.
+                    # Once this node is in a Swarm, the address leaves it when Docker is down, or the node is drained or not ready.
+                    track.swarm = auto
+                    # Better, in a Swarm: name a published port. After a boot, a node then takes the address only when its service answers.
                     #track.swarm { ports = ["tcp:80"] }
-                """ : later + """
 
                     # A node that comes back takes the address again within seconds. If its services need longer to start:
                     #preempt-delay = 1m
@@ -183,12 +173,6 @@ public record InitConfigFile(
     }
 
     private String healing() {
-        if (!docker) {
-            return """
-                  # Docker was not found on this host. Remove this line to let Holdfast watch and heal a Swarm.
-                  swarm.enabled = false
-                """;
-        }
         return gateway.map(address -> """
                   # If the Swarm loses its quorum, the node that has the address heals it. A witness must first show that this node
                   # is not cut off: the default gateway, here %s. "observe" instead of "guarded" only reports what it would do.

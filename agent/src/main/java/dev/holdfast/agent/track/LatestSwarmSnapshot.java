@@ -12,12 +12,11 @@ public final class LatestSwarmSnapshot {
     private final BooleanSupplier othersLeadOrCanHeal;
     private final BooleanSupplier isInDoubt;
     private @Nullable Poll latest;
-    private boolean bootstrap;
 
     /**
      * The result of one poll of the local Docker engine.
      *
-     * @param beforeFirstSwarm whether bootstrap is on and this host has not been in a Swarm yet
+     * @param beforeFirstSwarm whether this host has not been in a Swarm yet
      * @param othersLeadOrCanHeal whether another agent sees a leader, or is MASTER and can heal; blocks for some seconds
      * @param isInDoubt whether this host would be of no use as MASTER while it has no leader; blocks too
      */
@@ -33,19 +32,13 @@ public final class LatestSwarmSnapshot {
         this.isInDoubt = isInDoubt;
     }
 
-    /** Whether {@code swarm.bootstrap} is on. */
-    public synchronized void bootstrap(boolean on) {
-        bootstrap = on;
-    }
-
     /**
      * Records a new snapshot. Never blocks for long.
      *
      * @param everInSwarm whether this host was ever seen in a Swarm
      */
     public synchronized void polled(SwarmSnapshot snapshot, boolean everInSwarm) {
-        latest = new Poll(
-                snapshot, bootstrap && !everInSwarm && snapshot.isCleanlyInactive(), othersLeadOrCanHeal, isInDoubt);
+        latest = new Poll(snapshot, !everInSwarm, othersLeadOrCanHeal, isInDoubt);
         notifyAll();
     }
 

@@ -29,7 +29,7 @@ import org.jspecify.annotations.Nullable;
  * FAULT. Examples are a node that the last leader marked as down, and a port whose service can't be moved. So while the
  * engine reports no leader, only Docker itself can cause a fault, and earlier failures no longer count. But the ports and a lost address count if
  * another agent sees a leader, or is MASTER and can heal. Nor does a host without a leader take the address from a MASTER that has one.
- * Bootstrap also needs a MASTER, so a host that waits for its first Swarm is healthy.
+ * With {@code auto}, a host that has never been in a Swarm is healthy, with or without Docker.
  *
  * <p><b>An unknown state changes nothing.</b> Examples are an election, a starting manager, and a socket that this
  * process may not use.
@@ -102,6 +102,9 @@ final class SwarmProbe implements Probe {
     /** {@return what is known to be bad while the engine owes an answer} One that restarts keeps a request waiting for ten seconds or more. */
     static Optional<ProbeResult> whileWaiting(
             LatestSwarmSnapshot.Poll last, SwarmTracking tracking, IntPredicate answers) {
+        if (last.beforeFirstSwarm() && tracking.fromFirstSwarm()) {
+            return Optional.empty();
+        }
         ConnectionFault fault = last.snapshot().fault();
         // An engine that has timed out may only be slow. Wait for it, unless another host can serve.
         if (tracking.require().contains(Condition.DOCKER)
@@ -128,8 +131,12 @@ final class SwarmProbe implements Probe {
      */
     static Optional<ProbeResult> health(LatestSwarmSnapshot.Poll poll, SwarmTracking tracking, IntPredicate answers) {
         SwarmSnapshot seen = poll.snapshot();
-        if (poll.beforeFirstSwarm()) {
-            return good("waiting for the MASTER to create the first Swarm");
+        if (poll.beforeFirstSwarm() && tracking.fromFirstSwarm()) {
+            // A reinstalled host can't serve what the others' Swarm serves.
+            return poll.othersLeadOrCanHeal().getAsBoolean()
+                    ? Optional.of(new ProbeResult(
+                            true, IN_DOUBT, "not in the Swarm yet: it takes the address from no other MASTER"))
+                    : good("counts once this host is in a Swarm");
         }
         return switch (seen.state()) {
             case STARTING, ELECTING -> Optional.empty();

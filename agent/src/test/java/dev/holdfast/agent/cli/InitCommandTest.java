@@ -77,7 +77,7 @@ class InitCommandTest {
 
         // What this script does to a healthy Swarm nobody must learn from "holdfast check" alone.
         assertThat(err.toString()).contains("warning: " + file, "forces a new Swarm cluster");
-        assertThat(out.toString()).contains("Wrote " + file, "Stop keepalived");
+        assertThat(out.toString()).contains("Wrote " + file, "systemctl disable --now keepalived");
         assertThat(PosixFilePermissions.toString(Files.getPosixFilePermissions(file)))
                 .isEqualTo("rw-------");
         assertThat(ConfigLoader.loadForCheck(file).config().vrrp().specs())

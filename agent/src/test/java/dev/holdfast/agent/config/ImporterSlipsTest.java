@@ -272,4 +272,18 @@ class ImporterSlipsTest {
     void otherFilesAreHocon(String text) {
         assertThat(ConfigLoader.isKeepalived(text)).isFalse();
     }
+
+    @ParameterizedTest
+    @ValueSource(
+            strings = {
+                "interface_up_down_delays {",
+                "linkbeat_use_polling",
+                "net_namespace a",
+                "SSL{",
+                "global_defs {",
+                "Configuration File for keepalived\nvrrp_instance A {"
+            })
+    void aKeepalivedConfIsRecognisedWhateverComesFirst(String text) {
+        assertThat(ConfigLoader.isKeepalived(text)).isTrue();
+    }
 }

@@ -39,12 +39,14 @@ class SwarmTrackingReaderTest {
     void offOnAndABlock() throws ConfigException {
         assertThat(read("off", "")).isEmpty();
         assertThat(read("on", "")).contains(SwarmTracking.ON);
+        assertThat(read("auto", "")).contains(SwarmTracking.AUTO);
+        assertThat(read("auto", "holdfast.swarm.enabled = false")).isEmpty();
         assertThat(read("{}", "")).contains(SwarmTracking.ON);
         assertThat(read("""
                         { require = [docker, manager], ports = ["tcp:443", "tcp:80", "tcp:443"], weight = -50,
                           rise = 4, fall = 5, leader-weight = 10 }""", ""))
                 .contains(new SwarmTracking(
-                        Set.of(Condition.DOCKER, Condition.MANAGER), List.of(443, 80), 4, 5, -50, 10));
+                        Set.of(Condition.DOCKER, Condition.MANAGER), List.of(443, 80), 4, 5, -50, 10, false));
     }
 
     @ParameterizedTest

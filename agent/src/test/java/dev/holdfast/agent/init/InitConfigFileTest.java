@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import dev.holdfast.agent.config.ConfigLoader;
 import dev.holdfast.agent.config.HoldfastConfig;
+import dev.holdfast.agent.config.TrackConfig.SwarmTracking;
 import dev.holdfast.swarm.host.DefaultGateway;
 import dev.holdfast.vrrp.engine.advert.ObservedAdvert;
 import dev.holdfast.vrrp.engine.host.InterfaceInfo;
@@ -41,10 +42,8 @@ class InitConfigFileTest {
             "cube01",
             List.of(LO, ETH0, ETH1, DOWN),
             Optional.of(new DefaultGateway.DefaultRoute("eth1", InetAddress.ofLiteral("192.168.7.1"))),
-            true,
             List.of(),
-            List.of(),
-            true);
+            List.of());
 
     @TempDir
     private Path folder;
@@ -154,12 +153,7 @@ class InitConfigFileTest {
     }
 
     private static InitConfigFile first(
-            String vip,
-            List<IpAddress> peers,
-            boolean unicast,
-            Optional<InetAddress> gateway,
-            boolean docker,
-            boolean inSwarm) {
+            String vip, List<IpAddress> peers, boolean unicast, Optional<InetAddress> gateway) {
         return new InitConfigFile(
                 List.of(VipAddress.parse(vip)),
                 "eth0.5",
@@ -169,15 +163,13 @@ class InitConfigFileTest {
                 InitDefaults.priorities(List.of("cube01", "cube02.example.org")),
                 peers,
                 unicast,
-                gateway,
-                docker,
-                inSwarm);
+                gateway);
     }
 
     @Test
     void theFileIsAGoodOne() throws Exception {
-        HoldfastConfig config = load(
-                first("10.0.0.70/22", List.of(), false, Optional.of(InetAddress.ofLiteral("10.0.0.1")), true, true));
+        HoldfastConfig config =
+                load(first("10.0.0.70/22", List.of(), false, Optional.of(InetAddress.ofLiteral("10.0.0.1"))));
         InstanceSpec spec = config.vrrp().specs().getFirst();
         assertThat(spec.interfaceName()).isEqualTo("eth0.5");
         assertThat(spec.virtualRouterId()).isEqualTo(51);
@@ -188,19 +180,16 @@ class InitConfigFileTest {
     }
 
     @Test
-    void andSoIsTheOneWithoutASwarm() throws Exception {
-        HoldfastConfig config = load(first("fd00::70/64", List.of(), false, Optional.empty(), false, false));
+    void dockerAndASwarmThatComeLaterNeedNoEdit() throws Exception {
+        HoldfastConfig config = load(first("fd00::70/64", List.of(), false, Optional.empty()));
         assertThat(config.vrrp().specs().getFirst().addresses()).containsExactly(VipAddress.parse("fd00::70/64"));
-        assertThat(config.swarm().enabled()).isFalse();
-        assertThat(load(first("10.0.0.70/24", List.of(), false, Optional.empty(), true, false))
-                        .swarm()
-                        .enabled())
-                .isTrue();
+        assertThat(config.swarm().enabled()).isTrue();
+        assertThat(config.vrrp().instances().getFirst().track().swarm()).contains(SwarmTracking.AUTO);
     }
 
     @Test
     void withoutASwarmTheFileNamesWhatWaitsForServices() throws Exception {
-        InitConfigFile alone = first("10.0.0.70/24", List.of(), false, Optional.empty(), false, false);
+        InitConfigFile alone = first("10.0.0.70/24", List.of(), false, Optional.empty());
         assertThat(load(alone).vrrp().specs().getFirst().preemptDelay()).isZero();
         Path file = Files.writeString(
                 folder.resolve("edited.conf"), alone.text().replace("#preempt-delay", "preempt-delay"));
@@ -216,10 +205,10 @@ class InitConfigFileTest {
     @Test
     void andTheOneForUnicast() throws Exception {
         List<IpAddress> peers = List.of(IpAddress.parse("10.0.0.60"), IpAddress.parse("10.0.0.61"));
-        HoldfastConfig config = load(first("10.0.0.70/24", peers, true, Optional.empty(), true, true));
+        HoldfastConfig config = load(first("10.0.0.70/24", peers, true, Optional.empty()));
         assertThat(config.vrrp().specs().getFirst().transport()).isInstanceOf(Transport.Unicast.class);
 
-        InitConfigFile known = first("10.0.0.70/24", peers, false, Optional.empty(), true, true);
+        InitConfigFile known = first("10.0.0.70/24", peers, false, Optional.empty());
         assertThat(known.text()).contains("#unicast.peers = [\"10.0.0.60\", \"10.0.0.61\"]");
         assertThat(load(known).vrrp().specs().getFirst().transport()).isInstanceOf(Transport.Multicast.class);
     }
@@ -245,9 +234,7 @@ class InitConfigFileTest {
                 Map.of("cube02", 89),
                 List.of(),
                 false,
-                Optional.empty(),
-                false,
-                false);
+                Optional.empty());
 
         InstanceSpec spec = load(joins).vrrp().specs().getFirst();
 
@@ -272,9 +259,7 @@ class InitConfigFileTest {
                 Map.of("cube02", 89),
                 List.of(IpAddress.parse("fd00::1"), IpAddress.parse("fd00::2")),
                 true,
-                Optional.empty(),
-                false,
-                false);
+                Optional.empty());
 
         Transport.Unicast unicast =
                 (Transport.Unicast) load(joins).vrrp().specs().getFirst().transport();

@@ -88,7 +88,7 @@ class VipHolderToJoinTest {
     void anAdvertCanNotMakeTheGatewayOrTheOwnAddressVirtual(int last, String what) throws InitRefusedException {
         InterfaceInfo card = new InterfaceInfo(2, "eth0", true, true, List.of(VipAddress.parse("10.0.0.61/24")));
         DefaultGateway.DefaultRoute route = new DefaultGateway.DefaultRoute("eth0", InetAddress.ofLiteral("10.0.0.1"));
-        HostSurvey host = new HostSurvey("a", List.of(card), Optional.of(route), false, List.of(), List.of(), false);
+        HostSurvey host = new HostSurvey("a", List.of(card), Optional.of(route), List.of(), List.of());
 
         VipHolderToJoin.checkAddresses(advert("60/51/100/71"), VIP, host);
         assertThatThrownBy(() -> VipHolderToJoin.checkAddresses(advert("60/51/100/" + last), VIP, host))

@@ -36,7 +36,7 @@ class SwarmProbeTest {
     private static final Set<Condition> ALL = EnumSet.allOf(Condition.class);
 
     private static SwarmTracking tracking(Set<Condition> require, int weight, int leaderWeight, Integer... ports) {
-        return new SwarmTracking(require, List.of(ports), 2, 3, weight, leaderWeight);
+        return new SwarmTracking(require, List.of(ports), 2, 3, weight, leaderWeight, false);
     }
 
     private static SwarmSnapshot poll(
@@ -170,14 +170,25 @@ class SwarmProbeTest {
                 .isEmpty();
     }
 
-    @Test
-    void beforeItsFirstSwarmAHostIsWellForElseNobodyCouldMakeIt() {
-        SwarmSnapshot seen = poll(1, SwarmState.INACTIVE, null);
-        assertThat(verdict(SwarmProbe.health(
-                        new LatestSwarmSnapshot.Poll(seen, true, () -> false, () -> false),
-                        tracking(ALL, -50, 0, 80),
-                        _ -> false)))
+    @ParameterizedTest
+    @CsvSource({"INACTIVE,", "DOCKER_DOWN, NOT_RUNNING", "DOCKER_DOWN, NO_ANSWER"})
+    void autoCountsFromTheFirstSwarm(SwarmState state, ConnectionFault fault) {
+        SwarmSnapshot seen = poll(1, state, fault);
+        var before = new LatestSwarmSnapshot.Poll(seen, true, () -> false, () -> false);
+        var besideASwarm = new LatestSwarmSnapshot.Poll(seen, true, () -> true, () -> false);
+        var after = new LatestSwarmSnapshot.Poll(seen, false, () -> false, () -> false);
+
+        assertThat(verdict(SwarmProbe.health(before, SwarmTracking.AUTO, _ -> false)))
                 .isEqualTo("well");
+        assertThat(SwarmProbe.whileWaiting(before, SwarmTracking.AUTO, _ -> false))
+                .isEmpty();
+        assertThat(SwarmProbe.health(besideASwarm, SwarmTracking.AUTO, _ -> false)
+                        .map(ProbeResult::value))
+                .contains(SwarmProbe.IN_DOUBT);
+        assertThat(verdict(SwarmProbe.health(after, SwarmTracking.AUTO, _ -> false)))
+                .isEqualTo("ill");
+        assertThat(verdict(SwarmProbe.health(before, SwarmTracking.ON, _ -> false)))
+                .isEqualTo("ill");
     }
 
     @ParameterizedTest

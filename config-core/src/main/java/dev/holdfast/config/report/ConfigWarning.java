@@ -15,6 +15,11 @@ public record ConfigWarning(WarningReason reason, Position position, String key,
         return position + ": " + (key.isEmpty() ? "" : key + ": ") + text;
     }
 
+    /** Whether the configuration runs, but does not do what it was written for. */
+    public boolean isError() {
+        return reason == WarningReason.SCRIPT_ADDRESSES_KEEPALIVED;
+    }
+
     @Override
     public String toString() {
         return message();
@@ -71,6 +76,10 @@ public record ConfigWarning(WarningReason reason, Position position, String key,
         SCRIPT_WRITABLE_BY_OTHERS,
         /** The script re-forms a Swarm by force, which destroys a healthy one while it elects a leader. */
         SCRIPT_FORCES_SWARM,
+        /** The script would re-form a Swarm by force, so it is not run. */
+        SCRIPT_NOT_RUN,
+        /** The script stops, starts or looks for keepalived, which no longer holds the address. */
+        SCRIPT_ADDRESSES_KEEPALIVED,
         /** The systemd unit hides a track file or the FIFO, or does not allow creating it. */
         PATH_RESTRICTED,
         /** This process can't read an HMAC key that the agent needs. */
