@@ -25,6 +25,10 @@
     </dependency>
     <dependency>
       <groupId>com.github.docker-java</groupId>
+      <artifactId>docker-java-api</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>com.github.docker-java</groupId>
       <artifactId>docker-java-transport-httpclient5</artifactId>
       <exclusions>
         <!-- For Windows and for Java before 16: a Unix socket is the JDK's now. -->
