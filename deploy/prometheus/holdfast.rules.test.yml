@@ -23,8 +23,8 @@ tests:
         values: 3x120
       - series: holdfast_tracker_up{job="holdfast", instance="a:9651", name="api", kind="script"}
         values: 1x120
-      - series: holdfast_reloads_total{job="holdfast", instance="a:9651", result="refused"}
-        values: 1x120
+      - series: holdfast_problem{job="holdfast", instance="a:9651", code="configuration-refused"}
+        values: 0x120
       - series: holdfast_swarm_state{job="holdfast", instance="a:9651", state="NO_LEADER"}
         values: 0x120
       - series: holdfast_swarm_state{job="holdfast", instance="a:9651", state="HAS_LEADER"}
@@ -192,8 +192,8 @@ tests:
     input_series:
       - series: holdfast_vrrp_rejected_total{job="holdfast", instance="a:9651", vrrp_instance="VI_1", reason="auth_data"}
         values: 0+15x40
-      - series: holdfast_reloads_total{job="holdfast", instance="a:9651", result="refused"}
-        values: 0x4 1x100
+      - series: holdfast_problem{job="holdfast", instance="a:9651", code="configuration-refused"}
+        values: 0x4 1x40 0x60
     alert_rule_test:
       - alertname: HoldfastAdvertsRejected
         eval_time: 1m
@@ -205,14 +205,14 @@ tests:
             exp_annotations:
               summary: "VI_1 on a:9651 goes on refusing advertisements: auth_data"
               description: "Another router uses the same virtual router id with other settings, or somebody forges. hmac_stale: clocks differ; holdfast status there names the host."
-      - alertname: HoldfastReloadRefused
+      - alertname: HoldfastConfigurationInvalid
         eval_time: 5m
         exp_alerts:
-          - exp_labels: {severity: warning, job: holdfast, instance: "a:9651", result: refused}
+          - exp_labels: {severity: warning, job: holdfast, instance: "a:9651", code: configuration-refused}
             exp_annotations:
-              summary: "The agent at a:9651 refused its new configuration and goes on with the old one"
+              summary: "The agent at a:9651 has an invalid configuration on disk, and would not start again"
               description: "holdfast check names every fault."
-      - alertname: HoldfastReloadRefused
+      - alertname: HoldfastConfigurationInvalid
         eval_time: 20m
         exp_alerts: []
 

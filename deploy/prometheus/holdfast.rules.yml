@@ -100,12 +100,13 @@ groups:
           summary: "{{ $labels.kind }} {{ $labels.name }} is down on {{ $labels.instance }}"
           description: "holdfast status there tells its last result."
 
-      - alert: HoldfastReloadRefused
-        expr: increase(holdfast_reloads_total{result="refused"}[15m]) > 0
+      - alert: HoldfastConfigurationInvalid
+        expr: holdfast_problem{code="configuration-refused"} > 0
+        for: 2m
         labels:
           severity: warning
         annotations:
-          summary: "The agent at {{ $labels.instance }} refused its new configuration and goes on with the old one"
+          summary: "The agent at {{ $labels.instance }} has an invalid configuration on disk, and would not start again"
           description: "holdfast check names every fault."
 
       - alert: HoldfastSwarmNoLeader

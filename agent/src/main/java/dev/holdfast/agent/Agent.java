@@ -9,6 +9,7 @@ import dev.holdfast.agent.config.ConfigHostChecks.Host;
 import dev.holdfast.agent.config.HoldfastConfig;
 import dev.holdfast.agent.config.InstanceConfig;
 import dev.holdfast.agent.config.LoadedConfig;
+import dev.holdfast.agent.config.ReloadResult;
 import dev.holdfast.agent.control.ControlServer;
 import dev.holdfast.agent.control.FolderLock;
 import dev.holdfast.agent.control.RunDir;
@@ -90,7 +91,7 @@ public final class Agent {
     /** Enough rehearsals for the JIT compiler to finish in the background. */
     private static final int REHEARSALS_UNTIL_COMPILED = 4 * VrrpEngine.REHEARSALS_TO_COMPILE;
 
-    private final ConfigSupplier source;
+    private final ConfigWatch source;
     private final RunDir runDir;
     private final Path stateDir;
     private final NotifyHooks notifier = new NotifyHooks();
@@ -129,7 +130,7 @@ public final class Agent {
             RunDir runDir,
             Path stateDir,
             Function<EngineListener, VrrpEngineApi> engines) {
-        this.source = source;
+        this.source = new ConfigWatch(source);
         this.config = config;
         this.runDir = runDir;
         this.stateDir = stateDir;
@@ -197,8 +198,7 @@ public final class Agent {
         @Nullable Agent agent = null;
         try {
             agent = new Agent(source, loaded.config(), lockedRunDir, stateDir, engines);
-            agent.open();
-            agent.checkHost(loaded);
+            agent.open(loaded);
             return agent;
         } catch (EngineException | IllegalArgumentException | IOException e) {
             if (agent == null) {
@@ -210,7 +210,7 @@ public final class Agent {
         }
     }
 
-    private void open() throws IOException {
+    private synchronized void open(LoadedConfig loaded) throws IOException {
         lockState(config);
         LOG.info(
                 "holdfast {} starts on {}, instances: {}",
@@ -244,11 +244,21 @@ public final class Agent {
         control = ControlServer.open(
                 runDir,
                 ControlCommands.handlers(
-                        views, () -> config, engine, swarm, swarmPolls, peers, probes, this::onHandedOver));
+                        views,
+                        () -> config,
+                        engine,
+                        swarm,
+                        swarmPolls,
+                        peers,
+                        probes,
+                        this::reload,
+                        this::onHandedOver));
         http = new HttpApi(config.http().listen(), pages.get(), streams);
         // Last: the Docker client is the largest part to load, and the addresses must not wait for it.
         applySwarmAndPeers(config);
         views.start();
+        checkHost(loaded);
+        source.start(Path.of(loaded.positions().file()), () -> config.vrrp().isBusy());
     }
 
     private void applySwarmAndPeers(HoldfastConfig wanted) {
@@ -307,12 +317,15 @@ public final class Agent {
     }
 
     /** Reads the configuration again and applies it. If it is invalid, logs all faults and changes nothing. */
-    public synchronized void reload() {
+    public synchronized ReloadResult reload() {
+        if (!applied) {
+            return new ReloadResult(List.of("the agent is stopping"), List.of());
+        }
         LoadedConfig loaded;
         try {
             loaded = source.load();
         } catch (ConfigException e) {
-            recordRefusedReload(e.faults().getFirst().message());
+            reloadsRefused.incrementAndGet();
             logWarnings(e.warnings());
             for (ConfigFault fault : e.faults()) {
                 LOG.error(LogRateLimiter.ALWAYS, "{}", fault.message());
@@ -320,15 +333,15 @@ public final class Agent {
             LOG.error(
                     "The new configuration is wrong, faults: {}; everything stays as it was",
                     e.faults().size());
-            return;
+            return new ReloadResult(
+                    e.faults().stream().map(ConfigFault::message).toList(), e.warnings());
         }
         HoldfastConfig next = loaded.config();
         logWarnings(loaded.warnings());
         try {
             lockState(next);
         } catch (IOException e) {
-            refuseReload(e);
-            return;
+            return refuseReload(e);
         }
         // Removed instances still run their stop hooks, new ones already have theirs.
         notifier.addHooks(NotifyHooks.bySubject(next));
@@ -336,8 +349,7 @@ public final class Agent {
             await(engine.apply(next.vrrp().engineSpec(), next.vrrp().trackedInstances()), ENGINE_TIMEOUT);
         } catch (IllegalArgumentException | EngineException e) {
             notifier.replaceHooks(NotifyHooks.bySubject(config));
-            refuseReload(e);
-            return;
+            return refuseReload(e);
         }
         HoldfastConfig before = config;
         config = next;
@@ -360,6 +372,7 @@ public final class Agent {
         stateMayHaveChanged();
         LOG.info(
                 "Configuration reloaded, instances: {}", next.vrrp().instances().size());
+        return new ReloadResult(List.of(), loaded.warnings());
     }
 
     private static void logWarnings(List<ConfigWarning> warnings) {
@@ -368,14 +381,12 @@ public final class Agent {
         }
     }
 
-    private void recordRefusedReload(String why) {
+    private ReloadResult refuseReload(Exception reason) {
+        String why = String.valueOf(reason.getMessage());
         reloadsRefused.incrementAndGet();
         configuration = new AgentStatus.Configuration(configuration.file(), configuration.warnings(), Optional.of(why));
-    }
-
-    private void refuseReload(Exception reason) {
-        recordRefusedReload(String.valueOf(reason.getMessage()));
-        LOG.error("The new configuration can't be applied: {}: everything stays as it was", reason.getMessage());
+        LOG.error("The new configuration can't be applied: {}: everything stays as it was", why);
+        return new ReloadResult(List.of(why), List.of());
     }
 
     /**
@@ -384,6 +395,7 @@ public final class Agent {
      */
     public synchronized void stop() {
         LOG.info("Leaving");
+        source.close();
         trackers.close();
         List<Manager> managers = managers();
         // An agent that is stopping must not force a Swarm.
@@ -485,7 +497,10 @@ public final class Agent {
             return Optional.of(new AgentStatus(
                     config.node(),
                     HoldfastVersion.current(),
-                    configuration,
+                    new AgentStatus.Configuration(
+                            configuration.file(),
+                            configuration.warnings(),
+                            source.fault().or(configuration::refused)),
                     instances.get(STATUS_TIMEOUT.toMillis(), TimeUnit.MILLISECONDS).stream()
                             .map(vrrp -> new AgentStatus.Instance(
                                     vrrp, trackers.contributions(vrrp.spec().name())))

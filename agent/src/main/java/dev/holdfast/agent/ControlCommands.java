@@ -3,11 +3,13 @@ package dev.holdfast.agent;
 import com.fasterxml.jackson.databind.node.JsonNodeFactory;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import dev.holdfast.agent.config.HoldfastConfig;
+import dev.holdfast.agent.config.ReloadResult;
 import dev.holdfast.agent.control.ControlException;
 import dev.holdfast.agent.control.ControlServer;
 import dev.holdfast.agent.doctor.FirewallProbes;
 import dev.holdfast.agent.track.LatestSwarmSnapshot;
 import dev.holdfast.agent.whatif.WhatIf;
+import dev.holdfast.config.report.ConfigWarning;
 import dev.holdfast.swarm.SwarmHealer;
 import dev.holdfast.swarm.api.ApiReply;
 import dev.holdfast.swarm.cluster.Placements;
@@ -34,6 +36,7 @@ final class ControlCommands {
             LatestSwarmSnapshot swarmPolls,
             PeerChannelWiring peers,
             FirewallProbes probes,
+            Supplier<ReloadResult> reload,
             Runnable onHandedOver) {
         Map<String, ControlServer.Handler> commands =
                 new HashMap<>(new HealCommandHandler(swarm::healer, swarm::managers).handlers());
@@ -64,7 +67,15 @@ final class ControlCommands {
                         (local, remote, request) -> askToProbe(config.get(), local, remote, request)));
         commands.put("whatif", request -> whatIf(request.path("lose").asText(), views, config.get(), swarm));
         commands.put("handover", new HandoverHandler(engine::handOver, onHandedOver)::handle);
+        commands.put("reload", _ -> toJson(reload.get()));
         return commands;
+    }
+
+    private static ObjectNode toJson(ReloadResult result) {
+        ObjectNode json = JsonNodeFactory.instance.objectNode();
+        result.faults().forEach(json.putArray("faults")::add);
+        result.warnings().stream().map(ConfigWarning::message).forEach(json.putArray("warnings")::add);
+        return json;
     }
 
     private static ObjectNode required(Optional<ObjectNode> status) throws ControlException {

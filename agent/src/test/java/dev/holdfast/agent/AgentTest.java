@@ -35,6 +35,7 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.atomic.AtomicReference;
@@ -240,6 +241,37 @@ class AgentTest {
         agent.reload();
         assertThat(ask().at("/process/reloadsRefused").asLong()).isEqualTo(2);
         assertThat(engine.get().specs()).isEqualTo(before);
+    }
+
+    @Test
+    void theReloadCommandPrintsTheFaultsOrAppliesTheFile() throws Exception {
+        StringWriter printed = new StringWriter();
+        Cli cli = new Cli((_, _, _) -> {}, new PrintWriter(printed), new PrintWriter(printed));
+        String[] reload = {"reload", "--run-dir", folder.resolve("run").toString()};
+
+        write(300, "VI_2");
+        assertThat(cli.run(reload)).isEqualTo(ExitCode.CONFIGURATION);
+        assertThat(printed.toString()).contains("error: " + file, "priority = 300 is not accepted", "Not reloaded");
+        assertThat(problems()).contains("configuration-refused");
+
+        write(120, "VI_2");
+        assertThat(cli.run(reload)).isEqualTo(ExitCode.DONE);
+        assertThat(ask().at("/instances/0/name").asText()).isEqualTo("VI_2");
+        assertThat(problems()).doesNotContain("configuration-refused");
+    }
+
+    @Test
+    void anInvalidFileIsAProblemUntilItIsFixedEvenWithoutAReload() throws Exception {
+        write(300, "VI_2");
+        await().until(() -> problems().contains("configuration-refused"));
+
+        write(120, "VI_2");
+        await().until(() -> !problems().contains("configuration-refused"));
+        assertThat(ask().at("/instances/0/name").asText()).isEqualTo("VI_1");
+    }
+
+    private List<String> problems() throws Exception {
+        return ask().path("problems").findValuesAsText("code");
     }
 
     @Test

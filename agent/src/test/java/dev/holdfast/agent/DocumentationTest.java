@@ -163,7 +163,7 @@ class DocumentationTest {
     @MethodSource("commandLines")
     void everyCommandLineInTheDocumentsIsUnderstood(String line, @TempDir Path folder) {
         List<String> words = new ArrayList<>(List.of(line.split("\\s+", -1)));
-        if (line.startsWith("status") || line.startsWith("heal") || line.startsWith("handover")) {
+        if (Stream.of("status", "heal", "handover", "reload").anyMatch(line::startsWith)) {
             words.addAll(List.of("--run-dir", folder.toString()));
         }
         if (line.startsWith("init")) {

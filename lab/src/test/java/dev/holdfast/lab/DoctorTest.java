@@ -79,7 +79,7 @@ class DoctorTest {
                 .lines()
                 .takeWhile(line -> !line.startsWith("not measured"))
                 .filter(line -> line.startsWith(" ") && !line.contains("holdfast doctor"))
-                .map(line -> line.strip().replace(" && systemctl reload holdfast", ""))
+                .map(line -> line.strip().replace(" && holdfast reload", ""))
                 .forEach(command -> host.exec("sh", "-c", command));
     }
 

@@ -52,7 +52,7 @@ record CheckCommand(Output output) implements Subcommand {
                 ? ConfigLoader.loadForCheck(file)
                 : ConfigFileOptions.loadForCheck(parsed);
         boolean strict = parsed.hasMatchedOption(STRICT);
-        // The check before a reload can't read the credentials that systemd has given to the agent.
+        // The check before an upgrade can't read the credentials that systemd has given to the agent.
         List<ConfigWarning> warnings = loaded.warningsOnThisHost().stream()
                 .filter(warning ->
                         !(strict && isMissingKey(warning) && warning.key().endsWith(".credential")))

@@ -57,7 +57,6 @@ public final class Cli {
             "start", "sudo systemctl start holdfast",
             "stop", "sudo systemctl stop holdfast",
             "restart", "sudo systemctl restart holdfast",
-            "reload", "sudo systemctl reload holdfast",
             "enable", "sudo systemctl enable holdfast",
             "disable", "sudo systemctl disable holdfast",
             "log", "sudo journalctl -u holdfast",
@@ -80,6 +79,7 @@ public final class Cli {
         this.output = output;
         commands.put("run", new RunCommand(runner, output));
         commands.put("check", new CheckCommand(output));
+        commands.put("reload", new ReloadCommand(output));
         commands.put("import", new ImportCommand(output));
         commands.put("init", new InitCommand(output, InitCommand.KEEPALIVED_CONF));
         commands.put("doctor", new DoctorCommand(output));

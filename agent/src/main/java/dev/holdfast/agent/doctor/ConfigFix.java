@@ -12,14 +12,14 @@ record ConfigFix(Path file, boolean hocon) {
     String command(String instance, String key, int value) {
         return hocon
                 ? "printf '\\n%s\\n' 'holdfast.vrrp.instances." + quoted(instance) + "." + key + " = " + value + "' >> "
-                        + file + " && systemctl reload holdfast"
+                        + file + " && holdfast reload"
                 : edit("write " + key.replace('-', '_').replaceFirst("priorities\\..*", "priority") + " " + value
                         + " in vrrp_instance " + instance);
     }
 
     /** A command that opens the file in an editor. */
     String edit(String what) {
-        return "sudoedit " + file + "   # " + what + ", then sudo systemctl reload holdfast";
+        return "sudoedit " + file + "   # " + what + ", then sudo holdfast reload";
     }
 
     /** Quotes a name for use in a HOCON path. */

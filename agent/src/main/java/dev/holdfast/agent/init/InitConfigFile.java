@@ -53,7 +53,7 @@ public record InitConfigFile(
     public String text() {
         return """
                 # Holdfast: one virtual address. %s
-                # After a change: holdfast check && systemctl reload holdfast
+                # After a change: sudo holdfast reload
 
                 holdfast {
                   vrrp.instances.VI_1 {

@@ -180,8 +180,9 @@ public final class HostProblems {
                 .ifPresent(fault -> add(
                         ProblemKind.CONFIGURATION_REFUSED,
                         configuration.file(),
-                        "the configuration was changed and is not used, because it is wrong: " + fault,
-                        "holdfast check " + configuration.file()));
+                        "the configuration on disk is not used, and the next start would fail, because it is wrong: "
+                                + fault,
+                        "sudoedit " + configuration.file() + " && sudo holdfast reload"));
         problems.addAll(ofWarnings(configuration.warnings(), configuration.file()));
     }
 

@@ -1,0 +1,33 @@
+package dev.holdfast.agent.cli;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import dev.holdfast.agent.control.ControlClient;
+import dev.holdfast.agent.control.ControlException;
+import java.time.Duration;
+import picocli.CommandLine.Model.CommandSpec;
+import picocli.CommandLine.ParseResult;
+
+/** {@code holdfast reload}. The agent reads the file, because only it has its credentials and environment. */
+record ReloadCommand(Output output) implements Subcommand {
+    /** Less than the 90 s that systemd gives a reload. */
+    private static final Duration TIMEOUT = Duration.ofSeconds(80);
+
+    @Override
+    public CommandSpec spec() {
+        return CommonOptions.command("reload", "Applies the changed configuration. An invalid file changes nothing.")
+                .addOption(CommonOptions.runDir());
+    }
+
+    @Override
+    public ExitCode run(ParseResult parsed) throws ControlException {
+        JsonNode result = new ControlClient(CommonOptions.runDir(parsed), TIMEOUT).ask("reload");
+        result.path("warnings").forEach(warning -> output.err().println("warning: " + warning.asText()));
+        result.path("faults").forEach(fault -> output.err().println("error: " + fault.asText()));
+        if (!result.path("faults").isEmpty()) {
+            output.err().println("Not reloaded: the agent keeps its old configuration. Fix this before it restarts.");
+            return ExitCode.CONFIGURATION;
+        }
+        output.out().println("Reloaded.");
+        return ExitCode.DONE;
+    }
+}
